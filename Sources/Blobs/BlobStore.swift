@@ -98,95 +98,8 @@ public final class BlobStore: Sendable {
             unlink(path)
             return nil
         }
-        let stamp = FileStamp(marking: file)
-        if isVerified || verify { state.withLock { $0.pinned[key]?.verified = stamp } }
+        if isVerified || verify { verified(key, file) } else { _ = FileStamp(marking: file) }
         return entry
-    }
-
-    /// Keeps a blob, pinned once more; an older one under the same key is replaced.
-    ///
-    /// - Throws: `StoreError` when the disk is full or fails; then nothing is kept or pinned.
-    public func put(_ key: ContentHash, _ blob: UnsafeRawBufferPointer) throws -> Entry {
-        let digest = ContentHash(of: blob)
-        return try keep(key) { file in
-            try file.take(blob)
-            return digest
-        }
-    }
-
-    /// Keeps a blob that comes in pieces, if it is the one that `digest` names; as `put` otherwise.
-    ///
-    /// - Parameter giveAll: hands all pieces over, in their order.
-    /// - Returns: nil when the pieces are not that blob; then nothing is kept or pinned.
-    /// - Throws: `StoreError`, and what `giveAll` throws.
-    public func put(
-        _ key: ContentHash, digest: ContentHash,
-        giveAll: (_ take: (UnsafeRawBufferPointer) throws -> Void) throws -> Void
-    ) throws -> Entry? {
-        do {
-            return try keep(key) { file in
-                let hasher = ContentHasher()
-                try giveAll { piece in
-                    hasher.update(piece)
-                    try file.take(piece)
-                }
-                guard hasher.finish() == digest else { throw OtherBlob() }
-                return digest
-            }
-        } catch is OtherBlob {
-            return nil
-        }
-    }
-
-    private struct OtherBlob: Error {}
-
-    /// A blob's file that has no name yet.
-    private struct Unnamed {
-        let descriptor: Int32
-        let fail: (Int32) -> StoreError
-        var length = 0
-
-        mutating func take(_ bytes: UnsafeRawBufferPointer) throws {
-            var done = 0
-            while done < bytes.count {
-                let count = pwrite(
-                    descriptor, bytes.baseAddress! + done, bytes.count - done,
-                    off_t(Entry.headBytes + length + done))
-                if count < 0, errno == EINTR { continue }
-                guard count > 0 else { throw fail(errno) }
-                done += count
-            }
-            length += bytes.count
-        }
-    }
-
-    /// Makes a file, lets `fill` write the blob and tell its digest, and gives it its name.
-    private func keep(_ key: ContentHash, _ fill: (inout Unnamed) throws -> ContentHash) throws -> Entry {
-        pin(key)
-        let path = path(of: key)
-        let folder = String(path[..<path.lastIndex(of: "/")!])
-        let part = "\(folder)/.\(key).\(getpid()).\(UInt32.random(in: 0 ... .max)).part"
-        do {
-            if mkdir(folder, 0o755) != 0, errno != EEXIST { throw failure(path, errno) }
-            let descriptor = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o644)
-            guard descriptor >= 0 else { throw failure(path, errno) }
-            defer { close(descriptor) }
-            var file = Unnamed(descriptor: descriptor, fail: { self.failure(path, $0) })
-            let digest = try fill(&file)
-            var head = Self.magic + digest.bytes
-            withUnsafeBytes(of: UInt64(file.length).littleEndian) { head.append(contentsOf: $0) }
-            head += [UInt8](repeating: 0, count: Entry.headBytes - head.count)
-            guard pwrite(descriptor, head, head.count, 0) == head.count, rename(part, path) == 0 else {
-                throw failure(path, errno)
-            }
-            let stamp = FileStamp(marking: descriptor)
-            state.withLock { $0.pinned[key]?.verified = stamp }
-            return Entry(key: key, digest: digest, path: path, length: file.length)
-        } catch {
-            unlink(part)
-            unpin(key)
-            throw error
-        }
     }
 
     /// Opens a blob for reading; the caller closes the descriptor. The blob begins at `Entry.headBytes`.
@@ -214,6 +127,12 @@ public final class BlobStore: Sendable {
         // Other processes leave alone what was used since the mark, and this one may get to the blob much
         // later.
         if isFirst { utimensat(AT_FDCWD, path(of: key), nil, 0) }
+    }
+
+    /// Remembers that a pinned blob's file, as it is now, is what its digest says.
+    func verified(_ key: ContentHash, _ file: Int32) {
+        let stamp = FileStamp(marking: file)
+        state.withLock { $0.pinned[key]?.verified = stamp }
     }
 
     /// Takes one pin away.
@@ -278,12 +197,12 @@ public final class BlobStore: Sendable {
         Foundation.open(path, flags, mode)
     }
 
-    private func path(of key: ContentHash) -> String {
+    func path(of key: ContentHash) -> String {
         let name = key.description
         return "\(folder)/tasks/\(name.prefix(2))/\(name)"
     }
 
-    private func failure(_ path: String, _ code: Int32) -> StoreError {
+    func failure(_ path: String, _ code: Int32) -> StoreError {
         let remedy =
             code == ENOSPC || code == EDQUOT
             ? "free some space and start again, or choose another folder with `store`"

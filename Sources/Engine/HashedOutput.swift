@@ -34,13 +34,13 @@ final class HashedOutput: Sendable {
 
 /// A hash that the writer's thread and the one that ends the file share.
 private final class RunningHash: Sendable {
-    private let hasher = Mutex(ContentHasher())
+    /// `@unchecked` stands for the lock around it. It keeps no byte that it is shown, which the compiler
+    /// cannot see.
+    private struct Guarded: @unchecked Sendable { let hasher = ContentHasher() }
 
-    func update(_ bytes: UnsafeRawBufferPointer) {
-        // A copy that belongs to nobody else: a moment beside the hash, and the compiler can prove the rest.
-        let bytes = [UInt8](bytes)
-        hasher.withLock { hasher in bytes.withUnsafeBytes { hasher.update($0) } }
-    }
+    private let state = Mutex(Guarded())
 
-    func finish() -> ContentHash { hasher.withLock { $0.finish() } }
+    func update(_ bytes: UnsafeRawBufferPointer) { state.withLock { $0.hasher.update(bytes) } }
+
+    func finish() -> ContentHash { state.withLock { $0.hasher.finish() } }
 }

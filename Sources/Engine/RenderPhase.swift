@@ -24,7 +24,28 @@ final class RenderPhase: Sendable {
         var failed: (any Error)?
         /// Keys of blobs with holes.
         var holes: [ContentHash] = []
+        /// Results without a digest: four are hashed in less than half the time of one after the other.
+        var drafts: [Draft] = []
+
+        mutating func takeDrafts() -> [Draft] {
+            defer { drafts = [] }
+            return drafts
+        }
     }
+
+    /// A rendered task whose blob is written and not hashed.
+    private struct Draft: Sendable {
+        let number: Int
+        let part: Int
+        let isWhole: Bool
+        let file: BlobDraft
+        let blob: Blob
+        let failures: [String]
+        let bytesRead: Int
+        let seconds: Double
+    }
+
+    private static let draftsAtOnce = 4
 
     /// - Parameters:
     ///   - parts: at least one; each task is finished for all of them before the next.
@@ -61,7 +82,7 @@ final class RenderPhase: Sendable {
             parts.allSatisfy { store.find($0.keys[number], verify: false) != nil }
         }
         ahead?.add(0..<parts[0].plan.tasks.count)
-        try Workers.run(count) { [self] _ in
+        let work = { @Sendable [self] (_: Int) in
             let renderers = try parts.map {
                 try TaskRenderer(plan: $0.plan, cache: cache, sources: sources)
             }
@@ -72,21 +93,25 @@ final class RenderPhase: Sendable {
                     ahead?.finished(number)
                     ahead?.learn(scenesPerBlock: renderers.map(\.scenesPerBlock).max() ?? 1)
                 } catch {
-                    state.withLock { state in if state.failed == nil { state.failed = error } }
+                    fail(error)
                 }
             }
-        } leavingWhen: {
-            stop()
         }
+        do { try Workers.run(count, work, leavingWhen: stop) } catch { fail(error) }
+        // A job that was stopped finds them when it goes on.
+        do { try keep(state.withLock { $0.takeDrafts() }) } catch { fail(error) }
         return try state.withLock { state in
             if let failed = state.failed { throw failed }
             return state.results.map { $0.compactMap { $0 } }
         }
     }
 
+    /// Ends the phase, which throws the first reason.
+    private func fail(_ reason: any Error) { state.withLock { $0.failed = $0.failed ?? reason } }
+
     /// The next task's number; nil at the end, after an error and when told to stop.
     private func takeTask() -> Int? {
-        if stop() { state.withLock { $0.failed = $0.failed ?? JobCancelled() } }
+        if stop() { fail(JobCancelled()) }
         return state.withLock { state in
             guard state.failed == nil, state.next < state.results[0].count else { return nil }
             defer { state.next += 1 }
@@ -99,7 +124,8 @@ final class RenderPhase: Sendable {
         let job = parts[part]
         let key = job.keys[number]
         if let stored = try StoredTask(stored: number, of: job, in: store) {
-            return record(stored, number, of: part)
+            state.withLock { $0.results[part][number] = stored }
+            return advance(number, of: part)
         }
         let before = renderer.bytesRead
         guard let rendered = renderer.render(job.plan.tasks[number], isCancelled: stop) else {
@@ -108,20 +134,35 @@ final class RenderPhase: Sendable {
         if let failure = rendered.failures.first, job.request.onError == .fail { throw failure }
         // A blob with holes is no result: it is kept for this run only, under a key of its own.
         let isWhole = rendered.failures.isEmpty
-        let entry = try store.put(isWhole ? key : .random(), rendered.blob.bytes)
-        if isWhole {
-            // The job holds a pin of its own.
-            store.unpin(key)
-        } else {
-            state.withLock { $0.holes.append(entry.key) }
-        }
         let blob = try Blob(parsing: rendered.blob.bytes, byteCount: rendered.blob.count)
-        record(
-            StoredTask(
-                entry: entry, blob: blob, wasReused: false,
-                failures: rendered.failures.map(\.description),
-                bytesRead: renderer.bytesRead - before, seconds: (ContinuousClock.now - started).inSeconds),
-            number, of: part)
+        let draft = Draft(
+            number: number, part: part, isWhole: isWhole,
+            file: try store.draft(isWhole ? key : .random(), rendered.blob.bytes), blob: blob,
+            failures: rendered.failures.map(\.description), bytesRead: renderer.bytesRead - before,
+            seconds: (ContinuousClock.now - started).inSeconds)
+        let ready = state.withLock { state in
+            state.drafts.append(draft)
+            return state.drafts.count < Self.draftsAtOnce ? [] : state.takeDrafts()
+        }
+        try keep(ready)
+        advance(number, of: part, draft)
+    }
+
+    /// Hashes drafts and gives them to the store.
+    private func keep(_ drafts: [Draft]) throws {
+        guard !drafts.isEmpty else { return }
+        for (draft, entry) in zip(drafts, try store.keep(drafts.map(\.file))) {
+            if draft.isWhole {
+                // The job holds a pin of its own.
+                store.unpin(entry.key)
+            } else {
+                state.withLock { $0.holes.append(entry.key) }
+            }
+            let result = StoredTask(
+                entry: entry, blob: draft.blob, wasReused: false, failures: draft.failures,
+                bytesRead: draft.bytesRead, seconds: draft.seconds)
+            state.withLock { $0.results[draft.part][draft.number] = result }
+        }
     }
 
     /// Removes the blobs of tasks whose sources could not be read.
@@ -129,14 +170,14 @@ final class RenderPhase: Sendable {
         for key in state.withLock({ $0.holes }) { store.forget(key) }
     }
 
-    private func record(_ result: StoredTask, _ number: Int, of part: Int) {
+    /// - Parameter draft: nil for a result that the store had.
+    private func advance(_ number: Int, of part: Int, _ draft: Draft? = nil) {
         state.withLock { state in
-            state.results[part][number] = result
             state.progress.tasksDone += 1
-            state.progress.tasksReused += result.wasReused ? 1 : 0
-            state.progress.tasksFailed += result.failures.isEmpty ? 0 : 1
+            state.progress.tasksReused += draft == nil ? 1 : 0
+            state.progress.tasksFailed += draft?.failures.isEmpty ?? true ? 0 : 1
             state.progress.pixelsDone += parts[part].plan.tasks[number].window.count
-            state.progress.bytesRead += result.bytesRead
+            state.progress.bytesRead += draft?.bytesRead ?? 0
         }
     }
 }

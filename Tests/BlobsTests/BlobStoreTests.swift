@@ -99,6 +99,28 @@ import Testing
         #expect(store.collect(everything: true) == 164)
     }
 
+    /// Until they are hashed, drafts are no blobs; then they are as if each had been put alone.
+    @Test func draftsBecomeBlobsTogether() throws {
+        defer { unlinkTree(folder) }
+        let store = try BlobStore(folder: folder, limit: 0)
+        func draft(_ number: UInt8) throws -> BlobDraft {
+            try [UInt8](repeating: number, count: 300 * Int(number)).withUnsafeBytes {
+                try store.draft(key(number), $0)
+            }
+        }
+        let drafts = try (1...3).map(draft)
+        let unwanted = try draft(4)
+        #expect(store.find(key(1)) == nil)
+        let entries = try store.keep(drafts)
+        store.drop(unwanted)
+        let hashes = (1...3).map { ContentHash(of: [UInt8](repeating: $0, count: 300 * Int($0))) }
+        #expect(entries.map(\.digest) == hashes)
+        #expect((1...4).map { store.find(key($0)) } == entries + [nil])
+        #expect(store.collect(everything: true) == 0, "all are pinned by their making")
+        for number in UInt8(1)...3 { store.unpin(key(number)) }
+        #expect(store.collect(everything: true) == 1800 + 3 * 64)
+    }
+
     /// A slip of `--store` must not cost anybody a file.
     @Test func filesOfOthersAreLeftAlone() throws {
         defer { unlinkTree(folder) }

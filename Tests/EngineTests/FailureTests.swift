@@ -263,10 +263,10 @@ import Testing
         let runner = JobRunner(
             job: try trial.job(edge: 512), store: store, limits: MachineLimits(threads: 1, memory: 1 << 30))
         #expect(throws: JobCancelled.self) {
-            try runner.run(into: trial.folder + "/out") { store.usage().blobs >= 3 }
+            try runner.run(into: trial.folder + "/out") { store.usage().blobs >= 4 }
         }
-        #expect(store.usage().blobs == 3)
-        #expect(try runner.run(into: trial.folder + "/out").tasksReused == 3)
+        #expect(store.usage().blobs == 4)
+        #expect(try runner.run(into: trial.folder + "/out").tasksReused == 4)
         #expect(store.usage().blobs == 0)
     }
 

@@ -1,0 +1,50 @@
+import CKernels
+import Foundation
+import Testing
+
+@testable import Blobs
+
+@Suite struct FileHashesTests {
+    /// Bytes that repeat nowhere near.
+    private func message(_ count: Int, _ seed: UInt64) -> [UInt8] {
+        var state = seed
+        return (0..<count).map { _ in
+            state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+            return UInt8(truncatingIfNeeded: state >> 56)
+        }
+    }
+
+    /// Lengths around a block's and a piece's end, each beside others that end sooner or later.
+    @Test(arguments: [[0], [1, 128, 129, 0], [65_536, 65_537, 300_000], [127, 256, 200_000, 65_535]])
+    func filesSideBySideHaveTheirOwnHashes(_ lengths: [Int]) throws {
+        let messages = lengths.enumerated().map { message($1, UInt64($0)) }
+        let path = NSTemporaryDirectory() + "arbutus-hashes-\(UInt64.random(in: 0 ... .max))"
+        #expect(FileManager.default.createFile(atPath: path, contents: Data([7] + messages.joined())))
+        let file = open(path, O_RDONLY)
+        unlink(path)
+        defer { close(file) }
+        var start = 1
+        let parts = messages.map { message in
+            defer { start += message.count }
+            return FileHashes.Part(file: file, start: start, length: message.count)
+        }
+        #expect(FileHashes.side(by: parts) == messages.map { ContentHash(of: $0) })
+        let tooLong = FileHashes.Part(file: file, start: 1, length: start)
+        #expect(FileHashes.side(by: parts.dropLast() + [tooLong]) == nil)
+    }
+
+    @Test func bothKernelsGiveTheSameWords() {
+        guard arb_has_avx2() != 0 else { return }
+        let messages = (0..<4).map { message(1024, $0) }
+        let buffer = UnsafeMutablePointer<UInt8>.allocate(capacity: 4096)
+        defer { buffer.deallocate() }
+        for (place, byte) in messages.joined().enumerated() { buffer[place] = byte }
+        let data = (0..<4).map { UnsafePointer<UInt8>?(buffer + $0 * 1024) }
+        var base = [arb_hash](repeating: arb_hash_begin(32), count: 4)
+        var fast = base
+        arb_hash_four_base(&base, data, 8)
+        arb_hash_four_avx2(&fast, data, 8)
+        let size = 4 * MemoryLayout<arb_hash>.size
+        #expect(memcmp(base, fast, size) == 0)
+    }
+}
