@@ -1,6 +1,7 @@
 #include "pixels.h"
 
 #include <math.h>
+#include <string.h>
 
 #include "dispatch.h"
 
@@ -117,9 +118,20 @@ void arb_hide(const uint8_t *restrict hidden, uint8_t *restrict reason, size_t n
   for (size_t i = 0; i < n; i++) reason[i] = (hidden[i] && reason[i] != 2) ? 3 : reason[i];
 }
 
+// Whether one of eight bytes is `byte`.
+static inline int has_byte(uint64_t eight, uint8_t byte) {
+  const uint64_t ones = 0x0101010101010101;
+  uint64_t zeros = eight ^ ones * byte;
+  return ((zeros - ones) & ~zeros & ones << 7) != 0;
+}
+
 void arb_dark(const float *restrict value, const uint8_t *restrict hidden, uint8_t *restrict reason, size_t n) {
-  for (size_t i = 0; i < n; i++)
-    if (reason[i] == 2 && value[i] == value[i] && !(hidden && hidden[i])) reason[i] = 4;
+  for (size_t i = 0; i < n; i++) {
+    uint64_t eight;
+    // Most blocks have none without a value.
+    while (i + 8 <= n && (memcpy(&eight, reason + i, 8), !has_byte(eight, 2))) i += 8;
+    if (i < n && reason[i] == 2 && value[i] == value[i] && !(hidden && hidden[i])) reason[i] = 4;
+  }
 }
 
 void arb_once(uint8_t *restrict seen, uint8_t *restrict reason, size_t n) {
@@ -137,14 +149,24 @@ void arb_outside(const uint8_t *restrict covered, uint8_t *restrict reason, size
 ARB_BODY size_t first_values_body(const float *restrict value, const uint8_t *restrict reason, float *restrict out,
                     uint8_t *restrict out_reason, size_t n) {
   size_t filled = 0;
-  for (size_t i = 0; i < n; i++) {
-    uint8_t had = out_reason[i], r = reason[i];
-    int open = (had != 0) & (had != 5);
-    int take = open & (r == 0);
-    out[i] = take ? value[i] : out[i];
-    uint8_t worse = had > r ? had : r;
-    out_reason[i] = take ? 0 : (open ? worse : had);
-    filled += take;
+  for (size_t start = 0; start < n; start += 64) {
+    size_t end = start + 64 < n ? start + 64 : n;
+    uint32_t taken = 0;
+    uint8_t take[64];
+    for (size_t i = start; i < end; i++) {
+      uint8_t had = out_reason[i], r = reason[i];
+      int open = (had != 0) & (had != 5);
+      uint8_t worse = had > r ? had : r;
+      take[i - start] = open & (r == 0);
+      out_reason[i] = open ? (r == 0 ? 0 : worse) : had;
+      taken += take[i - start];
+    }
+    // A scene mostly gives all pixels of a stretch or none.
+    if (taken == end - start) memcpy(out + start, value + start, taken * sizeof *out);
+    else if (taken > 0)
+      for (size_t i = start; i < end; i++)
+        if (take[i - start]) out[i] = value[i];
+    filled += taken;
   }
   return filled;
 }

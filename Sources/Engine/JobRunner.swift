@@ -74,7 +74,7 @@ public final class JobRunner: Sendable {
         try folder.checkRoom(for: TaskEstimate.leastOutputBytes(of: job))
         phases.withLock { $0 = Phases(renders: renders, assembly: assembly) }
         defer { for render in renders { render.forgetHoles() } }
-        let cache = BlockCache(limit: cacheBytes, tidyingAbove: MemoryNeed.usualCache) { file, window in
+        let cache = BlockCache(limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache) { file, window in
             renders.contains { $0.reads(file, in: window) }
         }
         try assembly.beginTables(of: job.plan, in: folder)

@@ -14,8 +14,11 @@ public struct MemoryNeed: Sendable {
     static let program = 96 << 20
     /// Decoded source blocks that neighbours share, at least.
     static let leastCache = 32 << 20
-    /// Beyond it, blocks stay only while an unfinished task wants them.
+    /// Of a node's job, which is not alone.
     static let usualCache = 224 << 20
+    /// Beyond it, blocks stay only while an unfinished task wants them: the memory of the others is used
+    /// again, which costs less than what the system has to clear first.
+    static let tidyCache = 64 << 20
 
     /// An upper estimate from the plan's sizes.
     public init(_ plan: MosaicPlan, png: Bool) {

@@ -141,7 +141,11 @@ public final class BlockCache: Sendable {
     /// Forgets what nobody wants, then until a tenth of the limit is free, so that the sort is rare.
     private func evict(_ state: inout State) {
         let goal = limit - limit / 10
-        defer { state.nextLook = min(limit, max(tidyingAbove, state.held + limit / 10)) }
+        // Not at each block, when all of them are wanted.
+        defer {
+            let growth = max(tidyingAbove / 2, state.held / 8)
+            state.nextLook = min(limit, max(tidyingAbove, state.held + growth))
+        }
         for (key, entry) in state.entries {
             guard let block = entry.block, let window = block.jobWindow, !isWanted(key.address, window) else {
                 continue
