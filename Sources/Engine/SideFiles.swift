@@ -106,9 +106,14 @@ struct SideFiles {
         request.scenes = request.scenes.map(\.withoutSecrets)
         request.clip = request.clip?.withoutSecrets
         request.fields = request.fields?.withoutSecrets
-        if let stac = request.search?.stac { request.search?.stac = stac.withoutSecrets }
+        if var search = request.search {
+            search.stac = search.stac.withoutSecrets
+            search.also = search.also?.map(\.withoutSecrets)
+            request.search = search
+        }
         request.found = request.found?.map { scene in
             var scene = scene
+            scene.service = scene.service?.withoutSecrets
             for (name, band) in scene.bands { scene.bands[name]?.href = band.href.withoutSecrets }
             return scene
         }

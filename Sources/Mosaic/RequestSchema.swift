@@ -127,7 +127,9 @@ public enum RequestSchema {
         {"type": ["object", "null"], "additionalProperties": false, "required": ["stac"], "description": \
         "Finds the scenes in the area", "properties": {"stac": {"type": "string", "minLength": 1, \
         "description": "A service (earth-search, …), the address of a STAC API, or nodes for the scenes on \
-        the nodes"}, "collections": {"type": "array", "items": {"type": "string", "minLength": 1}}, \
+        the nodes"}, "also": {"type": ["array", "null"], "items": {"type": "string", "minLength": 1}, \
+        "description": "Further services, which fill the passes that those before lack"}, \
+        "collections": {"type": "array", "items": {"type": "string", "minLength": 1}}, \
         "datetime": {"type": ["string", "null"], "examples": ["2024-07", "2024-07-01/2024-07-31"]}, \
         "max_cloud": {"type": ["number", "null"], "minimum": 0, "maximum": 100}, "limit": {"type": \
         ["integer", "null"], "minimum": 1, "description": "Maximum acquisitions per tile"}}}

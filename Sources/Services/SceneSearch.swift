@@ -33,13 +33,13 @@ public struct SceneSearch: Sendable {
     /// Acquisitions of a tile that make a mosaic without gaps, where nobody said how many.
     private static let enough = 12
 
-    /// Looks for a request's scenes, unless that was done.
+    /// Looks for a request's scenes with its first service, unless that was done.
     ///
-    /// - Parameters:
-    ///   - area: the request's, or that of its clip.
-    ///   - bands: common names of what the job reads; nil: keep all bands.
-    /// - Throws: `RequestError` when the request has to change, `ServiceError` when a service fails.
-    public func find(_ request: MosaicRequest, in area: Area, bands: Set<String>?) async throws -> Outcome {
+    /// - Parameter isAlone: no other service fills what it lacks, so its holes are named.
+    /// - Throws: `RequestError` when the request has to change, `ServiceError` when the service fails.
+    func findInOne(
+        _ request: MosaicRequest, in area: Area, bands: Set<String>?, isAlone: Bool = true
+    ) async throws -> Outcome {
         guard let query = request.search, request.found == nil else {
             return Outcome(request: request, notes: [])
         }
@@ -79,8 +79,14 @@ public struct SceneSearch: Sendable {
         }
         notes.append(chosen.sentence(of: service.name))
         notes += findings.notes(about: service.name)
+        let namesHoles = isAlone && query.datetime != nil
+        let hole = namesHoles ? await holes(filter, findings.scenes, catalogue, reader) : nil
+        if let hole { notes.append(hole) }
         if !reader.pays, let note = chosen.costs { notes.append("\(service.name): \(note)") }
-        return settled(request, chosen, filter, notes: notes)
+        var outcome = settled(request, chosen, filter, notes: notes)
+        // So plans and outputs say it, too.
+        if let hole { outcome.request.found?[0].warnings = [hole] }
+        return outcome
     }
 
     /// What a search gives by the conditions that the server knows, or else by those that are looked at here;

@@ -6,7 +6,7 @@ enum OptionWords {
     /// Fields whose option has another name.
     private static let others = ["scenes": "--scene", "indices": "--index", "expressions": "--expression"]
     /// What is no field of a request.
-    private static let machine: Set = ["out", "store", "memory", "threads"]
+    private static let machine: Set = ["out", "store", "memory", "threads", "stac"]
 
     /// A sentence with options in the place of the fields that it names.
     static func worded(_ sentence: String) -> String {

@@ -31,8 +31,9 @@ import Testing
         let asked = try #require(server.requests.first)
         #expect(asked.target == "/search")
         #expect(asked.json["collections"] as? [String] == ["sentinel-2-c1-l2a", "sentinel-2-l2a"])
+        let count = server.requests.count
         let again = try await find(search, outcome.request)
-        #expect(again.request == outcome.request && server.requests.count == 1)
+        #expect(again.request == outcome.request && server.requests.count == count)
     }
 
     @Test func withoutDatesTheLastYearIsSearched() async throws {

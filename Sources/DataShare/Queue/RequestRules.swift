@@ -72,9 +72,8 @@ public struct RequestRules: Sendable {
                 "scene \(RequestError.quoted(scene)) is not allowed; use the path of a file or "
                     + "folder below work.scene_roots")
         }
-        if let name = request.search?.stac,
-            !catalogues.contains(where: { [name, name.lowercased()].contains($0) })
-        {
+        for name in request.search?.services ?? []
+        where !catalogues.contains(where: { [name, name.lowercased()].contains($0) }) {
             throw RequestError(
                 "catalogue \(RequestError.quoted(name)) is not allowed; use one of "
                     + catalogues.sorted().joined(separator: ", "))

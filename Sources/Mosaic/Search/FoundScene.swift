@@ -3,6 +3,8 @@
 public struct FoundScene: Codable, Hashable, Sendable {
     public var id: String
     public var collection: String
+    /// Who listed it, where that is not the search's first service.
+    public var service: String?
     public var sensor: Scene.Sensor
     /// Whose band numbers it has, where that is known.
     public var satellite: String?
@@ -26,6 +28,8 @@ public struct FoundScene: Codable, Hashable, Sendable {
     /// The catalogue says that the offset is in the samples already.
     public var isOffsetApplied: Bool?
     public var footprint: Footprint?
+    /// What the search has to say of all scenes; the first one carries it.
+    public var warnings: [String]?
     /// By common name, and `scl` for the classification.
     public var bands: [String: FoundBand]
     /// Where it lies on the disks of nodes: a job reads it as if a user had named this path. Servers' items
@@ -37,11 +41,11 @@ public struct FoundScene: Codable, Hashable, Sendable {
     public var bandNames: [String]?
 
     enum CodingKeys: String, CodingKey {
-        case id, collection, sensor, satellite, level, datetime, period
+        case id, collection, service, sensor, satellite, level, datetime, period
         case cloudCover = "cloud_cover"
         case tile, datatake, strip, generated, baseline
         case isOffsetApplied = "offset_applied"
-        case footprint, bands, address, nodes
+        case footprint, warnings, bands, address, nodes
         case bandNames = "band_names"
     }
 

@@ -48,6 +48,15 @@ public struct SceneFilter: Hashable, Sendable {
         return kept.sorted(by: precedes).flatMap(\.scenes)
     }
 
+    /// Of some scenes those whose acquisition is not among others already.
+    public static func fresh(_ scenes: [FoundScene], besides known: [FoundScene]) -> [FoundScene] {
+        let times = Dictionary(grouping: known, by: \.place).mapValues { $0.compactMap(\.acquired) }
+        return scenes.filter { scene in
+            guard let time = scene.acquired else { return known.isEmpty }
+            return !times[scene.place, default: []].contains { abs($0 - time) <= oneVisit }
+        }
+    }
+
     /// How many acquisitions some scenes are.
     public static func acquisitions(in scenes: [FoundScene]) -> Int {
         Dictionary(grouping: scenes, by: \.place).values.reduce(0) { $0 + SceneFilter().visits($1).count }

@@ -2,6 +2,8 @@
 public struct SceneQuery: Codable, Hashable, Sendable {
     /// The name of a service that the machine which searches knows, the address of a STAC API, or `nodes`.
     public var stac: String
+    /// Further ones, which fill the passes that those before lack; nil: none.
+    public var also: [String]?
     /// In the order in which they are preferred; empty: the service's own for Sentinel-2.
     public var collections: [String] = []
     public var datetime: DateRange?
@@ -15,6 +17,9 @@ public struct SceneQuery: Codable, Hashable, Sendable {
     /// Stands for the scenes on the disks of the cluster's nodes.
     public static let nodes = "nodes"
 
+    /// All that it names, the first one first.
+    public var services: [String] { [stac] + (also ?? []) }
+
     /// Whether it is for the nodes' own scenes, and for no service.
     public var asksNodes: Bool { stac == Self.nodes }
 
@@ -23,7 +28,7 @@ public struct SceneQuery: Codable, Hashable, Sendable {
 
     /// The keys of a written query.
     public enum CodingKeys: String, CodingKey, CaseIterable {
-        case stac, collections, datetime
+        case stac, also, collections, datetime
         case maxCloud = "max_cloud"
         case limit
     }
@@ -33,6 +38,7 @@ public struct SceneQuery: Codable, Hashable, Sendable {
         try refuseUnknownKeys(decoder, allowed: CodingKeys.allCases, of: "search")
         let keys = try decoder.container(keyedBy: CodingKeys.self)
         stac = try keys.decode(String.self, forKey: .stac)
+        also = try keys.decodeIfPresent([String].self, forKey: .also)
         collections = try keys.decodeIfPresent([String].self, forKey: .collections) ?? []
         datetime = try keys.decodeIfPresent(DateRange.self, forKey: .datetime)
         maxCloud = try keys.decodeIfPresent(Double.self, forKey: .maxCloud)
@@ -42,7 +48,8 @@ public struct SceneQuery: Codable, Hashable, Sendable {
     /// For people: `earth-search, sentinel-2-l2a, 2024-07-01 to 2024-07-31, at most 20 % clouds`.
     public var sentence: String {
         let clouds = maxCloud.map { "at most \(RequestError.shown($0)) % clouds" }
-        return ([stac] + collections + [datetime?.sentence, clouds].compactMap { $0 }).joined(separator: ", ")
+        return ([stac] + (also ?? []) + collections + [datetime?.sentence, clouds].compactMap { $0 }).joined(
+            separator: ", ")
     }
 
     /// - Throws: `RequestError` for a limit that is no percentage.
@@ -54,8 +61,17 @@ public struct SceneQuery: Codable, Hashable, Sendable {
 
     /// - Throws: `RequestError` for the first value that no search can have.
     func validate() throws {
-        guard !stac.isEmpty, stac.utf8.count <= 2048, stac.allSatisfy(\.isPrintable) else {
-            throw RequestError("the search has no service; give its name, or the address of a STAC API")
+        for name in services {
+            guard !name.isEmpty, name.utf8.count <= 2048, name.allSatisfy(\.isPrintable) else {
+                throw RequestError("the search has no service; give its name, or the address of a STAC API")
+            }
+        }
+        guard services.count == 1 || !services.contains(Self.nodes) else {
+            throw RequestError(
+                "a search looks on the nodes or in catalogues; choose `stac=nodes` or the others")
+        }
+        guard Set(services).count == services.count, services.count <= 8 else {
+            throw RequestError("the search names a service twice, or more than 8; name each once")
         }
         for name in collections where name.isEmpty || name.utf8.count > 256 || !name.allSatisfy(\.isPrintable)
         {

@@ -21,7 +21,7 @@ class Options(TypedDict, total=False):
     title: str
     expression: Names | Mapping[str, str]
     bands: Mapping[str, int]
-    stac: str
+    stac: Names
     collection: Names
     limit: int
     datetime: str
@@ -59,8 +59,12 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
         request["expressions"] = _expressions(request.pop("expression"))
     if "collection" in request:
         request["collections"] = _list(request.pop("collection"))
-    search = {name: request.pop(name) for name in ("stac", "collections", "limit") if name in request}
+    wanted = ("stac", "collections", "limit")
+    search: dict[str, Any] = {name: request.pop(name) for name in wanted if name in request}
     if search:
+        if "stac" in search:  # the later ones fill what the first one lacks
+            search["stac"], *others = _list(search["stac"])
+            search |= {"also": others} if others else {}
         request["search"] = search
     for name, read in {"clip": _area, "fields": outlines, "bbox": _numbers}.items():
         if name in request:

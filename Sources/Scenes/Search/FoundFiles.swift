@@ -14,8 +14,10 @@ public struct FoundFiles: Sendable {
     /// - Throws: `SceneError` for an address that is none.
     public init(of request: MosaicRequest, signedBy signer: (any FileSigner)?) throws {
         var files: [String: FoundFile] = [:]
-        if let signer, let stac = request.search?.stac, !signer.isOpen(stac) {
+        if let signer, let query = request.search, !query.services.allSatisfy(signer.isOpen) {
             for scene in request.found ?? [] {
+                let stac = scene.service ?? query.stac
+                guard !signer.isOpen(stac) else { continue }
                 for band in scene.bands.values {
                     let address = SourceFile(address: try SourceAddress.virtualPath(band.href)).address
                     files[address] = FoundFile(

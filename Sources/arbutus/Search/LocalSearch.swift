@@ -48,7 +48,11 @@ extension SearchOptions {
         let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
         let area = try request.searchedArea()
         let outcome = try Self.interruptibly { try await search.find(request, in: area, bands: bands) }
-        for note in outcome.notes { Terminal.say("arbutus: " + Terminal.printable(note)) }
+        // The plan of a job says these again.
+        let warnings = isForJob ? (outcome.request.found ?? []).flatMap { $0.warnings ?? [] } : []
+        for note in outcome.notes where !warnings.contains(note) {
+            Terminal.say("arbutus: " + Terminal.printable(note))
+        }
         return outcome.request
     }
 
@@ -63,7 +67,7 @@ extension SearchOptions {
         guard !query.asksNodes else { return (found, nil) }
         let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
         let signatures = FileSignatures(search)
-        try signatures.check(query.stac)
+        for name in Set((found.found ?? []).map { $0.service ?? query.stac }) { try signatures.check(name) }
         return (found, ServiceSigner(signatures))
     }
 

@@ -8,10 +8,10 @@ struct SearchOptions: ParsableArguments {
         help: ArgumentHelp(
             "Find scenes in --bbox, --corners or --clip: on the nodes of the cluster (nodes) or "
                 + "in a catalogue (earth-search, planetary-computer, cdse, earthdaily, or the address "
-                + "of a STAC API).",
+                + "of a STAC API). Repeat it for catalogues that fill the passes that those before lack.",
             valueName: "service"),
         completion: .list([SceneQuery.nodes] + SceneService.builtIn.map(\.name)))
-    var stac: String?
+    var stac: [String] = []
 
     @Flag(help: "Same as --stac earthdaily: its mosaics, or its clearest scenes where it has none.")
     var earthdaily = false
@@ -32,10 +32,10 @@ struct SearchOptions: ParsableArguments {
     /// - Throws: `RequestError` for a value that cannot be understood, or one that has no search to belong
     ///   to.
     func apply(to request: inout MosaicRequest) throws {
-        if earthdaily, let stac, stac != SceneQuery.earthDaily {
+        if earthdaily, let stac = stac.first, stac != SceneQuery.earthDaily {
             throw RequestError("--earthdaily and --stac \(stac) both choose a service; use one of them")
         }
-        let service = earthdaily ? SceneQuery.earthDaily : stac
+        let service = earthdaily ? SceneQuery.earthDaily : stac.first
         let given = filter.given
         if !request.scenes.isEmpty { try filter.apply(to: &request) }
         let isForOwn = service == nil && request.search == nil && !request.scenes.isEmpty
@@ -47,6 +47,7 @@ struct SearchOptions: ParsableArguments {
                     + "--stac earth-search")
         }
         if service != nil, let old = request.search, old.stac == service { query = old }
+        if stac.count > 1 { query.also = Array(stac.dropFirst()) }
         try filter.apply(to: &query)
         // What was found for another query is of no use for this one.
         if query != request.search { request.found = nil }
