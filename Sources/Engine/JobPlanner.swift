@@ -160,8 +160,10 @@ public struct JobPlanner {
     }
 
     private func rules(_ grid: Grid, clip: String?) throws -> RenderRules {
-        RenderRules(
-            select: request.select, mask: request.mask, maskBuffer: try maskBuffer(grid),
+        // The numbers of an own mask count as classes, those that the request names among them.
+        let mask = request.maskFile == nil ? request.mask : .automatic
+        return RenderRules(
+            select: request.select, mask: mask, maskBuffer: try maskBuffer(grid),
             clamp: request.clamp, resampling: request.resampling, averaging: request.averaging, clip: clip,
             provenance: request.provenance, guide: try GuideIndex(of: request))
     }

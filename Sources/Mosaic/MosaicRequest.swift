@@ -32,6 +32,11 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     /// One mosaic for each period that has scenes; nil: one of all scenes.
     public var each: PeriodRule?
     public var mask: MaskRule = .automatic
+    /// Path of a mask for all scenes, or with `{scene}` in place of each one's name; nil: the scenes' own
+    /// classifications.
+    public var maskFile: String?
+    /// Who made that mask; nil: its name and numbers tell.
+    public var maskKind: MaskKind?
     /// Grows every masked area by this many metres.
     public var maskBuffer: Double = 0
     /// An offset in DN that holds for all scenes and settles every conflict.
@@ -63,6 +68,14 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
 
     /// The path of the fields; nil without any, and when they are written in the request itself.
     public var fieldsPath: String? { fields?.hasPrefix("{") == true ? nil : fields }
+
+    /// The file or folder that must be there for an absolute `maskFile`; nil for others.
+    public var maskPath: String? {
+        guard let maskFile, maskFile.hasPrefix("/") else { return nil }
+        let parts = maskFile.split(separator: "/", omittingEmptySubsequences: false)
+        let plain = parts.prefix { !$0.contains("{scene}") }
+        return plain.count <= 1 ? "/" : plain.joined(separator: "/")
+    }
 }
 
 /// `NAME=EXPR` of `expressions`.
@@ -76,7 +89,7 @@ public struct NamedExpression: Codable, Hashable, Sendable {
     }
 }
 
-/// Which SCL classes hide a pixel.
+/// Which SCL classes hide a pixel, or which numbers of the request's own mask.
 public enum MaskRule: Codable, Hashable, Sendable {
     /// The default classes where a scene has SCL; NDSI never masks snow.
     case automatic
@@ -95,6 +108,8 @@ public enum AveragingRule: String, Codable, CaseIterable, Sendable {
     case samples
     /// The coarser resolutions that a JPEG 2000 holds.
     case wavelet
+    /// These, and the overviews that a GeoTIFF holds.
+    case overviews
 }
 
 /// What a task that cannot be made does to the job.

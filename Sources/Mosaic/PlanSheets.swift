@@ -47,7 +47,7 @@ extension MosaicPlan {
         guard !touching.isEmpty else { throw PlanError("no scene touches the sheet") }
         var rules = rules
         if part.scale > 1 {
-            rules.averaging = .wavelet
+            rules.averaging = .overviews
             rules.maskBuffer /= scale
         }
         let scenes = touching.map { self.scenes[$0] }
@@ -57,8 +57,10 @@ extension MosaicPlan {
             periods: try rule.map { try MosaicPeriod.all(of: scenes, each: $0, indices: indices.count) })
     }
 
-    /// How many pixels of the mosaic make a side of one of its overview.
+    /// How many pixels of the mosaic make a side of one of its overview: a power of two, as files hold them.
     public var overviewScale: Int {
-        max(1, (max(grid.columns, grid.rows) + SheetPart.overviewSide - 1) / SheetPart.overviewSide)
+        var scale = 1
+        while max(grid.columns, grid.rows) > scale * SheetPart.overviewSide { scale *= 2 }
+        return scale
     }
 }

@@ -11,6 +11,8 @@ extension MosaicRequest {
         case clip, fields
         case fieldID = "field_id"
         case select, each, mask
+        case maskFile = "mask_file"
+        case maskKind = "mask_kind"
         case maskBuffer = "mask_buffer"
         case offset, clamp, resampling, averaging, crs, resolution, colormap, range, png, overlay, provenance
         case onError = "on_error"
@@ -43,6 +45,8 @@ extension MosaicRequest {
         select = try keys.choice(.select) ?? select
         each = try keys.choice(.each)
         mask = try keys.decodeIfPresent(MaskRule.self, forKey: .mask) ?? mask
+        maskFile = try keys.decodeIfPresent(String.self, forKey: .maskFile)
+        maskKind = try keys.choice(.maskKind)
         maskBuffer = try keys.decodeIfPresent(Double.self, forKey: .maskBuffer) ?? maskBuffer
         offset = try keys.decodeIfPresent(Double.self, forKey: .offset)
         clamp = try keys.choice(.clamp) ?? clamp
@@ -119,7 +123,7 @@ extension MaskRule {
                     "invalid mask \(RequestError.quoted(text)): use auto, none, or SCL classes "
                         + "separated by commas, such as 3,8,9,10")
             }
-            try Self.check(classes)
+            try Self.check(classes, areNumbers: true)
             self = .classes(classes)
         }
     }

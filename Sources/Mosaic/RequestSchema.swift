@@ -65,13 +65,13 @@ public enum RequestSchema {
         case .mask:
             """
             {"anyOf": [{"enum": ["auto", "none"]}, {"type": "array", "minItems": 1, "uniqueItems": true, \
-            "items": {"type": "integer", "minimum": 0, "maximum": \(CloudMask.namableClasses.upperBound)}}, \
+            "items": {"type": "integer", "minimum": 0, "maximum": 65535}}, \
             {"type": "string", "pattern": "^[0-9]+(, *[0-9]+)*$"}]}
             """
-        case .maskBuffer:
-            #"{"type": "number", "minimum": 0, "maximum": 10000, "description": "Metres"}"#
-        case .offset:
-            #"{"type": ["number", "null"], "minimum": -65535, "maximum": 65535, "description": "DN"}"#
+        case .maskFile: maskFile
+        case .maskKind: maskKind
+        case .maskBuffer: maskBuffer
+        case .offset: offset
         case .clamp: choice(ClampRule.self)
         case .resampling: choice(Resampling.self)
         case .averaging: averaging
@@ -112,9 +112,26 @@ public enum RequestSchema {
         "description": "One mosaic for each period (UTC) that has scenes. \(PeriodRule.help)"}
         """
 
+    private static let maskBuffer =
+        #"{"type": "number", "minimum": 0, "maximum": 10000, "description": "Metres"}"#
+
+    private static let offset =
+        #"{"type": ["number", "null"], "minimum": -65535, "maximum": 65535, "description": "DN"}"#
+
+    private static let maskFile = """
+        {"type": ["string", "null"], "minLength": 1, "examples": ["{scene}_mask.tif"], "description": \
+        "Cloud mask to use in place of the scene classification: a file for all scenes, or a name with \
+        {scene} for one beside each. With it, mask lists the numbers to hide"}
+        """
+
+    private static let maskKind = """
+        {"enum": [\(words(MaskKind.allCases.map(\.rawValue))), null], "description": "Who made mask_file, \
+        where neither its name nor its numbers tell"}
+        """
+
     private static let averaging = """
-        {"enum": [\(words(AveragingRule.allCases.map(\.rawValue))), null], "description": "How to read JPEG \
-        2000 for pixels at least twice as large as its own"}
+        {"enum": [\(words(AveragingRule.allCases.map(\.rawValue))), null], "description": "How to read \
+        files for pixels at least twice as large as theirs"}
         """
 
     private static let sheets = """

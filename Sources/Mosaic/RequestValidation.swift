@@ -17,7 +17,7 @@ extension MosaicRequest {
         try checkFields()
         try checkNumbers()
         try checkSheets()
-        if case .classes(let classes) = mask { try MaskRule.check(classes) }
+        try checkMask()
         if let crs, crs.isEmpty || crs.utf8.count > 16384 || crs.utf8.contains(0) {
             throw RequestError(
                 "`crs` \(RequestError.quoted(crs)) is not a coordinate system; use EPSG:… or WKT")
@@ -100,6 +100,21 @@ extension MosaicRequest {
         }
     }
 
+    private func checkMask() throws {
+        if case .classes(let classes) = mask { try MaskRule.check(classes, areNumbers: maskFile != nil) }
+        guard let maskFile else {
+            guard maskKind == nil else {
+                throw RequestError("`mask_kind` is for masks of your own; set `mask_file`, too")
+            }
+            return
+        }
+        try checkAddress(maskFile, called: "mask")
+        guard mask != .none else {
+            throw RequestError(
+                "`mask` none hides nothing, so `mask_file` has no effect; leave one of them out")
+        }
+    }
+
     private func checkSheets() throws {
         try sheet?.validate()
         guard let sheets else { return }
@@ -178,12 +193,16 @@ extension Area {
 }
 
 extension MaskRule {
+    /// - Parameter areNumbers: they are those of a mask of the user's own, and no SCL classes.
     /// - Throws: `RequestError` for a list that is empty, repeats a class or names one that is no SCL class.
-    static func check(_ classes: [Int]) throws {
+    static func check(_ classes: [Int], areNumbers: Bool = false) throws {
         guard !classes.isEmpty else {
             throw RequestError("the mask has no classes; use none to mask nothing")
         }
-        for item in classes where !CloudMask.namableClasses.contains(item) {
+        for item in classes where !(areNumbers ? 0...65_535 : CloudMask.namableClasses).contains(item) {
+            guard !areNumbers else {
+                throw RequestError("`mask` \(item) is no number of a mask; use 0 to 65535")
+            }
             throw RequestError(
                 "mask class \(item) does not exist; SCL classes range from 0 to 12, and higher "
                     + "values are always masked (\(QualityFlags.meaning))")

@@ -50,6 +50,14 @@ public struct Radiometry: Codable, Hashable, Sendable {
     }
 }
 
+/// What a file holds of a band beside all of its samples.
+public enum CoarserLevels: Codable, Sendable {
+    /// Those of a JPEG 2000, without the last steps.
+    case wavelet
+    /// Of a GeoTIFF, as whoever wrote it made them.
+    case overview
+}
+
 /// One band of a scene: where its samples are and what they mean.
 public struct Band: Codable, Hashable, Sendable {
     public var file: SourceFile
@@ -66,10 +74,13 @@ public struct Band: Codable, Hashable, Sendable {
     public var companions: [SourceFile]?
     /// Of a classification: what its bits say; nil: its samples are SCL classes.
     public var flags: QualityFlags?
+    /// Of a mask that the user brought: what its numbers say.
+    public var maskNumbers: MaskNumbers?
     public var radiometry: Radiometry
-    /// Last steps that are left out of the wavelet of a JPEG 2000, each of which doubles rows and columns.
-    /// Set while a task is rendered, and nil in plans (`halved`).
+    /// How often columns and rows were halved. Set while a task is rendered, and nil in plans (`halved`).
     public var halvings: Int?
+    /// Where the samples of a `halved` band come from.
+    public var coarser: CoarserLevels?
 
     public init(
         file: SourceFile, number: Int, grid: Grid, sample: SampleType, nodata: Double?,
@@ -88,14 +99,15 @@ public struct Band: Codable, Hashable, Sendable {
     /// The files that are read for the band.
     public var files: [SourceFile] { [file] + (companions ?? []) }
 
-    /// The same band as the wavelet of its JPEG 2000 holds it, with half the columns and rows `times` times.
+    /// The same band as its file holds it with half the columns and rows `times` times.
     ///
-    /// A sample stands for the surroundings of the first one of each cell, not for the cell: hence the grid.
-    public func halved(_ times: Int) -> Band {
+    /// A sample of a wavelet stands for the surroundings of the first one of each cell, not for the cell:
+    /// hence the grid.
+    public func halved(_ times: Int, by levels: CoarserLevels) -> Band {
         var band = self
         let cell = 1 << times
-        let shift = Double(cell - 1) / 2
-        band.halvings = times
+        let shift = levels == .wavelet ? Double(cell - 1) / 2 : 0
+        (band.halvings, band.coarser) = (times, levels)
         band.grid.originX -= shift * grid.pixelWidth
         band.grid.originY += shift * grid.pixelHeight
         band.grid.pixelWidth *= Double(cell)
@@ -111,9 +123,13 @@ public struct Band: Codable, Hashable, Sendable {
         return (whole + 1 << times - 1) >> times
     }
 
-    /// How many pixels of the whole band a sample of the halved one reaches in each direction; 0 for the
-    /// whole one. Each step of the wavelet 5/3 adds two samples of its own; 9/7 has little beyond.
-    public var reach: Int { halvings.map { 2 * ((1 << $0) - 1) } ?? 0 }
+    /// How many pixels of the whole band a sample of the halved one reaches in each direction from its
+    /// middle; 0 for the whole one. Each step of the wavelet 5/3 adds two samples of its own; 9/7 has little
+    /// beyond.
+    public var reach: Int {
+        guard let halvings else { return 0 }
+        return coarser == .overview ? 1 << (halvings - 1) : 2 * ((1 << halvings) - 1)
+    }
 
     /// The samples that are no data wherever they stand, in ascending order; NaN is besides.
     public var missing: [Double] {

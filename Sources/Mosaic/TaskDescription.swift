@@ -58,7 +58,11 @@ extension MosaicPlan {
         bytes.append(rules.resampling.rawValue)
         bytes.append(rules.clip)
         bytes.append(rules.provenance)
-        if rules.averaging == .wavelet { bytes.append("means of the wavelet") }
+        switch rules.averaging {
+        case nil, .samples: break
+        case .wavelet: bytes.append("means of the wavelet")
+        case .overviews: bytes.append("means of the wavelet and overviews")
+        }
         if let guide = rules.guide {
             bytes.append("one scene for all by")
             bytes.append(guide.text)
@@ -105,6 +109,7 @@ extension MosaicPlan {
             bytes.append(companion.version)
         }
         if let flags = band.flags { bytes.append("flags are \(flags.rawValue)") }
+        if let numbers = band.maskNumbers { bytes.append("numbers are \(numbers)") }
     }
 
     /// The bands that the indices use, and the one that chooses between scenes, sorted by name.

@@ -7,6 +7,7 @@ struct SceneAssembler {
     let request: MosaicRequest
     /// Common names of the bands that the job reads; nil for all that are there.
     let needed: Set<String>?
+    var masks: OwnMasks?
 
     /// Beyond it an offset is a slip, such as DN where reflectance belongs; what `offset` takes.
     private static let mostOffset = 65_535.0
@@ -41,7 +42,9 @@ struct SceneAssembler {
         }
         for name in names { scene.bands[name] = try band(name, sources[name]!, draft, look) }
         if request.offset == nil { try look.correct(&scene, called: draft.address) }
-        if request.mask != .none {
+        if let masks {
+            scene.classification = try masks.band(of: scene, draft)
+        } else if request.mask != .none {
             guard !draft.lostClassification else {
                 throw SceneError(
                     "cannot mask clouds in scene \(draft.address.onOneLine): the classification "
@@ -220,7 +223,9 @@ struct SceneAssembler {
                 "cannot use scene \(draft.address.onOneLine): its bands differ in size: "
                     + "\(difference); restore the files or remove the scene from the job")
         }
-        guard let classification = scene.classification, let any = grids.min(by: { $0.key < $1.key }) else {
+        guard let classification = scene.classification, classification.maskNumbers == nil,
+            let any = grids.min(by: { $0.key < $1.key })
+        else {
             return
         }
         if let difference = SceneGeometry.mismatch([any.key: any.value, "the SCL": classification.grid]) {

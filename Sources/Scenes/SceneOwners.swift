@@ -19,6 +19,7 @@ public struct SceneOwners: Equatable, Sendable {
     ///   understand alike.
     public static func paths(of request: MosaicRequest) throws -> [(address: String, file: String)] {
         let listed = Set((request.found ?? []).compactMap(\.address)).subtracting(request.scenes).sorted()
+        let mask = request.maskPath.flatMap { file in request.maskFile.map { (address: $0, file: file) } }
         return try (request.scenes + [request.clipPath, request.fieldsPath].compactMap { $0 } + listed)
             .compactMap { address in
                 var path = try SourceAddress.virtualPath(address)
@@ -33,7 +34,7 @@ public struct SceneOwners: Equatable, Sendable {
                             + "relative path in another folder; give the absolute path")
                 }
                 return (address, file)
-            }
+            } + [mask].compactMap { $0 }
     }
 
     /// Where an address of the request leads: a path on a disk, or on a server as it was written.

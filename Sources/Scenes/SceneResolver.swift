@@ -53,7 +53,11 @@ public struct SceneResolver {
                 "`bands` has no effect here, because it is only for single rasters; the file "
                     + "names say which bands they are")
         }
-        let assembler = SceneAssembler(request: request, needed: needed)
+        let masks = try OwnMasks(of: request, owners, ledger)
+        if masks != nil {
+            for index in drafts.indices { drafts[index].sources[BandFileName.classification] = nil }
+        }
+        let assembler = SceneAssembler(request: request, needed: needed, masks: masks)
         var scenes: [(SceneDraft, Scene)] = []
         var guards: [RadiometryGuard] = []
         drafts = SceneDuplicates.dropped(drafts)
@@ -119,7 +123,7 @@ public struct SceneResolver {
         if drafts.isEmpty, request.found == nil, let stray = strays.first {
             throw SceneError(stray.description)
         }
-        if request.mask != .none {
+        if request.mask != .none, request.maskFile == nil {
             for index in drafts.indices { drafts[index].dropFlagsElsewhere() }
         }
         return (drafts, strays)

@@ -8,6 +8,7 @@ extension SelectionRule: ExpressibleByArgument {
 extension PeriodRule: ExpressibleByArgument {}
 extension ClampRule: ExpressibleByArgument {}
 extension AveragingRule: ExpressibleByArgument {}
+extension MaskKind: ExpressibleByArgument {}
 extension Resampling: ExpressibleByArgument {}
 extension Colormap: ExpressibleByArgument {}
 extension ErrorRule: ExpressibleByArgument {}
@@ -160,6 +161,19 @@ struct RuleOptions: ParsableArguments {
     var mask: String?
 
     @Option(
+        help: ArgumentHelp(
+            "Cloud mask to use in place of the scene classification: a file for all scenes, or a name "
+                + "such as '{scene}_mask.tif' for one beside each. With it, --mask lists the numbers to "
+                + "hide.",
+            valueName: "file"))
+    var maskFile: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Who made --mask-file, where neither its name nor its numbers tell.", valueName: "kind"))
+    var maskKind: MaskKind?
+
+    @Option(
         parsing: .unconditional,
         help: ArgumentHelp("Grow masked areas by this many metres.", valueName: "metres"))
     var maskBuffer: String?
@@ -181,8 +195,9 @@ struct RuleOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "How to read JPEG 2000 for pixels of 20 m and more: average all samples (default), "
-                + "or use the coarser wavelet levels, which is faster but slightly different.",
+            "How to read files for pixels at least twice as large as theirs: average all samples "
+                + "(default), or use the coarser levels of JPEG 2000 (wavelet), also those of GeoTIFF "
+                + "(overviews), which is faster but slightly different.",
             valueName: "rule"))
     var averaging: AveragingRule?
 
@@ -255,6 +270,8 @@ extension RuleOptions {
         request.select = select ?? request.select
         request.each = each ?? request.each
         if let mask { request.mask = try MaskRule(mask) }
+        request.maskFile = maskFile ?? request.maskFile
+        request.maskKind = maskKind ?? request.maskKind
         if let maskBuffer {
             request.maskBuffer = try ArgumentText.number(maskBuffer, option: "--mask-buffer", unit: "metres")
         }

@@ -134,6 +134,7 @@ import Testing
         request.clip = "c"
         (request.fields, request.fieldID) = ("f", "i")
         request.each = .month
+        (request.maskFile, request.maskKind) = ("m", .flags)
         request.offset = 1
         request.crs = "EPSG:4326"
         request.resolution = 1

@@ -99,6 +99,7 @@ import Testing
         request.select = .leastCloud
         request.each = .month
         request.mask = .classes([3, 8])
+        (request.maskFile, request.maskKind) = ("{scene}_mask.tif", .flags)
         request.maskBuffer = 60
         request.offset = -1000
         request.clamp = .keep
@@ -147,8 +148,8 @@ import Testing
             unreadable(#"{"indexes": ["ndvi"]}"#)
                 == "the request has an unknown key \"indexes\"; use title, indices, expressions, "
                 + "scenes, search, found, datetime, max_cloud, bands, bbox, clip, fields, field_id, select, "
-                + "each, mask, mask_buffer, offset, clamp, resampling, averaging, crs, resolution, "
-                + "colormap, range, png, overlay, provenance, on_error, sheets, sheet")
+                + "each, mask, mask_file, mask_kind, mask_buffer, offset, clamp, resampling, averaging, "
+                + "crs, resolution, colormap, range, png, overlay, provenance, on_error, sheets, sheet")
         #expect(
             unreadable(#"{"expressions": [{"name": "a", "formula": "nir", "unit": 1}]}"#)
                 == "an expression has an unknown key \"unit\"; use name, formula")

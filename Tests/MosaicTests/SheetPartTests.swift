@@ -47,7 +47,7 @@ import Testing
         #expect(whole.overviewScale == 1)
         let part = try whole.part(sheet(whole.grid.window, scale: 8), each: nil)
         #expect(part.grid.columns == 138 && part.grid.rows == 88 && part.grid.pixelWidth == 80)
-        #expect(part.rules.averaging == .wavelet && part.scenes.count == 2)
+        #expect(part.rules.averaging == .overviews && part.scenes.count == 2)
     }
 
     @Test func onlyWholeBlocksMakeSheets() {

@@ -35,6 +35,8 @@ class Options(TypedDict, total=False):
     select: str
     each: str
     mask: str | Iterable[int]
+    mask_file: str
+    mask_kind: str
     mask_buffer: float
     offset: float
     clamp: str

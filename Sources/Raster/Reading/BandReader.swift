@@ -40,7 +40,7 @@ final class BandReader {
         self.dataset = dataset
         self.band = band
         isAtServer = ServerPart.isAtServer(dataset.path)
-        handle = try dataset.band(band.number)
+        handle = try Self.handle(of: band, in: dataset)
         var hasNodata: Int32 = 0
         _ = GDALGetRasterNoDataValue(handle, &hasNodata)
         namesNodata = hasNodata != 0
@@ -72,14 +72,15 @@ final class BandReader {
                 dataset: dataset, sample: band.sample, blockWidth: Int(width), blockHeight: Int(height),
                 halvings: band.halvings ?? 0)
             : nil
-        guard band.halvings == nil || tiles != nil else {
+        guard band.halvings == nil || tiles != nil || raw != nil else {
             throw RasterError(
                 "cannot read \(dataset.shownAddress) at a lower resolution; restore the file or "
                     + "submit the job again",
                 .changed)
         }
-        blockWidth = isNatural ? band.count(of: Int(width)) : min(1024, size.columns)
-        blockHeight = isNatural ? band.count(of: Int(height)) : min(256, size.rows)
+        let isLevel = band.coarser == .overview
+        blockWidth = isNatural ? isLevel ? Int(width) : band.count(of: Int(width)) : min(1024, size.columns)
+        blockHeight = isNatural ? isLevel ? Int(height) : band.count(of: Int(height)) : min(256, size.rows)
     }
 
     /// Decodes one block. The parts of edge blocks outside the raster hold anything.
@@ -107,7 +108,9 @@ final class BandReader {
             : try decode()
         if hasFloats { return (try floats(block, window, from: pool), read) }
         if let mask { hide(where: try self.read(mask, window), window, in: block.bytes) }
-        if let times = band.halvings { spreadNothing(over: window, times, in: block.bytes) }
+        if band.coarser == .wavelet, let times = band.halvings {
+            spreadNothing(over: window, times, in: block.bytes)
+        }
         return (block, read)
     }
 
@@ -120,10 +123,41 @@ final class BandReader {
         return bytes.map { ServerPart(access: dataset.access, bytes: $0) }
     }
 
-    /// How often the band can be `halved`.
-    var halvings: Int {
+    /// How often the band can be `halved`, and by what.
+    var halvings: (times: Int, by: CoarserLevels) {
         let isUsual = band.sample == .uint16 && (band.nodata ?? 0) == 0 && [nil, .dark].contains(band.zero)
-        return isUsual ? tiles?.halvings ?? 0 : 0
+        guard isUsual, raw != nil else { return (isUsual ? tiles?.halvings ?? 0 : 0, .wavelet) }
+        // Where no value means no data, an overview mixes some into the values at the edge.
+        guard namesNodata, mask == nil else { return (0, .overview) }
+        var times = 0
+        while Self.overview(times + 1, of: handle, in: dataset) != nil { times += 1 }
+        return (times, .overview)
+    }
+
+    /// The band's own samples, or those of the overview that it stands for.
+    private static func handle(of band: Band, in dataset: Dataset) throws -> GDALRasterBandH {
+        let whole = try dataset.band(band.number)
+        guard band.coarser == .overview, let times = band.halvings else { return whole }
+        guard let found = overview(times, of: whole, in: dataset) else {
+            throw RasterError(
+                "\(dataset.shownAddress) has no overviews any more; restore the file or submit the job again",
+                .changed)
+        }
+        return found
+    }
+
+    /// The overview with half the columns and rows `times` times, if the file itself holds one.
+    private static func overview(_ times: Int, of band: GDALRasterBandH, in dataset: Dataset)
+        -> GDALRasterBandH?
+    {
+        guard GDALGetMetadataItem(dataset.handle, "OVERVIEW_FILE", "OVERVIEWS") == nil else { return nil }
+        let cell = 1 << times
+        let size = dataset.size
+        let wanted = ((size.columns + cell - 1) / cell, (size.rows + cell - 1) / cell)
+        return (0..<GDALGetOverviewCount(band)).lazy.compactMap { GDALGetOverview(band, $0) }.first {
+            (Int(GDALGetRasterBandXSize($0)), Int(GDALGetRasterBandYSize($0))) == wanted
+                && GDALGetRasterDataType($0) == GDALGetRasterDataType(band)
+        }
     }
 
     /// Makes no data of the samples of a halved band that the wavelet mixed with some.
@@ -269,7 +303,7 @@ final class BandReader {
     ///   that of a TIFF which a VRT names is damaged.
     private func checkPlaces(_ window: PixelWindow) throws {
         switch dataset.driver {
-        case "GTiff":
+        case "GTiff" where band.coarser != .overview:
             let index = try self.index ?? TiffBlockIndex(reading: dataset.path, called: dataset.address)
             self.index = index
             guard let lost = index.firstLost(in: window, band: band.number) else { return }

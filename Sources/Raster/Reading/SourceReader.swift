@@ -80,15 +80,26 @@ public final class SourceReader {
         }
     }
 
-    /// Reads `window` of a classification band as SCL classes; what no byte can hold is 255, which is none.
+    /// Reads `window` of a classification or mask as SCL classes; what no byte can hold is 255, which is no
+    /// class.
     func readClasses(
         _ band: Band, _ window: PixelWindow, into target: UnsafeMutablePointer<UInt8>, stride: Int
     ) throws {
-        guard band.sample == .uint8, band.flags == nil else {
+        guard band.sample == .uint8, band.flags == nil, band.maskNumbers == nil else {
             // Stacks of bands have one sample type for all.
             var numbers = [Float](repeating: 0, count: window.count)
             try numbers.withUnsafeMutableBufferPointer {
                 if let start = $0.baseAddress { try read(band, window, into: start, stride: window.width) }
+            }
+            if let own = band.maskNumbers {
+                let classes = (0...255).map { own.sclClass(of: Float($0)) }
+                for place in numbers.indices {
+                    let value = numbers[place]
+                    let isByte = value >= 0 && value <= 255 && value == value.rounded()
+                    target[place / window.width * stride + place % window.width] =
+                        value.isNaN ? 0 : isByte ? classes[Int(value)] : own.sclClass(of: value)
+                }
+                return
             }
             let classes = band.flags?.classes ?? (0...255).map { UInt8($0) }
             for place in numbers.indices {
@@ -145,8 +156,8 @@ public final class SourceReader {
         }
     }
 
-    /// How often a band can be `halved`: 0 for all but JPEG 2000.
-    func halvings(of band: Band) throws -> Int { try reader(of: band).halvings }
+    /// How often a band can be `halved`, and by what.
+    func halvings(of band: Band) throws -> (times: Int, by: CoarserLevels) { try reader(of: band).halvings }
 
     /// Whether blocks of a band are costly to decode.
     func isSlow(_ band: Band) throws -> Bool { try reader(of: band).isSlow }

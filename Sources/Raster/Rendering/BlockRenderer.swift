@@ -333,9 +333,9 @@ final class BlockRenderer {
                     "scene \(scene.id) has no band \(name); remove the scene, or choose another index")
             }
             let ratio = try sampler.ratio(to: band.grid)
-            let halvings = plan.rules.averaging == .wavelet && ratio > 1.9 ? try reader.halvings(of: band) : 0
             bands[name] = SampledBand(
-                band, ratio: ratio, job: plan.grid, resampling: plan.rules.resampling, halvings: halvings)
+                band, ratio: ratio, job: plan.grid, resampling: plan.rules.resampling,
+                halvings: try halvings(of: band, ratio))
             radiometry[name] = band.radiometry
         }
         let grids = try choices.all.map { choice in
@@ -351,6 +351,14 @@ final class BlockRenderer {
             bands: bands, radiometry: radiometry, grids: grids, maskReach: buffer * (ratio ?? 0))
         prepared[number] = result
         return result
+    }
+
+    /// How often a band may be halved before its samples are averaged.
+    private func halvings(of band: Band, _ ratio: Double) throws -> (times: Int, by: CoarserLevels)? {
+        let rule = plan.rules.averaging ?? .samples
+        guard rule != .samples, ratio > 1.9 else { return nil }
+        let found = try reader.halvings(of: band)
+        return found.by == .wavelet || rule == .overviews ? found : nil
     }
 
     /// Bands of a scene at the pixels of a window, by name.

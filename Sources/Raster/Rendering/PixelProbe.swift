@@ -120,7 +120,8 @@ public final class PixelProbe {
             var value: UInt8 = 0
             try reader.readClasses(band, place, into: &value, stride: 1)
             finding.classification = value
-            finding.className = CloudMask.describe(value, flags: band.flags)
+            finding.className = CloudMask.describe(
+                value, flags: band.maskNumbers == nil ? band.flags : .fmaskClasses)
         }
         return finding
     }

@@ -1,3 +1,4 @@
+import Foundation
 import Mosaic
 
 /// A scene's classification beside its bands: samples that it hides must not reach the pixels around them.
@@ -11,6 +12,8 @@ final class HiddenSamples {
     private let reach: Double
     /// Whether one was met since the last `takeMet`.
     private var met = false
+    /// To the classification's coordinate system, where that is another one than the bands'.
+    private var transform: CoordinateTransform?
 
     /// - Parameters:
     ///   - table: 256 entries, 1 for the classes that are hidden.
@@ -46,6 +49,9 @@ final class HiddenSamples {
         from reader: SourceReader, scratch: Scratch
     ) throws {
         let (own, grid) = (classification.grid, band.grid)
+        guard own.crs == grid.crs else {
+            return try blankAcross(pixels, window, stride: stride, of: band, from: reader, scratch: scratch)
+        }
         // Samples of a halved band have a part of what lies around them.
         let whole = grid.pixelWidth / Double(1 << (band.halvings ?? 0))
         let reach = self.reach + Double(band.reach) * whole / own.pixelWidth
@@ -80,6 +86,51 @@ final class HiddenSamples {
             for (column, classColumn) in columns.enumerated() where hidden[line + classColumn] != 0 {
                 samples[column] = .nan
             }
+        }
+    }
+
+    /// The same with a mask in another coordinate system than the band's.
+    private func blankAcross(
+        _ pixels: UnsafeMutablePointer<Float>, _ window: PixelWindow, stride: Int, of band: Band,
+        from reader: SourceReader, scratch: Scratch
+    ) throws {
+        let own = classification.grid
+        let transform = try transform ?? CoordinateTransform(from: band.grid.crs, to: own.crs)
+        self.transform = transform
+        var (xs, ys) = (
+            [Double](repeating: 0, count: window.count), [Double](repeating: 0, count: window.count)
+        )
+        try xs.withUnsafeMutableBufferPointer { x in
+            try ys.withUnsafeMutableBufferPointer { y in
+                guard let x = x.baseAddress, let y = y.baseAddress else { return }
+                try Coordinates(job: band.grid, source: own, transform: transform).fill(window, x, y)
+            }
+        }
+        // A halved band's samples have a part of what lies around them; a step between two tells how far.
+        let step = window.width > 1 ? hypot(xs[1] - xs[0], ys[1] - ys[0]) : 1
+        let reach =
+            self.reach + (step.isFinite ? Double(band.reach) / Double(1 << (band.halvings ?? 0)) * step : 0)
+        let halo = Int(reach.rounded(.up))
+        let places = zip(xs, ys).map { x, y -> (x: Int, y: Int)? in
+            guard x >= 0, y >= 0, x < Double(own.columns), y < Double(own.rows) else { return nil }
+            return (Int(x), Int(y))
+        }
+        let known = places.compactMap(\.self)
+        guard let left = known.map(\.x).min(), let right = known.map(\.x).max(),
+            let top = known.map(\.y).min(),
+            let bottom = known.map(\.y).max()
+        else { return }
+        let held = PixelWindow(
+            x: left - halo, y: top - halo, width: right - left + 1 + 2 * halo,
+            height: bottom - top + 1 + 2 * halo
+        ).intersection(own.window)
+        let classes = scratch.octets(.classes, atLeast: held.count)
+        try reader.readClasses(classification, held, into: classes, stride: held.width)
+        let hidden = Self.grown(classes, held, table, by: reach)
+        for (place, found) in places.enumerated() {
+            guard let found, hidden[(found.y - held.y) * held.width + found.x - held.x] != 0 else { continue }
+            met = true
+            pixels[place / window.width * stride + place % window.width] = .nan
         }
     }
 }

@@ -17,11 +17,15 @@ struct SampledBand: Sendable {
 
     /// - Parameters:
     ///   - ratio: job pixel ÷ band pixel, the smaller of the two directions.
-    ///   - halvings: how often the band may be `halved` instead.
-    init(_ whole: Band, ratio: Double, job: Grid, resampling: Resampling, halvings: Int = 0) {
+    ///   - halvings: how often the band may be `halved` instead, and by what.
+    init(
+        _ whole: Band, ratio: Double, job: Grid, resampling: Resampling,
+        halvings: (times: Int, by: CoarserLevels)? = nil
+    ) {
         let cell = resampling == .nearest ? 1 : max(1, Int((ratio + 0.05).rounded(.down)))
-        let times = min(halvings, cell.trailingZeroBitCount)
-        let (band, factor) = (times > 0 ? whole.halved(times) : whole, cell >> times)
+        let times = min(halvings?.times ?? 0, cell.trailingZeroBitCount)
+        let band = halvings.map { times > 0 ? whole.halved(times, by: $0.by) : whole } ?? whole
+        let factor = cell >> times
         self.band = band
         self.factor = factor
         let own = band.grid

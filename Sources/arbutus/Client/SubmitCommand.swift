@@ -59,6 +59,10 @@ extension MosaicRequest {
         scenes = scenes.map { Self.absolute($0, from: folder) }
         clip = clipPath.map { Self.absolute($0, from: folder) } ?? clip
         fields = fieldsPath.map { Self.absolute($0, from: folder) } ?? fields
+        // A pattern is looked up beside each scene that somebody named.
+        if let maskFile, scenes.isEmpty || !maskFile.contains("{scene}") {
+            self.maskFile = Self.absolute(maskFile, from: folder)
+        }
     }
 
     /// Takes the clip's text into the request when its file lies on this machine. The nodes then need neither

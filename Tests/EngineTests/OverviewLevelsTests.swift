@@ -1,0 +1,57 @@
+import CGDAL
+import Foundation
+import Mosaic
+import Testing
+
+@testable import Engine
+@testable import Raster
+
+/// GeoTIFFs with overviews, as catalogues have them.
+@Suite struct OverviewLevelsTests {
+    /// Writes a scene of one band of 1024 × 1024 pixels, with overviews of 2, 4 and 8 pixels.
+    private func scene(_ trial: Trial, overviews method: String) throws {
+        let hills = TinyBand(columns: 1024, rows: 1024) { x, y in
+            let noise = (x * 7919 + y * 31_337 + x * y % 4099) % 400
+            return x < 16 ? 0 : 3000 + 1500 * sin(Double(x) / 40) * cos(Double(y) / 55) + Double(noise)
+        }
+        let folder = try trial.scene("a", ["B08": hills])
+        let source = try #require(GDALOpen(folder + "/B08.tif", GA_ReadOnly))
+        let options = ["COMPRESS=DEFLATE", "PREDICTOR=2", "TILED=YES", "BLOCKXSIZE=256", "BLOCKYSIZE=256"]
+        let copy = StringList.with(options) {
+            GDALCreateCopy(GDALGetDriverByName("GTiff"), folder + "/copy.tif", source, 0, $0, nil, nil)
+        }
+        let written = try #require(copy)
+        GDALClose(source)
+        #expect(GDALSetRasterNoDataValue(GDALGetRasterBand(written, 1), 0) == CE_None)
+        #expect(GDALBuildOverviews(written, method, 3, [2, 4, 8], 0, nil, nil, nil) == CE_None)
+        GDALClose(written)
+        try FileManager.default.removeItem(atPath: folder + "/B08.tif")
+        try FileManager.default.moveItem(atPath: folder + "/copy.tif", toPath: folder + "/B08.tif")
+        trial.show("nir")
+        trial.request.offset = 0
+    }
+
+    @Test(arguments: [20.0, 40, 160]) func overviewsOfMeansGiveTheMeans(resolution: Double) throws {
+        let trial = try Trial().kept
+        try scene(trial, overviews: "AVERAGE")
+        trial.request.resolution = resolution
+        let exact = try trial.run(into: "exact").values()
+        trial.request.averaging = .overviews
+        let near = try trial.run(into: "near").values()
+        try #require(exact.count == near.count)
+        #expect(zip(exact, near).allSatisfy { $0.isNaN == $1.isNaN && ($0.isNaN || abs($0 - $1) < 0.0002) })
+    }
+
+    /// Overviews of a single sample in four, which no mean of all samples would have.
+    @Test func onlyWhoAsksForOverviewsGetsThem() throws {
+        let trial = try Trial().kept
+        try scene(trial, overviews: "NEAREST")
+        trial.request.resolution = 20
+        let exact = try trial.run(into: "exact").values()
+        trial.request.averaging = .wavelet
+        #expect(equal(try trial.run(into: "wavelet").values(), exact, tolerance: 0))
+        trial.request.averaging = .overviews
+        let near = try trial.run(into: "near").values()
+        #expect(zip(exact, near).contains { abs($0 - $1) > 0.005 })
+    }
+}
