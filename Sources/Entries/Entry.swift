@@ -28,7 +28,7 @@ public struct Entry: Equatable, Sendable {
     }
 
     /// Where it is.
-    public indirect enum Shape: Equatable, Sendable {
+    public indirect enum Shape: Hashable, Sendable {
         case point(Position)
         case line([Position])
         /// An outline, then its holes; each ends where it begins.

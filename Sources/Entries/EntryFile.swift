@@ -21,24 +21,40 @@ public enum EntryFile {
     /// The most bytes of a file.
     public static let sizeLimit = EntryLimits.bytes
 
-    /// Reads GeoJSON, CSV with coordinates, KML, KMZ or GPX; the content decides which.
+    /// Reads GeoJSON, CSV with coordinates, KML, KMZ, GPX, GeoPackage and Shapefile; the content decides.
     ///
-    /// - Parameter name: the file's name, for messages.
+    /// - Parameters:
+    ///   - name: the file's name, for messages.
+    ///   - maps: reads GeoPackages and Shapefiles.
     /// - Throws: `EntryError` with the line or the element that is wrong.
-    public static func read(_ bytes: [UInt8], name: String) throws -> ReadEntries {
+    public static func read(_ bytes: [UInt8], name: String, maps: MapReader) throws -> ReadEntries {
         let name = String(name.tidyLine.prefix(100))
         do {
             guard bytes.count <= sizeLimit else {
                 throw EntryError("it is larger than \(sizeLimit >> 20) MiB; split the file")
             }
-            return try read(bytes)
+            return try read(bytes, maps)
         } catch { throw EntryError("cannot read “\(name)”: \(error)") }
     }
 
-    private static func read(_ bytes: [UInt8]) throws -> ReadEntries {
+    private static func read(_ bytes: [UInt8], _ maps: MapReader) throws -> ReadEntries {
         if let other = foreign(bytes) { throw EntryError(other) }
+        if let files = MapFiles(bytes) { return try read([files], maps) }
         let isZip = bytes.starts(with: [0x50, 0x4B, 3, 4])
-        let file = try FileBytes(isZip ? ZipFile(bytes).kml() : bytes)
+        switch isZip ? try ZipFile(bytes).content() : .text(bytes) {
+        case .text(let text): return try readText(text)
+        case .maps(let files): return try read(files, maps)
+        }
+    }
+
+    private static func read(_ files: [MapFiles], _ maps: MapReader) throws -> ReadEntries {
+        var collector = EntryCollector()
+        for files in files { try collector.add(files, by: maps) }
+        return try collector.finished("it has no features; export a layer that has some")
+    }
+
+    private static func readText(_ bytes: [UInt8]) throws -> ReadEntries {
+        let file = try FileBytes(bytes)
         var collector = EntryCollector()
         if let warning = file.warning { collector.warn(warning) }
         switch file.text.first(where: { $0 > 0x20 }) {
@@ -64,8 +80,6 @@ public enum EntryFile {
     private static func foreign(_ bytes: [UInt8]) -> String? {
         let kinds: [(start: [UInt8], reason: String)] = [
             ([0xD0, 0xCF, 0x11, 0xE0], "it is an Excel workbook; save it as CSV"),
-            ([0x00, 0x00, 0x27, 0x0A], "it is a shapefile; export it as GeoJSON, for example in QGIS"),
-            (Array("SQLite format 3".utf8), "it is a GeoPackage or database; export it as GeoJSON"),
             ([0xFF, 0xD8, 0xFF], "it is a photo; add it to an entry"),
             ([0x89, 0x50, 0x4E, 0x47], "it is a picture; add it to an entry, or as an overlay"),
             ([0x49, 0x49, 0x2A, 0], "it is a TIFF; add it as an overlay"),

@@ -2,4 +2,6 @@
 enum EntryLimits {
     static let bytes = 128 << 20
     static let entries = 200_000
+    /// More are rarely meant.
+    static let usualEntries = 5000
 }

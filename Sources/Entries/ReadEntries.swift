@@ -25,6 +25,15 @@ struct EntryCollector {
     private var openDates: [(entry: Int, date: DateText, text: String)] = []
     private var orders: Set<DateText.Order> = []
     private var uses: [String: FieldWords.Use] = [:]
+    /// The column that names the entries, where its own name does not say so.
+    private var nameColumn: String?
+
+    /// Decides by the first rows which column names the entries.
+    mutating func chooseName(among rows: some Sequence<[Field]>) {
+        var names = NameColumn()
+        for fields in rows.prefix(NameColumn.mostRows) { names.add(fields) }
+        (nameColumn, uses) = (names.choice, [:])
+    }
 
     /// Adds a sentence, once; a file with the same fault in each row says so a few times.
     mutating func warn(_ sentence: String) {
@@ -98,14 +107,21 @@ struct EntryCollector {
 
     private mutating func take(_ text: String, _ entry: inout Entry, _ notes: inout [String], _ place: String)
     {
-        guard let date = DateText(text), let value = date.value() else {
+        guard let date = DateText(text), var value = date.value() else {
             warn(
                 "Not a date: “\(text.tidyLine.prefix(40))” (\(place)). It was added to the note; "
                     + "use 2024-07-01.")
             notes.append("date: \(text)")
             return
         }
-        if date.isWithoutZone { warn("Times without a time zone were read as UTC.") }
+        if date.isWithoutZone {
+            // Databases and spreadsheets write a day so.
+            if value.hasSuffix("T00:00:00Z") {
+                value = String(value.prefix(10))
+            } else {
+                warn("Times without a time zone were read as UTC.")
+            }
+        }
         if date.order == .unknown {
             openDates.append((entries.count, date, text))
         } else {
@@ -129,6 +145,11 @@ struct EntryCollector {
             warnings.insert("Left out: \(reasons.joined(separator: "; "))\(more)".sentence, at: 0)
         }
         if hasMore { warnings.append("There are more warnings like these.") }
+        if entries.count > EntryLimits.usualEntries {
+            warnings.insert(
+                "The file has \(entries.count) entries. If these are too many, undo the import and "
+                    + "upload a file with those that you need.", at: 0)
+        }
         return ReadEntries(entries: entries, warnings: warnings)
     }
 
@@ -168,7 +189,8 @@ struct EntryCollector {
     /// What becomes of a field; files repeat the same few names.
     private mutating func use(_ name: String) -> FieldWords.Use {
         if let known = uses[name] { return known }
-        let use = FieldWords.use(name)
+        let use =
+            name == nameColumn ? .part(FieldWords.Meaning(role: .name, rank: -1)) : FieldWords.use(name)
         if uses.count < 10_000 { uses[name] = use }
         return use
     }

@@ -56,34 +56,54 @@ extension ClusterEntries {
         return entry(id)
     }
 
-    /// Adds what a file holds. Entries that are here with other words or another shape stay beside it.
+    /// Adds what a file holds, except entries that are on the map already with the same words, date and
+    /// shape. Those with the same id and other words or another shape stay beside each other.
     ///
+    /// - Parameter again: adds all of them anew.
+    /// - Returns: what was added, and how many were there already.
     /// - Throws: `EntryRefusal` for an entry that is too large.
-    public func add(_ entries: [Entry]) throws -> [KnownEntry] {
+    public func add(_ entries: [Entry], again: Bool = false) throws -> (added: [KnownEntry], standing: Int) {
+        let known = again ? [] : contents(called: Set(entries.map(\.name)))
+        let new = entries.filter { !known.contains(Content($0)) }
+        let now = Self.now
         var records: [EntryRecord] = []
-        for entry in entries {
-            let standing = state.withLock { $0.shelf.shown(entry.id) }
-            // Files have no pictures.
-            let isHere = standing.contains { version in
-                var known = version.record.entry
-                known?.photos = []
-                known?.overlay = nil
-                return known == entry
-            }
-            if isHere { continue }
+        for var entry in new {
+            var isHere = state.withLock { $0.known[entry.id] != nil }
+            if again, isHere { (entry.id, isHere) = (UUID(), false) }
             var record = record(entry, id: entry.id, over: [])
             // The first of the file is the first of the list.
-            if standing.isEmpty { record.created -= records.count }
+            if !isHere { record.created = min(record.created, now) - records.count }
             records.append(record)
         }
         let disks = records.isEmpty ? 1 : try write(records)
         let living = Set(members())
-        return state.withLock { state in
-            entries.compactMap { entry in
-                var known = state.counted(entry.id, living)
+        let added = state.withLock { state in
+            records.compactMap { record in
+                var known = state.counted(record.id, living)
                 if let copies = known?.copies { known?.copies = max(copies, disks) }
                 return known
             }
+        }
+        return (added, entries.count - new.count)
+    }
+
+    /// What a file says of an entry. Who uploads it decides the rest.
+    private struct Content: Hashable {
+        let name: String
+        let note: String
+        let date: String?
+        let shape: Entry.Shape
+
+        init(_ entry: Entry) {
+            (name, note, date, shape) = (entry.name, entry.note, entry.date, entry.shape)
+        }
+    }
+
+    /// What is on the map with one of these names.
+    private func contents(called names: Set<String>) -> Set<Content> {
+        state.withLock { state in
+            let all = state.known.values.flatMap { [$0.version] + $0.others }.compactMap(\.record.entry)
+            return Set(all.filter { names.contains($0.name) }.map(Content.init))
         }
     }
 

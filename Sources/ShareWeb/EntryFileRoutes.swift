@@ -4,6 +4,7 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import Raster
 import ShareNode
 import Web
 
@@ -28,17 +29,28 @@ extension WebServer {
         let name = fields["name"] ?? ""
         let creator = fields["creator"].map { String($0.prefix(EntryQuery.creatorLimit)) }
         let isShared = fields["shared"].map { $0 == "true" }
+        let again = fields["again"] == "true"
         return try await editing { known in
-            var read = try EntryFile.read(bytes, name: name)
+            var read = try EntryFile.read(bytes, name: name) { files, mostFeatures in
+                let places = try PlaceFile(files, mostFeatures: mostFeatures)
+                return (places.layers, places.warnings)
+            }
             for index in read.entries.indices {
                 if let creator { read.entries[index].creator = creator }
                 if let isShared { read.entries[index].isShared = isShared }
                 let own = read.entries[index].creator
                 read.entries[index].creator = String(own.prefix(EntryQuery.creatorLimit))
             }
-            let added = try known.add(read.entries)
+            let (added, standing) = try known.add(read.entries, again: again)
+            if standing > 0 {
+                let some =
+                    standing == 1
+                    ? "1 entry is already on the map and was"
+                    : "\(standing) entries are already on the map and were"
+                read.warnings.insert("\(some) not added again.", at: 0)
+            }
             return Self.feature(
-                EntryFeature.imported(added.map(\.feature), warnings: read.warnings),
+                EntryFeature.imported(added.map(\.feature), standing: standing, warnings: read.warnings),
                 type: "application/json")
         }
     }

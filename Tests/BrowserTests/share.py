@@ -4,12 +4,14 @@
 usage: share.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
 
 Adds a point with a photo without a connection, and finds it once at the nodes after connecting; changes it by two
-people and joins their versions; imports a CSV file; puts a photo where it was taken; opens a GeoTIFF on the map.
+people and joins their versions; imports a CSV file, and a Shapefile twice; puts a photo where it was taken; opens a
+GeoTIFF on the map.
 Writes screenshots to WORK-FOLDER/shots for people to look at. Exit code 0: all of it held.
 """
 import pathlib
 import sys
 
+import geopandas
 from PIL import Image
 from playwright.sync_api import expect, sync_playwright
 
@@ -121,7 +123,7 @@ def take_back(page, node, work):
     before = node.get("/entries")["numberMatched"]
     count = lambda: node.get("/entries")["numberMatched"]
     wrong = work / "wrong.csv"
-    wrong.write_text(PLACES)
+    wrong.write_text(PLACES.replace("Hut", "Barn").replace("Spring", "Well"))
     upload(page, wrong)
     expect(page.get_by_text("wrong.csv: 2 entries added")).to_be_visible(timeout=30000)
     page.locator(".note", has_text="wrong.csv").get_by_role("button", name="Undo the import").click()
@@ -131,6 +133,28 @@ def take_back(page, node, work):
     page.get_by_role("button", name="Delete my entry listed below").click()
     page.get_by_role("button", name="Press again to delete them for everybody").click()
     until("the entry is deleted", 30, lambda: count() == before - 1)
+
+
+def take_shapefile(page, node, work):
+    """The files of a Shapefile are chosen together. The same again adds nothing until the reader wants it."""
+    shape = geopandas.GeoDataFrame(
+        {"nr": [1, 2], "Standort": ["Grüner See", "Ötscher"]},
+        geometry=geopandas.points_from_xy([15.05, 15.2], [47.54, 47.86]), crs="EPSG:4326")
+    shape.to_crs("EPSG:31287").to_file(work / "seen.shp", encoding="CP1252")
+    files = [work / f"seen.{ending}" for ending in ("cpg", "dbf", "prj", "shp", "shx")]
+    before = node.get("/entries")["numberMatched"]
+    upload(page, *files)
+    expect(page.get_by_text("seen.shp: 2 entries added")).to_be_visible(timeout=30000)
+    new = node.get("/entries")["features"][:2]
+    assert [entry["properties"]["name"] for entry in new] == ["Grüner See", "Ötscher"], new
+    assert [round(degrees, 5) for degrees in new[0]["geometry"]["coordinates"]] == [15.05, 47.54], new
+    page.get_by_role("button", name="Close").last.click()
+    upload(page, *files)
+    expect(page.get_by_text("seen.shp was imported before")).to_be_visible(timeout=30000)
+    assert node.get("/entries")["numberMatched"] == before + 2, "the second import added entries"
+    page.get_by_role("button", name="Import it again").click()
+    expect(page.get_by_text("seen.shp: 2 entries added")).to_be_visible(timeout=30000)
+    assert node.get("/entries")["numberMatched"] == before + 4, "the reader's wish was not heard"
 
 
 def open_overlay(page, raster):
@@ -164,6 +188,7 @@ def play(browser, nodes, raster, work):
     shoot(first, shots, "share")
     assert nodes[1].get("/entries")["numberMatched"] == 5, "the other node has other entries"
     take_back(first, nodes[0], work)
+    take_shapefile(first, nodes[0], work)
     problems = first.problems + second.problems
     assert not problems, f"the browser complains: {problems[:5]}"
 

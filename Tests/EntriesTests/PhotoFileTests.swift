@@ -55,7 +55,11 @@ import Testing
         let again = try PhotoFile.cleaned(turned.bytes, keepingPlace: true)
         #expect(again == turned && holds(turned.bytes, "Exif"))
 
+        exif.time = "2024:07:01 09:30:00"
+        #expect(ExifBlock(try #require(exif.bytes)[...]).time == exif.time)
+        #expect(!holds(try PhotoFile.cleaned(Self.jpeg(exif), keepingPlace: false).bytes, "2024"))
         let placed = try PhotoFile.cleaned(Self.jpeg(exif), keepingPlace: true)
+        #expect(holds(placed.bytes, "2024:07:01 09:30:00"))
         let place = try #require(placed.place)
         #expect(abs(place.longitude + 15.4395) < 1e-7 && abs(place.latitude - 47.0707) < 1e-7)
         #expect(
@@ -82,7 +86,7 @@ import Testing
         let photo = try PhotoFile.cleaned(
             Self.joined(PngPhoto.signature, header, secrets, pixels, Self.text("secret")), keepingPlace: false
         )
-        exif.place = nil
+        exif = exif.withoutOrigin
         let clean = Self.joined(PngPhoto.signature, header, Self.chunk("eXIf", exif.bytes ?? []), pixels)
         #expect(photo.bytes == clean)
         #expect(photo.type == "image/png" && photo.width == 30 && photo.height == 40)

@@ -6,6 +6,17 @@ struct ZipFile {
         var packedSize: Int
         /// Where the file begins in the archive.
         var start: Int
+
+        /// The name without its folders; some programs separate them as Windows does.
+        var fileName: Substring {
+            name[(name.lastIndex { "/\\".contains($0) }.map(name.index(after:)) ?? name.startIndex)...]
+        }
+        /// What stands behind the last dot, in small letters.
+        var ending: String {
+            fileName.contains(".") ? fileName.split(separator: ".").last?.lowercased() ?? "" : ""
+        }
+        /// The path without the ending, in small letters: Shapefiles come as `A.shp` with `a.DBF`.
+        var stem: String { String(name.lowercased().dropLast(ending.count + 1)) }
     }
 
     private let bytes: [UInt8]
@@ -37,24 +48,52 @@ struct ZipFile {
         return (0..<size).reduce(0) { $0 | Int(bytes[place + $1]) << (8 * $1) }
     }
 
-    /// The first file with entries; in a KMZ its KML.
-    func kml() throws -> [UInt8] {
-        let files = items.filter { !$0.name.hasPrefix("__MACOSX") }
-        for ending in [".kml", ".gpx", ".geojson", ".json", ".csv"] {
-            if let item = files.first(where: { $0.name.lowercased().hasSuffix(ending) }) {
-                return try unpack(item)
+    /// What of an archive is read.
+    enum Content {
+        /// A file of text.
+        case text([UInt8])
+        /// Shapefiles and GeoPackages, each with the files that belong to it.
+        case maps([MapFiles])
+    }
+
+    /// The first file with entries, in a KMZ its KML; or all Shapefiles and GeoPackages.
+    func content() throws -> Content {
+        // A Mac adds files about files.
+        let files = items.filter { !$0.name.hasPrefix("__MACOSX") && !$0.fileName.hasPrefix("._") }
+        func first(_ endings: [String]) throws -> Content? {
+            for ending in endings {
+                if let item = files.first(where: { $0.ending == ending }) { return .text(try unpack(item)) }
             }
+            return nil
         }
+        if let text = try first(["kml"]) { return text }
+        let maps = try self.maps(files)
+        if !maps.isEmpty { return .maps(maps) }
+        if let text = try first(["gpx", "geojson", "json", "csv"]) { return text }
         if files.contains(where: { $0.name == "xl/workbook.xml" }) {
             throw EntryError("it is an Excel workbook; save it as CSV")
         }
-        if files.contains(where: { $0.name.lowercased().hasSuffix(".shp") }) {
-            throw EntryError("it is a shapefile; export it as GeoJSON, for example in QGIS")
-        }
-        throw EntryError("the archive has no KML, GPX, GeoJSON or CSV file")
+        throw EntryError("the archive has no Shapefile, GeoPackage, KML, GPX, GeoJSON or CSV file")
     }
 
-    private func unpack(_ item: Item) throws -> [UInt8] {
+    private func maps(_ files: [Item]) throws -> [MapFiles] {
+        var room = EntryLimits.bytes
+        func unpacked(_ item: Item) throws -> [UInt8] {
+            let bytes = try unpack(item, limit: room)
+            room -= bytes.count
+            return bytes
+        }
+        return try files.filter { ["shp", "gpkg"].contains($0.ending) }.map { main in
+            guard main.ending == "shp" else { return ["gpkg": try unpacked(main)] }
+            var parts: MapFiles = [:]
+            for item in files where item.stem == main.stem && MapFiles.shapeParts.contains(item.ending) {
+                parts[item.ending] = try unpacked(item)
+            }
+            return parts
+        }
+    }
+
+    private func unpack(_ item: Item, limit: Int = EntryLimits.bytes) throws -> [UInt8] {
         guard let nameSize = number(item.start + 26, 2), let extra = number(item.start + 28, 2) else {
             throw EntryError("the archive is damaged or incomplete")
         }
@@ -64,7 +103,7 @@ struct ZipFile {
         }
         switch item.method {
         case 0: return Array(packed)
-        case 8: return try ZipInflater.unpack(Array(packed), limit: EntryLimits.bytes)
+        case 8: return try ZipInflater.unpack(Array(packed), limit: limit)
         default: throw EntryError("the archive uses an unsupported compression method; unpack it first")
         }
     }

@@ -16,7 +16,7 @@ public struct EntryDraft: Equatable, Sendable {
     public var overlay: Attachment?
     /// Two opposite corners of an overlay that does not say where it lies.
     public var corners: [Entry.Position]?
-    /// Photos keep the place where they were taken.
+    /// Photos keep where and when they were taken.
     public var keepsPlace: Bool
 
     /// An uploaded file.

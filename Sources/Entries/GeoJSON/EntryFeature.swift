@@ -38,12 +38,16 @@ public struct EntryFeature: Equatable, Sendable {
         return text
     }
 
-    /// The answer to an import: `{"entries":[…],"warnings":[…]}`.
-    public static func imported(_ features: [EntryFeature], warnings: [String]) -> [UInt8] {
+    /// The answer to an import: `{"entries":[…],"standing":0,"warnings":[…]}`.
+    ///
+    /// - Parameter standing: entries of the file that were on the map already and were not added.
+    public static func imported(
+        _ features: [EntryFeature], standing: Int = 0, warnings: [String]
+    ) -> [UInt8] {
         var text: [UInt8] = []
         text.write(#"{"entries":"#)
         text.list(features) { $0.write($1) }
-        text.write(#","warnings":"#)
+        text.write(#","standing":\#(standing),"warnings":"#)
         text.list(warnings) { $0.write(json: $1) }
         text.write("}")
         return text

@@ -42,6 +42,9 @@ enum GeoJSONReader {
         guard let features = json["features"]?.array ?? json.array else {
             return try readFeature(json, at: "the feature", plane, &collector)
         }
+        // Warnings come from the second reading.
+        var unheard = collector
+        collector.chooseName(among: features.lazy.map { fields($0, &unheard) })
         for (index, feature) in features.enumerated() {
             try readFeature(feature, at: "feature \(index + 1)", plane, &collector)
         }

@@ -14,7 +14,7 @@ struct JpegPhoto {
         while try segment() { continue }
         guard let size, size.width > 0, size.height > 0 else { throw PhotoFile.damaged("it has no picture") }
         var kept = exif ?? ExifBlock()
-        if !keepingPlace { kept.place = nil }
+        if !keepingPlace { kept = kept.withoutOrigin }
         var result: [UInt8] = [0xFF, 0xD8]
         if let density { result.append(segment: 0xE0, density[...]) }
         if let block = kept.bytes { result.append(segment: 0xE1, (Array("Exif\0\0".utf8) + block)[...]) }

@@ -16,7 +16,7 @@ public struct CleanPhoto: Equatable, Sendable {
 public enum PhotoFile {
     /// The photo without its metadata, nor what stands behind its end.
     ///
-    /// - Parameter keepingPlace: leaves the place where it was taken in it.
+    /// - Parameter keepingPlace: leaves in it where and when it was taken.
     /// - Throws: `EntryError` for damaged photos and other files.
     public static func cleaned(_ bytes: [UInt8], keepingPlace: Bool) throws -> CleanPhoto {
         if bytes.starts(with: [0xFF, 0xD8]) {

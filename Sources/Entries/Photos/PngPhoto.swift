@@ -23,7 +23,7 @@ struct PngPhoto {
         let width = size[..<4].reduce(0) { $0 << 8 | $1 }
         let height = size[4...].reduce(0) { $0 << 8 | $1 }
         guard width > 0, height > 0 else { throw PhotoFile.damaged("it has no picture") }
-        if !keepingPlace { exif.place = nil }
+        if !keepingPlace { exif = exif.withoutOrigin }
         var result = Self.signature
         result.append(chunk: "IHDR", header[...])
         if let block = exif.bytes { result.append(chunk: "eXIf", block[...]) }

@@ -1,3 +1,5 @@
+import Mosaic
+
 /// A table's column names, and how its cells are separated.
 struct TableHeader {
     private(set) var names: [String]
@@ -43,6 +45,16 @@ struct TableHeader {
     private init(_ names: [String], _ place: PlaceColumns, _ rows: TableRows, isByCommas: Bool) {
         (self.names, self.place, self.rows, self.isByCommas) = (names, place, rows, isByCommas)
         others = names.indices.filter { !place.indices.contains($0) && !PlaceColumns.isGeometry(names[$0]) }
+    }
+
+    /// The cells of the first rows, as far as they can be read.
+    func firstRows(_ count: Int) -> [[String]] {
+        var rows = rows
+        var found: [[String]] = []
+        while found.count < count, case .success(let row?) = Result(catching: { try rows.next() }) {
+            if !row.isEmpty, row.cells.count <= names.count { found.append(row.cells.map(CellText.plain)) }
+        }
+        return found
     }
 
     /// What a row says besides its place.

@@ -26,8 +26,43 @@ enum FieldWords {
     /// What becomes of a field with this name.
     static func use(_ word: String) -> Use {
         let key = key(word)
-        return meanings[key].map(Use.part) ?? (styles.contains(key) ? .style : .other)
+        if let meaning = meanings[key] ?? cutOff[key] { return .part(meaning) }
+        return styles.contains(key) ? .style : .other
     }
+
+    /// How well a column may name entries, by what it is called.
+    enum NameKind {
+        case name
+        /// `NAME_1`, `name_en`, `Stationsname`.
+        case likeName
+        /// Where or what something is; several entries may share it.
+        case place
+        case id
+        case other
+        /// It is the date, the note, or how something is drawn.
+        case never
+    }
+
+    static func nameKind(_ word: String) -> NameKind {
+        switch use(word) {
+        case .part(let meaning) where meaning.role == .name:
+            return meaning.rank < names.count ? .name : .place
+        case .part(let meaning) where meaning.role == .id: return .id
+        case .part, .style: return .never
+        case .other: break
+        }
+        let key = key(word)
+        let stem = String(key.reversed().drop(while: \.isNumber).reversed())
+        let isNamed =
+            nameStems.contains { stem.hasPrefix($0) || stem.hasSuffix($0) }
+            && !["file", "layer", "folder", "user"].contains { stem.hasPrefix($0) }
+        if isNamed { return .likeName }
+        let isID = idEnds.contains { stem.hasSuffix($0) } || stem.hasPrefix("gid")
+        return isID ? .id : .other
+    }
+
+    private static let nameStems = ["name", "label", "titel", "title", "bezeichn", "nombre"]
+    private static let idEnds = ["id", "code", "nr", "nummer", "number", "no", "num", "key"]
 
     private static let meanings: [String: Meaning] = {
         var meanings: [String: Meaning] = [:]
@@ -39,12 +74,25 @@ enum FieldWords {
         return meanings
     }()
 
+    /// Words of more than ten letters as Shapefiles cut them off.
+    private static let cutOff: [String: Meaning] = {
+        let long = meanings.filter { (11...12).contains($0.key.count) }
+        return Dictionary(long.map { (String($0.key.prefix(10)), $0.value) }) { one, other in
+            one.rank < other.rank ? one : other
+        }
+    }()
+
+    private static let names = [
+        "name", "title", "label", "titel", "bezeichnung", "nom", "nombre", "nome", "naam", "navn", "namn",
+        "nazwa", "sitename", "placename", "pointname", "waypoint", "standort",
+    ]
+
     private static let words: [(Role, String)] = [
         (.id, "id uuid guid globalid entryid"),
         (
             .name,
-            "name title label titel bezeichnung nom nombre nome sitename placename pointname waypoint "
-                + "commonname scientificname species site place ort placeguess location"
+            names.joined(separator: " ")
+                + " commonname scientificname species site place ort placeguess location"
         ),
         (
             .note,

@@ -20,7 +20,7 @@ struct FileBytes {
         // A few zeros come from programs that fill up texts with them.
         let start = bytes.prefix(4096)
         guard start.count(where: { $0 == 0 }) * 50 <= start.count else {
-            throw EntryError("it is not a text file; use GeoJSON, CSV, KML, KMZ or GPX")
+            throw EntryError("it has an unknown format; use GeoPackage, Shapefile, GeoJSON, CSV, KML or GPX")
         }
         let isMarked = bytes.starts(with: [0xEF, 0xBB, 0xBF])
         let declared = isMarked ? nil : Self.declaration(bytes)

@@ -26,14 +26,7 @@ final class VectorFile {
     /// - Throws: `RasterError` when GDAL takes it for something else.
     init(geoJSON text: String, for option: String = "clip") throws {
         let name = "/vsimem/clip-\(UUID().uuidString).geojson"
-        let bytes = Array(text.utf8)
-        let copied = bytes.withUnsafeBufferPointer { source -> Bool in
-            // GDAL owns and frees the copy.
-            guard let start = source.baseAddress, let copy = VSIMalloc(source.count) else { return false }
-            memcpy(copy, start, source.count)
-            return GDALFileTaking(copy, source.count, name).map { GDALFileClose($0) == 0 } ?? false
-        }
-        let opened = copied ? Self.open(name, drivers: ["GeoJSON"]) : nil
+        let opened = Self.copy(Array(text.utf8), to: name) ? Self.open(name, drivers: ["GeoJSON"]) : nil
         guard let opened, let handle = opened.handle else {
             VSIUnlink(name)
             throw RasterError(
@@ -60,6 +53,15 @@ final class VectorFile {
         (self.handle, name, complaints) = (handle, nil, opened.complaints)
     }
 
+    /// Opens a file that somebody gave as one kind of file and as nothing else.
+    ///
+    /// - Throws: `RasterError` with GDAL's reason.
+    init(_ path: String, driver: String, options: [String]) throws {
+        let opened = Self.open(path, drivers: [driver], options: options)
+        guard let handle = opened.handle else { throw Self.damaged(opened.complaints.last ?? "") }
+        (self.handle, name, complaints) = (handle, nil, opened.complaints)
+    }
+
     deinit {
         GDALClose(handle)
         if let name { VSIUnlink(name) }
@@ -71,12 +73,24 @@ final class VectorFile {
         return driver?.hasSuffix("KML") == true
     }
 
-    private static func open(_ path: String, drivers: [String]) -> (
+    private static func open(_ path: String, drivers: [String], options: [String] = []) -> (
         handle: GDALDatasetH?, complaints: [String]
     ) {
         let flags = UInt32(GDAL_OF_VECTOR) | UInt32(GDAL_OF_READONLY) | UInt32(GDAL_OF_VERBOSE_ERROR)
         return collecting {
-            StringList.withConstant(drivers) { GDALOpenEx(path, flags, $0, nil, nil) }
+            StringList.withConstant(drivers) { drivers in
+                StringList.withConstant(options) { GDALOpenEx(path, flags, drivers, $0, nil) }
+            }
+        }
+    }
+
+    /// Has GDAL see bytes as a file in memory; whoever calls unlinks it.
+    static func copy(_ bytes: [UInt8], to name: String) -> Bool {
+        bytes.withUnsafeBufferPointer { source -> Bool in
+            // GDAL owns and frees the copy.
+            guard let start = source.baseAddress, let copy = VSIMalloc(source.count) else { return false }
+            memcpy(copy, start, source.count)
+            return GDALFileTaking(copy, source.count, name).map { GDALFileClose($0) == 0 } ?? false
         }
     }
 
@@ -132,6 +146,20 @@ final class VectorFile {
     }
 
     // MARK: Complaints
+
+    static func damaged(_ complaint: String) -> RasterError {
+        // Other databases of SQLite, and GeoPackages that hold pictures alone.
+        guard !complaint.saysUnknownFormat, !complaint.contains("required GeoPackage tables") else {
+            return RasterError("it has no layer with points, lines or polygons; export one as a GeoPackage")
+        }
+        return RasterError("it is damaged or incomplete (\(reason(complaint))); export it again")
+    }
+
+    /// GDAL's words without the name of a file in memory.
+    static func reason(_ complaint: String) -> String {
+        let text = complaint.replacing(/\/vsimem\/[^\s\/]+\/places/, with: "the file").asReason
+        return text.isEmpty ? "GDAL gave no reason" : text
+    }
 
     /// All that GDAL reports while `body` runs: of several errors it remembers the last.
     static func collecting<T>(_ body: () -> T) -> (T, [String]) {

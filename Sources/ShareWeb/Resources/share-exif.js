@@ -1,4 +1,5 @@
-// Where and when a photo was taken, as its camera wrote it into the JPEG (Exif 2.3). The stored photo loses both.
+// Where and when a photo was taken, as its camera wrote it into the JPEG (Exif 2.3). The stored photo loses
+// both unless its owner keeps them.
 
 /** Bytes from the start in which cameras write this. */
 const most = 2 ** 18;

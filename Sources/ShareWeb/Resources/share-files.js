@@ -1,6 +1,7 @@
 // Files that somebody chose or dropped: overlays, entries and photos, each by its kind.
 import { originOf } from './share-exif.js';
 import { keepFile } from './share-photos.js';
+import { joinShapefiles } from './share-shapefile.js';
 import { newID } from './share-store.js';
 
 const kindsByEnding = {
@@ -16,6 +17,11 @@ const kindsByEnding = {
   kml: 'entries',
   kmz: 'entries',
   gpx: 'entries',
+  gpkg: 'entries',
+  shp: 'entries',
+  zip: 'entries',
+  'gpkg-wal': 'open',
+  'gpkg-shm': 'open',
 };
 
 /** An entry that is not saved yet. */
@@ -33,20 +39,22 @@ const titleOf = ({ name }) => name.replace(/\.[^.]+$/, '');
 
 /**
  * Starts what each file needs.
- * @param {File[]} files
+ * @param {File[]} chosen
  * @param {{ creator: string, shared: boolean }} owner
  * @param {{ save: (feature: object) => Promise<void>, edit: (feature: object) => void, middle: () => object,
  *   askForBox: (text: string, take: (geometry: object) => void) => void }} page
  * @returns {Promise<string>} which files could not be taken, and why; empty when all were
  */
-export async function takeFiles(files, owner, page) {
-  const problems = [];
+export async function takeFiles(chosen, owner, page) {
+  const { files, problems } = await joinShapefiles(chosen);
   const photos = [];
   const origins = [];
   for (const file of files) {
     const kind = kindsByEnding[file.name.split('.').pop().toLowerCase()];
     if (!kind) problems.push(`${file.name} has an unknown format.`);
-    else if (!file.size) problems.push(`${file.name} is empty.`);
+    else if (kind === 'open') {
+      problems.push(`${file.name}: another program has the file open. Close it there, and upload it again.`);
+    } else if (!file.size) problems.push(`${file.name} is empty.`);
     else if (kind === 'entries') await keepFile(file, 'import', owner);
     else if (kind === 'photo') {
       origins.push(await originOf(file));

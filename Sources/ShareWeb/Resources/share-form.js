@@ -41,6 +41,8 @@ export class EntryForm {
     this.feature.properties.photos ??= [];
     this.problem = h('p', { class: 'error', role: 'alert' });
     this.photos = h('div', {});
+    const { keepPlace } = this.feature.properties;
+    this.keeping = check('Keep place and date in the photo files', 'keepPlace', keepPlace);
     const { geometry } = this.feature;
     this.place = new PlaceFields(this.isMovable ? geometry : null, () => this.#type());
     this.element = this.#build();
@@ -74,7 +76,7 @@ export class EntryForm {
   }
 
   #build() {
-    const { name, note, date, creator, shared, keepPlace } = this.feature.properties;
+    const { name, note, date, creator, shared } = this.feature.properties;
     const isNew = !this.versions.length;
     const kind = titles[kindOf(this.feature)];
     const isArea = isNew && kind === 'area';
@@ -117,7 +119,7 @@ export class EntryForm {
         picker('Take a photo', { capture: 'environment' }),
         picker('Add photos', { multiple: true }),
       ),
-      check('Keep location and device data in the photos', 'keepPlace', keepPlace),
+      this.keeping,
       check('Share with the team', 'shared', shared),
       isNew &&
         field('Your name', 'creator', {
@@ -167,6 +169,8 @@ export class EntryForm {
 
   #showPhotos() {
     const { properties } = this.feature;
+    // What the node has already is as it was uploaded.
+    this.keeping.hidden = !properties.photos.some(({ upload }) => upload);
     fill(
       this.photos,
       properties.photos.length > 0 &&

@@ -3,7 +3,8 @@ import { h, icon } from './dom.js';
 import { kinds } from './share-list.js';
 
 /** What can be uploaded, for the browser's dialog. */
-const fileTypes = '.tif,.tiff,.png,.jpg,.jpeg,.geojson,.json,.csv,.txt,.kml,.kmz,.gpx';
+const fileTypes =
+  '.tif,.tiff,.png,.jpg,.jpeg,.geojson,.json,.csv,.txt,.kml,.kmz,.gpx,.gpkg,.zip,.shp,.shx,.dbf,.prj,.cpg';
 const formats = { geojson: 'GeoJSON', csv: 'CSV', kml: 'KML', gpx: 'GPX' };
 
 const button = (text, properties) => h('button', { type: 'button', ...properties }, text);
@@ -59,8 +60,8 @@ function fileFields(parts) {
       h(
         'p',
         { class: 'small soft' },
-        'GeoTIFF and PNG become overlays; GeoJSON, CSV with coordinates, KML and GPX become entries; ',
-        'JPEG photos become points.',
+        'GeoPackage, Shapefile, GeoJSON, CSV with coordinates, KML and GPX become entries; GeoTIFF and PNG ',
+        'become overlays; JPEG photos become points. Select all files of a Shapefile together.',
       ),
       parts.fileProblem,
       h('h3', { class: 'small' }, 'Download the entries listed below'),

@@ -47,17 +47,24 @@ export function waitingView(element, open) {
 
 /**
  * What an imported file gave.
- * @param {{ name: string, entries: object[], warnings: string[] }} report
+ * @param {{ name: string, entries: object[], standing?: number, warnings: string[],
+ *   again: () => void }} report
  */
-export function newsOf({ name, entries, warnings }) {
+export function newsOf({ name, entries, standing, warnings, again }) {
+  const isKnown = standing > 0 && !entries.length;
+  const count = `${entries.length} ${entries.length === 1 ? 'entry' : 'entries'} added`;
   const undo = async () => {
     element.remove();
     for (const feature of entries) await outbox.remove(feature, versionsOf(feature));
   };
+  const repeat = () => {
+    element.remove();
+    again();
+  };
   const element = h(
     'section',
     { class: warnings.length ? 'note' : 'note good' },
-    h('b', {}, `${name}: ${entries.length} ${entries.length === 1 ? 'entry' : 'entries'} added`),
+    h('b', {}, isKnown ? `${name} was imported before` : `${name}: ${count}`),
     warnings.length > 0 &&
       h(
         'ul',
@@ -70,6 +77,7 @@ export function newsOf({ name, entries, warnings }) {
       { class: 'row' },
       h('button', { type: 'button', onclick: () => element.remove() }, 'Close'),
       entries.length > 0 && h('button', { type: 'button', class: 'quiet', onclick: undo }, 'Undo the import'),
+      isKnown && h('button', { type: 'button', onclick: repeat }, 'Import it again'),
     ),
   );
   return element;

@@ -10,7 +10,7 @@ const passing = new Set([0, 401, 408, 429, 502, 503, 504]);
 const retryAfter = 15000;
 const day = 86400000;
 const unclear =
-  'The connection was lost during the import. Check which entries arrived before you try again.';
+  'The connection was lost during the import. Try again: entries that arrived are not added twice.';
 /** Tells the other pages of the web UI that something waits. */
 const waitingKey = 'arbutus.waiting';
 
@@ -261,16 +261,18 @@ class Outbox extends EventTarget {
     );
   }
 
-  /** The same import sent twice adds its entries twice: after a lost answer the reader decides. */
+  /** After a lost answer the reader decides: nodes of older versions add the same entries twice. */
   async #import(file) {
     await ask('/share');
     let problem = unclear;
     if (!file.isTried) {
       await this.#files.put(Object.assign(file, { isTried: true }));
       try {
-        const answer = await sendImport(file, this.#whole(file.key));
+        const blob = this.#whole(file.key);
+        const answer = await sendImport(file, blob);
         await this.#drop(file.key);
-        this.dispatchEvent(new CustomEvent('imported', { detail: { name: file.name, ...answer } }));
+        const again = () => this.add({ ...file, again: true, isTried: false, time: Date.now() }, blob);
+        this.dispatchEvent(new CustomEvent('imported', { detail: { name: file.name, again, ...answer } }));
         return;
       } catch (error) {
         if (error.status) problem = error.message;

@@ -86,12 +86,15 @@ export async function sendChange(change, upload) {
 
 /**
  * Has the node read a file of entries.
- * @param {import('./share-upload.js').Transfer & { creator: string, shared: boolean }} transfer
+ * @param {import('./share-upload.js').Transfer & { creator: string, shared: boolean }} transfer with `again`,
+ *   entries that are on the map already are added, too
  * @param {Blob} blob
- * @returns {Promise<{ entries: object[], warnings: string[] }>}
+ * @returns {Promise<{ entries: object[], standing?: number, warnings: string[] }>} `standing`: how many were
+ *   there and were not added
  */
-export function sendImport({ name, creator, shared }, blob) {
+export function sendImport({ name, creator, shared, again }, blob) {
   const query = new URLSearchParams({ name, creator, shared: String(shared) });
+  if (again) query.set('again', 'true');
   return ask(`/entries/import?${query}`, {
     method: 'POST',
     body: blob,

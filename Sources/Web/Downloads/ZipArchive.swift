@@ -1,14 +1,17 @@
-import Foundation
+package import Foundation
 
 /// The frame of a ZIP archive whose files are stored as they are: what stands before, between and behind
 /// their bytes (PKWARE's APPNOTE.TXT 6.3.10).
 ///
 /// Its length is known before any file is read. The CRC-32 of a file follows it, so that files are read once.
-struct ZipArchive: Sendable {
+package struct ZipArchive: Sendable {
     /// One file of the archive.
-    struct File: Sendable {
+    package struct File: Sendable {
         let name: String
         let bytes: Int
+
+        /// A file of so many bytes.
+        package init(name: String, bytes: Int) { (self.name, self.bytes) = (name, bytes) }
     }
 
     let files: [File]
@@ -17,7 +20,7 @@ struct ZipArchive: Sendable {
     private let time: DosTime
 
     /// - Parameter time: shown as that of all files.
-    init(_ files: [File], time: Date) {
+    package init(_ files: [File], time: Date) {
         (self.files, self.time) = (files, DosTime(time))
         offsets = files.reduce(into: [0]) { offsets, file in
             // A header's length does not depend on the time.
@@ -32,15 +35,15 @@ struct ZipArchive: Sendable {
     }
 
     /// What stands before a file's bytes.
-    func header(of file: File) -> [UInt8] { Self.header(of: file, time) }
+    package func header(of file: File) -> [UInt8] { Self.header(of: file, time) }
 
     /// What stands behind a file's bytes.
-    func trailer(of file: File, sum: UInt32) -> [UInt8] { Self.trailer(of: file, sum: sum) }
+    package func trailer(of file: File, sum: UInt32) -> [UInt8] { Self.trailer(of: file, sum: sum) }
 
     /// The end of the archive.
     ///
     /// - Parameter sums: the CRC-32 of each file.
-    func directory(sums: [UInt32]) -> [UInt8] {
+    package func directory(sums: [UInt32]) -> [UInt8] {
         var directory = ZipBytes()
         for ((file, sum), offset) in zip(zip(files, sums), offsets) {
             add(file, sum: sum, at: offset, to: &directory)

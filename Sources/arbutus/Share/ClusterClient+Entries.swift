@@ -23,6 +23,8 @@ extension ClusterClient {
     /// What came of a file with entries.
     struct EntryImport: Decodable, Sendable {
         let entries: [EntryReport]
+        /// How many were on the map already; nil: a node of an older version, which adds them again.
+        let standing: Int?
         let warnings: [String]
     }
 
@@ -56,10 +58,13 @@ extension ClusterClient {
     }
 
     /// Adds what a file holds.
+    ///
+    /// - Parameter again: also what is on the map already.
     func importEntries(
-        _ file: Data, name: String, creator: String, isShared: Bool
+        _ file: Data, name: String, creator: String, isShared: Bool, again: Bool = false
     ) async throws -> EntryImport {
-        let filter = ["name": name, "creator": creator, "shared": "\(isShared)"]
+        var filter = ["name": name, "creator": creator, "shared": "\(isShared)"]
+        if again { filter["again"] = "true" }
         var call = Call("/entries/import" + Self.query(filter))
         (call.method, call.body, call.isSlow) = ("POST", file, true)
         call.fields["Content-Type"] = "application/octet-stream"

@@ -79,8 +79,8 @@ struct SharePutCommand: ParsableCommand {
         commandName: "put",
         abstract: "Adds files to the map.",
         discussion: """
-            GeoJSON, CSV with coordinates, KML, KMZ and GPX files become entries. A GeoTIFF, or a PNG or \
-            JPEG with --corners, becomes an overlay.
+            GeoPackages, Shapefiles, GeoJSON, CSV with coordinates, KML, KMZ and GPX files become entries. A \
+            GeoTIFF, or a PNG or JPEG with --corners, becomes an overlay.
             """)
 
     @Argument(help: "Files to add.", completion: .file())
@@ -100,6 +100,9 @@ struct SharePutCommand: ParsableCommand {
     @Flag(help: "Do not mark the entries as shared.")
     var mine = false
 
+    @Flag(help: "Also add entries that are on the map already.")
+    var again = false
+
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
     mutating func run() throws {
@@ -107,8 +110,8 @@ struct SharePutCommand: ParsableCommand {
             try ArgumentText.numbers($0, option: "--corners", form: "LAT,LON,LAT,LON")
         }
         let user = ProcessInfo.processInfo.environment["USER"] ?? ""
-        let (creator, isShared, name) = (String((creator ?? user).prefix(25)), !mine, name)
-        for path in files {
+        let (creator, isShared, name, again) = (String((creator ?? user).prefix(25)), !mine, name, again)
+        for path in files where !ShapefileParts.isBeside(path, files) {
             guard let file = FileHandle(forReadingAtPath: path), let start = try file.read(upToCount: 4)
             else {
                 throw RequestError("cannot read \(path); check the path")
@@ -123,12 +126,16 @@ struct SharePutCommand: ParsableCommand {
                 try Terminal.print("\(entry.id)  \(Terminal.printable(entry.properties.name))")
                 continue
             }
-            let bytes = try Data(contentsOf: URL(filePath: path))
+            let bytes = try ShapefileParts.packed(path) ?? Data(contentsOf: URL(filePath: path))
             let read = try cluster.run { client in
                 try await client.importEntries(
-                    bytes, name: URL(filePath: path).lastPathComponent, creator: creator, isShared: isShared)
+                    bytes, name: URL(filePath: path).lastPathComponent, creator: creator, isShared: isShared,
+                    again: again)
             }
             for warning in read.warnings { Terminal.say("arbutus: \(path): " + Terminal.printable(warning)) }
+            if read.standing ?? 0 > 0, read.entries.isEmpty {
+                Terminal.say("arbutus: use --again to add them all the same")
+            }
             for entry in read.entries {
                 try Terminal.print("\(entry.id)  \(Terminal.printable(entry.properties.name))")
             }

@@ -113,6 +113,11 @@ import Testing
                 "name,lat,lon,date\nHut,47.1,15.4,2024-07-01\nSpring,47.2,15.5,2023-01-05\nFar,10,20,\n"
             let read = try await browser.send(.post, "/entries/import?name=places.csv&creator=Ann+Lee", table)
             #expect(read.answer.status == .ok && read.json?["entries"]?.list?.count == 3)
+            let twice = try await browser.send(.post, "/entries/import?name=places.csv&creator=Bob", table)
+            #expect(twice.json?["entries"]?.list == [] && twice.json?["standing"]?.number == 3)
+            #expect(
+                twice.json?["warnings"]?.list?.first?.text
+                    == "3 entries are already on the map and were not added again.")
             for (query, names) in [
                 ("", ["Hut", "Spring", "Far"]), ("?bbox=15,47,16,48", ["Hut", "Spring"]),
                 ("?datetime=2024", ["Hut"]), ("?q=spr", ["Spring"]),

@@ -1,0 +1,60 @@
+import Foundation
+import Testing
+
+@testable import Entries
+
+extension EntryFile {
+    /// Reads a file where no library for maps is.
+    static func read(_ bytes: [UInt8], name: String) throws -> ReadEntries {
+        try read(bytes, name: name) { files, _ in throw EntryError("no reader for \(files.keys.sorted())") }
+    }
+}
+
+/// GeoPackages and Shapefiles, which somebody else reads.
+@Suite struct MapFilesTests {
+    /// An archive of files as they are.
+    private static func archive(_ files: [(name: String, bytes: [UInt8])]) -> [UInt8] {
+        func little(_ value: Int, _ size: Int) -> [UInt8] {
+            (0..<size).map { UInt8(value >> (8 * $0) & 0xFF) }
+        }
+        var (body, list) = ([UInt8](), [UInt8]())
+        for (name, bytes) in files {
+            let sizes = little(bytes.count, 4) + little(bytes.count, 4) + little(name.utf8.count, 2)
+            let facts = [UInt8](repeating: 0, count: 12) + sizes + [0, 0]
+            let start = little(body.count, 4)
+            list += [0x50, 0x4B, 1, 2, 20, 0, 20, 0] + facts
+            list += [UInt8](repeating: 0, count: 10) + start + Array(name.utf8)
+            body += [0x50, 0x4B, 3, 4, 20, 0] + facts + Array(name.utf8) + bytes
+        }
+        let end =
+            little(files.count, 2) + little(files.count, 2) + little(list.count, 4) + little(body.count, 4)
+        return body + list + [0x50, 0x4B, 5, 6, 0, 0, 0, 0] + end + [0, 0]
+    }
+
+    @Test func anArchiveGivesEachShapefileWithItsParts() throws {
+        let bytes = Self.archive([
+            ("__MACOSX/My data/._Trees.shp", [9]), ("My data/Trees.shp", [1]), ("My data/trees.DBF", [2]),
+            ("My data/trees.shp.xml", [9]), ("My data/trees.prj", [3]), ("other\\Roads.shp", [4]),
+            ("readme.csv", [9]),
+        ])
+        var seen: [MapFiles] = []
+        let read = try EntryFile.read(bytes, name: "x.zip") { files, most in
+            seen.append(files)
+            #expect(most == 200_000)
+            let point = Array(#"{"type":"Point","coordinates":[15,47]}"#.utf8)
+            return ([[(point, [("Standort", "Süd")]), (nil, [("Standort", "Nord")])]], ["Look twice."])
+        }
+        #expect(seen == [["shp": [1], "dbf": [2], "prj": [3]], ["shp": [4]]])
+        #expect(read.entries.map(\.name) == ["Süd", "Süd"])
+        #expect(
+            read.warnings == [
+                "Left out: feature 2 has no geometry; feature 2 has no geometry.", "Look twice.",
+            ])
+    }
+
+    @Test func singleFilesAreKnownByTheirFirstBytes() {
+        #expect(Samples.failure("SQLite format 3\0") == "cannot read “places”: no reader for [\"gpkg\"]")
+        let shape = Result { try EntryFile.read([0, 0, 0x27, 0x0A, 0], name: "x") }
+        #expect(throws: EntryError("cannot read “x”: no reader for [\"shp\"]")) { try shape.get() }
+    }
+}
