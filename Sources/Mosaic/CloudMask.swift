@@ -12,6 +12,11 @@ public struct CloudMask: Codable, Hashable, Sendable {
         "nodata", "saturated", "dark", "shadow", "vegetation", "bare", "water", "unclassified", "cloud",
         "cloud", "cirrus", "snow",
     ]
+    /// The same in forms.
+    public static let classTitles = [
+        "No data", "Saturated", "Dark", "Cloud shadow", "Vegetation", "Bare soil", "Water", "Unclassified",
+        "Cloud, probably", "Cloud", "Thin cirrus", "Snow or ice",
+    ]
     /// A class with its name, for people: `9 cloud`.
     ///
     /// - Parameter flags: what the class was made of; nil: it is SCL's own.

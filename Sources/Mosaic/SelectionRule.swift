@@ -56,19 +56,21 @@ extension SelectionRule {
         let order: Order
         /// What it does once they are in its order.
         public let composite: Composite
-        /// In a form; nil: the rule needs more than its name, and forms leave it out.
-        public let title: String?
+        /// In a form.
+        public let title: String
+        /// In a form, below the rule that is chosen.
+        public let hint: String
         /// In help, where the name says too little.
         let help: String?
         /// In the outputs, behind the name.
         private let description: String
 
         fileprivate init(
-            _ name: String, _ composite: Composite, order: Order = .given, title: String?,
-            help: String? = nil, metadata description: String
+            _ name: String, _ composite: Composite, order: Order = .given, title: String,
+            help: String? = nil, hint: String, metadata description: String
         ) {
             (self.name, self.order, self.composite) = (name, order, composite)
-            (self.title, self.help, self.description) = (title, help, description)
+            (self.title, self.help, self.hint, self.description) = (title, help, hint, description)
         }
 
         /// In the outputs.
@@ -82,34 +84,66 @@ extension SelectionRule {
     public var facts: Facts {
         let firstValue = ": the first scene with a value"
         return switch self {
-        case .first: Facts("first", .first, title: "first in the list", metadata: firstValue)
+        case .first:
+            Facts(
+                "first", .first, title: "first in the list", hint: "Other scenes fill its gaps.",
+                metadata: firstValue)
         case .last:
-            Facts("last", .first, order: .reversed, title: "last in the list", metadata: firstValue)
-        case .newest: Facts("newest", .first, order: .newest, title: "newest", metadata: firstValue)
+            Facts(
+                "last", .first, order: .reversed, title: "last in the list",
+                hint: "Other scenes fill its gaps.", metadata: firstValue)
+        case .newest:
+            Facts(
+                "newest", .first, order: .newest, title: "newest", hint: "Older scenes fill its gaps.",
+                metadata: firstValue)
         case .leastCloud:
-            Facts("least-cloud", .first, order: .leastCloud, title: "least cloud", metadata: firstValue)
-        case .mean: Facts("mean", .mean, title: "mean", metadata: " of the index of each scene")
-        case .median: Facts("median", .median, title: "median", metadata: " of the index of each scene")
+            Facts(
+                "least-cloud", .first, order: .leastCloud, title: "least cloud",
+                hint: "The clearest scene; others fill its gaps.", metadata: firstValue)
+        case .mean:
+            Facts(
+                "mean", .mean, title: "mean",
+                hint: "The mean of all scenes. Clouds that the mask misses show through.",
+                metadata: " of the index of each scene")
+        case .median:
+            Facts(
+                "median", .median, title: "median",
+                hint: "The middle value of all scenes, which single clouds do not change.",
+                metadata: " of the index of each scene")
         case .quartile:
             Facts(
                 "quartile", .quartile, title: "first quartile", help: "the first quartile of their values",
+                hint: "A quarter of the scenes have lower values.",
                 metadata: ": the first quartile of the index of each scene")
         case .medoid:
             Facts(
                 "medoid", .medoid, title: "medoid (the most typical scene)",
                 help: "the scene closest to all others in the bands of the index",
+                hint: "One real scene for each pixel, the closest to all others. Suits true colour.",
                 metadata: ": the scene whose bands are nearest to those of the others")
-        case .min: Facts("min", .min, title: "minimum", metadata: " of the index of each scene")
-        case .max: Facts("max", .max, title: "maximum", metadata: " of the index of each scene")
-        case .count: Facts("count", .count, title: nil, metadata: ": scenes with a value")
+        case .min:
+            Facts(
+                "min", .min, title: "minimum", hint: "The lowest value of all scenes, for each index alone.",
+                metadata: " of the index of each scene")
+        case .max:
+            Facts(
+                "max", .max, title: "maximum", hint: "The highest value of all scenes, for each index alone.",
+                metadata: " of the index of each scene")
+        case .count:
+            Facts(
+                "count", .count, title: "number of scenes",
+                hint: "How many scenes have a value. Needs a value range, such as 0 to 10.",
+                metadata: ": scenes with a value")
         case .highest(let index):
             Facts(
                 "max:\(index)", .max, title: "highest \(index.uppercased())",
                 help: "the scene with the highest \(index.uppercased()) gives all outputs",
+                hint: "The scene with the highest \(index.uppercased()) gives all indices.",
                 metadata: ": the scene with the highest \(index) gives all outputs")
         case .lowest(let index):
             Facts(
                 "min:\(index)", .min, title: "lowest \(index.uppercased())",
+                hint: "The scene with the lowest \(index.uppercased()) gives all indices.",
                 metadata: ": the scene with the lowest \(index) gives all outputs")
         }
     }

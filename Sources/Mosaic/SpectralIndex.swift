@@ -32,6 +32,13 @@ public struct SpectralIndex: Codable, Hashable, Sendable {
         return index
     }
 
+    /// The same index with other colours, or over other values.
+    public func shown(in colormap: Colormap, over range: ValueRange) -> SpectralIndex {
+        SpectralIndex(
+            name: name, title: title, formula: formula, formulaText: formulaText, range: range,
+            basicColormap: colormap, ownColormap: nil, canMaskSnow: canMaskSnow)
+    }
+
     /// Whether it is a picture of three bands, and not values.
     public var isTrueColour: Bool {
         if case .reflectance(let bands) = formula { bands.count > 1 } else { false }

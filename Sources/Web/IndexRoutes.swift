@@ -2,7 +2,8 @@ import Hummingbird
 import Mosaic
 
 // What a form offers: the indices that every node can compute, true colour and bands, the rules for
-// overlapping scenes, and periods. `SpectralIndex`, `SelectionRule` and `PeriodRule` have the only lists.
+// overlapping scenes, periods, classes to mask and colour maps. `SpectralIndex`, `SelectionRule`,
+// `PeriodRule`, `CloudMask` and `Colormap` have the only lists.
 
 extension WebServer {
     func addIndexRoutes(to router: Router<BasicRequestContext>) {
@@ -13,10 +14,20 @@ extension WebServer {
                 FormAnswer(
                     indices: SpectralIndex.resolve(request).map { IndexAnswer($0) },
                     reflectances: Self.reflectances(),
-                    selections: SelectionRule.offered.compactMap { rule in
-                        rule.facts.title.map { FormAnswer.Choice(name: rule.rawValue, title: $0) }
+                    selections: SelectionRule.offered.map {
+                        .init(name: $0.rawValue, title: $0.facts.title, hint: $0.facts.hint)
                     },
-                    periods: PeriodRule.allCases.map { .init(name: $0.rawValue, title: $0.title) }))
+                    periods: PeriodRule.allCases.map { .init(name: $0.rawValue, title: $0.title) },
+                    classes: CloudMask.classTitles.enumerated().map { .init(name: "\($0)", title: $1) },
+                    masked: CloudMask.defaultClasses,
+                    colormaps: Colormap.allCases.map { .init(name: $0.rawValue, colours: $0.ramp) }))
+        }
+        // One field of a form at a time: whatever is wrong is wrong with that field.
+        router.post("processes/mosaic/check") { request, _ in
+            var inputs = try await self.inputs(request)
+            if inputs.scenes.isEmpty, inputs.found == nil, inputs.search == nil { inputs.scenes = ["-"] }
+            do { try inputs.validateNew() } catch { throw Problem(.badRequest, "\(error)") }
+            return Response(status: .noContent)
         }
     }
 
@@ -30,13 +41,25 @@ extension WebServer {
         let indices: [IndexAnswer]
         /// True colour first, then bands.
         let reflectances: [Choice]
-        /// Rules that need no more than their name.
         let selections: [Choice]
         let periods: [Choice]
+        /// Of a scene's classification, by number.
+        let classes: [Choice]
+        /// The numbers of the classes that are hidden unless a request says otherwise.
+        let masked: [Int]
+        let colormaps: [Ramp]
 
         struct Choice: Encodable {
             let name: String
             let title: String
+            /// What it does, as a sentence.
+            var hint: String?
+        }
+
+        struct Ramp: Encodable {
+            let name: String
+            /// From low to high, evenly spaced: `#rrggbb`.
+            let colours: [String]
         }
     }
 }

@@ -47,6 +47,7 @@ extension WebServer {
             try await self.tileJSON(request, context)
         }
         router.get("jobs/:id/tiles/:z/:x/:y") { request, context in try await self.tile(request, context) }
+        router.get("jobs/:id/histogram") { request, context in try await self.histogram(request, context) }
         router.get("jobs/:id/point/:place") { _, context in try await self.point(context) }
         router.get("jobs/:id/pixel") { request, context in try await self.pixel(request, context) }
     }
@@ -59,17 +60,6 @@ extension WebServer {
             }
             return try Self.json(
                 try APIDocument.whole(document.bytes), type: "application/vnd.oai.openapi+json;version=3.1")
-        }
-        router.get("basemap/coast.bin") { _, _ in
-            do {
-                let bytes = try await self.coast.bytes { try await self.node.coastline() }
-                return Response(
-                    status: .ok,
-                    headers: [.contentType: "application/octet-stream", .cacheControl: Self.aDay],
-                    body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
-            } catch {
-                throw Problem(.notFound, "\(error)")
-            }
         }
         router.post("processes/mosaic/estimate") { request, _ in
             let inputs = try await self.inputs(request)
@@ -115,13 +105,14 @@ extension WebServer {
                 "there is no such tile; use tiles/z/x/y.png with z from 0 to \(MapTileName.deepest)")
         }
         let index = try await place(of: request.uri.queryParameters["index"].map(String.init), job)
-        let tag = job.outputs.map { "\"\($0)-\(index)\"" }
+        let colours = try await colours(request, index: index, job)
+        let look = colours.map { "-\($0.low),\($0.high),\($0.colormap)" } ?? ""
+        let tag = job.outputs.map { "\"\($0)-\(index)\(look)\"" }
         if let tag, request.headers[.ifNoneMatch] == tag {
             return Response(status: .notModified, headers: [.eTag: tag, .cacheControl: Self.aDay])
         }
-        guard let bytes = try await reaching({ try await node.tile(tile, index: index, of: job) }) else {
-            throw Self.lackOfPixels(job)
-        }
+        guard let bytes = try await reaching({ try await node.tile(tile, index: index, colours, of: job) })
+        else { throw Self.lackOfPixels(job) }
         var headers: HTTPFields = [.contentType: "image/png"]
         headers[.cacheControl] = tag == nil ? "no-store" : Self.aDay
         headers[.eTag] = tag
@@ -130,7 +121,7 @@ extension WebServer {
     }
 
     /// Why no node has pixels of a job, and what to do.
-    private static func lackOfPixels(_ job: JobView) -> Problem {
+    static func lackOfPixels(_ job: JobView) -> Problem {
         if job.state == .running, job.outputs == nil {
             return Problem(.notFound, "job \(job.id) has no pixels yet; ask again when it is running")
         }
@@ -139,10 +130,10 @@ extension WebServer {
             "no node with the pixels of job \(job.id) can be reached; start one of them, or resume the job")
     }
 
-    private static let aDay = "private, max-age=86400"
+    static let aDay = "private, max-age=86400"
 
     /// The place of an index in the plan: by its name, or by its number; the first one when nothing is said.
-    private func place(of text: String?, _ job: JobView) async throws -> Int {
+    func place(of text: String?, _ job: JobView) async throws -> Int {
         guard let text else { return 0 }
         guard let grid = try await reaching({ try await node.grid(of: job) }) else { return 0 }
         if let place = grid.indices.firstIndex(where: { $0.name == text }) { return place }
@@ -160,9 +151,9 @@ extension WebServer {
             throw Problem(.notFound, "job \(job.id) makes tables, which no map can show")
         }
         let index = try await place(of: request.uri.queryParameters["index"].map(String.init), job)
-        let origin = Self.origin(request)
-        return try Self.json(
-            TileJSON(job, grid, index, tiles: "\(origin)/jobs/\(job.id)/tiles/{z}/{x}/{y}.png"))
+        let colours = try await colours(request, index: index, job)
+        let address = "\(Self.origin(request))/jobs/\(job.id)/tiles/{z}/{x}/{y}.png"
+        return try Self.json(TileJSON(job, grid, index, colours, tiles: address))
     }
 
     // MARK: Points

@@ -83,19 +83,24 @@ struct IndexAnswer: Codable {
     let period: String?
     let low: Double
     let high: Double
+    /// As requests name it; nil for true colour.
+    let colormap: String?
     /// Colours from low to high, evenly spaced: `#rrggbb`; none for true colour.
     let colours: [String]
 
     init(_ index: SpectralIndex, period: String? = nil) {
         (name, title, self.period) = (index.name, index.title, period)
         (low, high) = (index.range.low, index.range.high)
-        guard !index.isTrueColour else {
-            colours = []
-            return
-        }
-        let entries = index.colormap.palette.entries
-        colours = (0...16).map { step in
-            let colour = entries[min(255, 1 + Int((Double(step) * 254 / 16).rounded()))]
+        colormap = index.isTrueColour ? nil : index.colormap.rawValue
+        colours = index.isTrueColour ? [] : index.colormap.ramp
+    }
+}
+
+extension Colormap {
+    /// Colours from low to high, evenly spaced: `#rrggbb`.
+    var ramp: [String] {
+        (0...16).map { step in
+            let colour = palette.entries[min(255, 1 + Int((Double(step) * 254 / 16).rounded()))]
             return "#"
                 + [colour.red, colour.green, colour.blue].map { channel in
                     let digits = String(channel, radix: 16)

@@ -15,10 +15,15 @@ struct TileJSON: Codable {
     let center: [Double]?
     let attribution: String
 
-    init(_ job: JobView, _ grid: JobGrid, _ index: Int, tiles address: String) {
+    /// - Parameter colours: nil: those of the job.
+    init(
+        _ job: JobView, _ grid: JobGrid, _ index: Int, _ colours: MapColours? = nil, tiles address: String
+    ) {
         (tilejson, scheme, minzoom) = ("3.0.0", "xyz", 0)
         name = "\(job.title): \(grid.indices[index].title)"
-        tiles = [grid.indices.count > 1 ? address + "?index=\(grid.indices[index].name)" : address]
+        var query = grid.indices.count > 1 ? ["index=\(grid.indices[index].name)"] : []
+        if let colours { query += ["range=\(colours.low),\(colours.high)", "colormap=\(colours.colormap)"] }
+        tiles = [address + (query.isEmpty ? "" : "?") + query.joined(separator: "&")]
         bounds = grid.area.map(Self.bounds)
         attribution = "arbutus"
         guard let area = grid.area else {

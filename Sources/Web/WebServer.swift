@@ -8,6 +8,7 @@ import Mosaic
 import NIOCore
 import NIOFoundationEssentialsCompat
 package import NodeRuntime
+import Raster
 
 /// The HTTP API of a node (Routes.md): any node answers for every job of the cluster.
 public struct WebServer: Sendable {
@@ -26,7 +27,9 @@ public struct WebServer: Sendable {
     let files: WebFiles
     private let parts: [any WebPart]
     let stac = StacShelf()
-    let coast = CoastShelf()
+    let coast = MapShelf<WorldCoast>()
+    let fineCoast = MapShelf<[UInt8]>()
+    let places = MapShelf<Atlas>()
 
     /// The most bytes of a request's body.
     package static let bodyLimit = 4 << 20
@@ -69,6 +72,7 @@ public struct WebServer: Sendable {
                 let port = channel.localAddress?.port ?? 0
                 node.serveWeb(at: host, port: port)
                 await listening(port)
+                await prepareMaps()
             }, logger: logger)
         try await withTaskCancellationHandler {
             do { try await application.run() } catch let error as IOError {
@@ -115,6 +119,7 @@ public struct WebServer: Sendable {
         addStacRoutes(to: router)
         addSceneRoutes(to: router)
         addMapRoutes(to: router)
+        addBasemapRoutes(to: router)
         addSearchRoutes(to: router)
         addIndexRoutes(to: router)
         for part in parts { part.addRoutes(to: router, of: self) }
@@ -186,7 +191,8 @@ public struct WebServer: Sendable {
         let (known, bytes) = await (times, sizes)
         return jobs.map { job in
             JobAnswer(
-                job, copy: copy, size: bytes[job.id], times: known[job.id], share: shares[job.id])
+                job, copy: copy, size: bytes[job.id], times: known[job.id],
+                share: job.sheetShare ?? shares[job.id])
         }
     }
 

@@ -14,8 +14,11 @@ public enum PeerQuestion: Hashable, Sendable {
     case events(JobID, term: UInt64, number: UInt64)
     /// The state of each task of a job.
     case tasks(JobID)
-    /// A picture of a job's index (its place in the plan) as a web map's tile.
-    case tile(JobID, index: Int, MapTileName)
+    /// A picture of a job's index (its place in the plan) as a web map's tile; nil: in the job's own colours,
+    /// which a node of an older version always paints.
+    case tile(JobID, index: Int, MapTileName, MapColours? = nil)
+    /// How often the values of an index occur in a box. A node of an older version answers `node`.
+    case values(JobID, index: Int, MapBox)
     /// A job's values at a place, in degrees (WGS 84).
     case point(JobID, longitude: Double, latitude: Double)
     /// The node itself: load, memory, work.
@@ -53,6 +56,38 @@ public struct MapTileName: Hashable, Sendable {
     }
 }
 
+/// The colours of a map's tiles.
+public struct MapColours: Hashable, Sendable {
+    /// The value of the first colour; below `high`.
+    public let low: Double
+    /// The value of the last colour.
+    public let high: Double
+    /// As requests name it.
+    public let colormap: String
+
+    /// Nil when no colours can be spread over the values.
+    public init?(low: Double, high: Double, colormap: String) {
+        guard low.isFinite, high.isFinite, (Float(high) - Float(low)).isNormal, low < high else { return nil }
+        (self.low, self.high, self.colormap) = (low, high, colormap)
+    }
+}
+
+/// A box on a map in degrees (WGS 84). `east` is greater than `west`, also where it crosses 180°.
+public struct MapBox: Hashable, Sendable {
+    public let west: Double
+    public let south: Double
+    public let east: Double
+    public let north: Double
+
+    /// Nil when it lies beside the globe, or encloses nothing.
+    public init?(west: Double, south: Double, east: Double, north: Double) {
+        guard west >= -540, west < east, east <= 540, south >= -90, south < north, north <= 90 else {
+            return nil
+        }
+        (self.west, self.south, self.east, self.north) = (west, south, east, north)
+    }
+}
+
 extension PeerQuestion {
     /// The message.
     var proto: ProtoPeerQuestion {
@@ -65,8 +100,9 @@ extension PeerQuestion {
                     $0.number = number
                 }
             case .tasks(let job): proto.tasks = Data(job)
-            case .tile(let job, let index, let tile):
+            case .tile(let job, let index, let tile, let colours):
                 proto.tile = .with {
+                    if let colours { $0.colours = colours.proto }
                     $0.job = Data(job)
                     $0.index = UInt32(clamping: index)
                     $0.zoom = UInt32(tile.zoom)
@@ -95,6 +131,13 @@ extension PeerQuestion {
             case .history(let job, let given):
                 proto.node = true
                 proto.history = Data(job) + Data(given)
+            case .values(let job, let index, let box):
+                proto.node = true
+                proto.values = .with {
+                    $0.job = Data(job)
+                    $0.index = UInt32(clamping: index)
+                    ($0.west, $0.south, $0.east, $0.north) = (box.west, box.south, box.east, box.north)
+                }
             }
         }
     }
@@ -109,7 +152,9 @@ extension PeerQuestion {
         case .tile(let tile):
             let name = MapTileName(zoom: Int(tile.zoom), column: Int(tile.column), row: Int(tile.row))
             guard let name else { throw .refused("tile", "no map has it") }
-            self = .tile(try Field.job(tile.job, "tile.job"), index: Int(tile.index), name)
+            self = .tile(
+                try Field.job(tile.job, "tile.job"), index: Int(tile.index), name,
+                tile.hasColours ? try MapColours(tile.colours) : nil)
         case .point(let point):
             guard abs(point.longitude) <= 360, abs(point.latitude) <= 90 else {
                 throw .refused("point", "it is not on the globe")
@@ -122,7 +167,27 @@ extension PeerQuestion {
         case .node where !proto.history.isEmpty:
             self = .history(
                 try Field.job(proto.history.prefix(16), "history"), given: Array(proto.history.dropFirst(16)))
+        case .node where proto.hasValues:
+            let (values, index) = (proto.values, Int(proto.values.index))
+            guard
+                let box = MapBox(
+                    west: values.west, south: values.south, east: values.east, north: values.north)
+            else { throw .refused("values", "their box is not on the globe") }
+            self = .values(try Field.job(values.job, "values.job"), index: index, box)
         case .node: self = proto.service.isEmpty ? .node : .service(Array(proto.service))
         }
+    }
+}
+
+extension MapColours {
+    fileprivate var proto: ProtoMapColours {
+        .with { ($0.low, $0.high, $0.colormap) = (low, high, colormap) }
+    }
+
+    fileprivate init(_ proto: ProtoMapColours) throws(WireError) {
+        guard let colours = MapColours(low: proto.low, high: proto.high, colormap: proto.colormap) else {
+            throw .refused("colours", "their range is empty")
+        }
+        self = colours
     }
 }

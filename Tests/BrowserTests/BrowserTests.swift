@@ -74,4 +74,10 @@ import Testing
     func mosaicsAreComparedAndReadWithEachInput() throws {
         try Self.play("map.py", size: 512)
     }
+
+    @Test(
+        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+    func placesAndScenesAreFoundWithoutAnotherServer() throws {
+        try Self.play("places.py", size: 256)
+    }
 }

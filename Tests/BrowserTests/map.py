@@ -14,6 +14,7 @@ import json
 import pathlib
 import re
 import shutil
+import subprocess
 import sys
 import urllib.request
 
@@ -218,6 +219,119 @@ def see_request(page, address, scenes):
     assert json.loads(text.text_content())["scenes"][:-1] == scenes
 
 
+def ask_for_all(page, program, address, scenes):
+    """Each rule has a field. The command is the same request as the JSON, and wrong values are told beside them."""
+    page.goto(f"{address}/#/new")
+    page.get_by_label("Type paths").check()
+    page.locator("textarea[name=scenes]").fill("\n".join(scenes))
+    for part in ("Own formulas", "Cut to polygons", "Title and rules", "Picture, files and sensors"):
+        page.get_by_text(part, exact=True).click()
+    formulas = page.get_by_label("One a line")
+    formulas.fill("sr = nir / rot")
+    formulas.blur()
+    expect(page.locator("#problem-expressions")).to_contain_text('unknown band "rot"')
+    formulas.fill("sr = nir / red\nosavi = 1.16 * (nir - red) / (nir + red + 0.16)")
+    formulas.blur()
+    expect(page.locator("#problem-expressions")).to_be_empty()
+    select = page.get_by_label("Where scenes overlap")
+    select.select_option("count")
+    expect(page.locator("#problem-select")).to_contain_text("range")
+    page.locator("input[name=range]").fill("0 to 10")
+    page.locator("input[name=range]").blur()
+    expect(page.locator("#problem-select")).to_be_empty()
+    select.select_option("max:")
+    page.get_by_label("Index that decides").fill("sr")
+    page.get_by_label("Clouds in the scenes").select_option("own")
+    page.get_by_label("Snow or ice").check()
+    texts = {"title": "It's all", "mask_buffer": "30", "resolution": "20", "crs": "EPSG:32633", "offset": "-1000",
+             "bands": "red=1, nir=4", "sheets": "4096"}
+    for name, text in texts.items():
+        page.locator(f"input[name={name}]").fill(text)
+    choices = {"each": "month", "colormap": "viridis", "clamp": "keep", "resampling": "cubic", "averaging": "wavelet",
+               "on_error": "fail"}
+    for name, value in choices.items():
+        page.locator(f"select[name={name}]").select_option(value)
+    for name, is_on in {"png": False, "overlay": True, "provenance": True}.items():
+        page.locator(f"input[name={name}]").set_checked(is_on)
+    page.get_by_role("button", name="Draw a polygon").click()
+    area = page.locator(".new .map").bounding_box()
+    for across, down in ((0.4, 0.4), (0.6, 0.4), (0.5, 0.6), (0.5, 0.6)):
+        page.mouse.click(area["x"] + area["width"] * across, area["y"] + area["height"] * down)
+    expect(page.locator(".new")).to_contain_text("Polygons: 1 on the map")
+    page.get_by_text("As a command, Python or JSON").click()
+    text = page.locator("pre.copied")
+    command = text.text_content().replace("arbutus submit", f"{program} run --print-request", 1)
+    page.get_by_label("As", exact=True).select_option("Python")
+    compile(text.text_content(), "request", "exec")
+    page.get_by_label("As", exact=True).select_option("JSON")
+    request = json.loads(text.text_content())
+    assert not page.locator(".rule .error", has_text=re.compile(".")).count()
+    known = json.loads(subprocess.run(["bash", "-c", command], check=True, capture_output=True).stdout)
+    assert request.keys() >= {*texts, *choices, "png", "overlay", "provenance", "mask", "clip", "range", "expressions"}
+    assert request["select"] == "max:sr" and request["mask"] == [0, 1, 3, 8, 9, 10, 11]
+    for name, value in request.items():
+        assert known[name] == value, f"{name} is {known[name]} in the command and {value} in the JSON"
+    page.reload()
+    expect(page.locator(".new")).to_contain_text("Polygons: 1 on the map")
+
+
+def cut_to_entry(page, node, address, scenes, land):
+    """An area that somebody added to the map cuts a mosaic of a formula."""
+    west, south, east, north = node.get(f"/jobs/{land}/tasks")["bbox"]
+    across, down = (east - west) / 4, (north - south) / 4
+    corners = [(west + across, south + down), (east - across, south + down), (west + across, north - down)]
+    feature = {"type": "Feature", "properties": {"name": "District", "creator": "Ada"},
+               "geometry": {"type": "Polygon", "coordinates": [[*corners, corners[0]]]}}
+    urllib.request.urlopen(urllib.request.Request(f"{address}/entries", json.dumps(feature).encode(),
+                                                  {"Content-Type": "application/json"}))
+    page.goto(f"{address}/#/new")
+    page.get_by_label("Type paths").check()
+    page.locator("textarea[name=scenes]").fill("\n".join(scenes))
+    page.get_by_label("NDVI", exact=True).uncheck()
+    page.get_by_text("Own formulas", exact=True).click()
+    page.get_by_label("One a line").fill("sr = nir / red")
+    page.get_by_text("Cut to polygons", exact=True).click()
+    page.get_by_label("An area of the data share").select_option("District")
+    expect(page.locator(".new")).to_contain_text("Polygons: 1 on the map")
+    page.get_by_role("button", name="Start").click()
+    page.wait_for_url("**/#/job/*")
+    job = page.url.split("/")[-1]
+    until("the district is there", 60, lambda: node.get(f"/jobs/{job}")["state"] == "complete")
+    grid = node.get(f"/jobs/{job}/tasks")
+    assert [index["name"] for index in grid["indices"]] == ["sr"], grid["indices"]
+    assert abs(grid["bbox"][2] - grid["bbox"][0] - 2 * across) < across / 10, (grid["bbox"], corners)
+
+
+def colour_by_hand(page, address, job):
+    """The values in view have a histogram; range and colours are the reader's, and stay with a link's tiles."""
+    page.goto(f"{address}/#/map/{job}")
+    page.get_by_label("Index of Land").select_option("ndvi")
+    expect(page.locator(".histogram rect").first).to_be_attached(timeout=30000)
+    with page.expect_request(re.compile(r"/tiles/.*range=0.2%2C0.6&colormap=rdylgn")):
+        page.get_by_label("Value of the first colour").fill("0.2")
+        page.get_by_label("Value of the last colour").fill("0.6")
+        page.get_by_label("Value of the last colour").blur()
+    with page.expect_request(re.compile(r"/tiles/.*colormap=viridis")):
+        page.get_by_label("Colour map").select_option("viridis")
+    page.get_by_role("button", name="Fit to view").click()
+    expect(page.get_by_label("Value of the last colour")).not_to_have_value("0.6")
+    page.get_by_role("button", name="Reset").click()
+    expect(page.get_by_label("Value of the last colour")).to_have_value("1")
+    page.get_by_role("button", name="Beside it").click()
+    expect(page.get_by_label("Index of Land").last).to_have_value("truecolor")
+    area = page.locator(".leaflet-container").bounding_box()
+    page.mouse.click(area["x"] + area["width"] * 0.45, area["y"] + area["height"] * 0.5)
+    popup = page.locator(".leaflet-popup-content-wrapper")
+    expect(popup).to_be_visible()
+    page.wait_for_timeout(500)
+    # The line between the pictures goes through the values, and below them.
+    assert popup.evaluate("""(popup) => {
+      const line = document.querySelector('.swipe-line').getBoundingClientRect();
+      const box = popup.getBoundingClientRect();
+      return popup.contains(document.elementFromPoint(line.x + 2, box.y + box.height / 2)) || line.x > box.right;
+    }""")
+
+
 def see_resumed(page, node, address, scenes, work):
     """The page of a job that has ended notices when somebody resumes it."""
     late = work / "late-scene"
@@ -240,7 +354,7 @@ def measure_fields(page, node, address, scenes, land, shots):
     area = page.locator(".new .map").bounding_box()
     for across, down in ((0.4, 0.4), (0.6, 0.4), (0.5, 0.6), (0.5, 0.6)):
         page.mouse.click(area["x"] + area["width"] * across, area["y"] + area["height"] * down)
-    expect(page.locator(".new")).to_contain_text("Fields: 1 drawn")
+    expect(page.locator(".new")).to_contain_text("Fields: 1 on the map")
     page.get_by_role("button", name="Remove the fields").click()
     fields = []
     for number in range(3):
@@ -250,7 +364,7 @@ def measure_fields(page, node, address, scenes, land, shots):
         fields.append({"type": "Feature", "properties": {"name": f"Parcel {number}"},
                        "geometry": {"type": "Polygon", "coordinates": [ring]}})
     text = json.dumps({"type": "FeatureCollection", "features": fields}).encode()
-    file = page.locator("input[type=file]")
+    file = page.locator("details[open] input[type=file]")
     file.set_input_files({"name": "parcels.txt", "mimeType": "text/plain", "buffer": b"no fields"})
     expect(page.locator(".new")).to_contain_text("parcels.txt is not GeoJSON")
     file.set_input_files({"name": "parcels.geojson", "mimeType": "application/geo+json", "buffer": text})
@@ -304,8 +418,11 @@ def use_phone(page, address, shots):
     page.locator(".leaflet-tile-loaded").first.wait_for()
     page.screenshot(path=str(shots / "map-phone.png"))
     page.touchscreen.tap(150, 250)
-    stay_clear(page, ".leaflet-control-zoom", ".aside .card", ".aside .mosaics")
+    stay_clear(page, ".leaflet-control-zoom", ".aside .mosaics")
     page.screenshot(path=str(shots / "map-phone-point.png"))
+    expect(page.locator(".aside .card")).to_be_hidden()
+    page.locator(".leaflet-popup-close-button").tap()
+    expect(page.locator(".aside .card")).to_be_visible()
     page.goto(f"{address}/#/new")
     area = page.locator(".new .map").bounding_box()
 
@@ -375,6 +492,9 @@ def main():
             start_untitled(browser.new_page(), address, scenes)
             paste_area(browser.new_page(), address)
             see_request(browser.new_page(), address, scenes)
+            ask_for_all(browser.new_page(viewport={"width": 1360, "height": 860}), program, address, scenes)
+            cut_to_entry(browser.new_page(), node, address, scenes, land)
+            colour_by_hand(browser.new_page(viewport={"width": 1360, "height": 860}), address, land)
             see_resumed(browser.new_page(), node, address, scenes, work)
             assert not problems, f"the browser complains: {problems[:5]}"
             browser.close()

@@ -31,6 +31,42 @@ import Testing
         }
     }
 
+    @Test func tilesTakeARangeAndAColourMap() async throws {
+        try await FinishedMosaic.withClient { client, mosaic in
+            let center = try await place(client, mosaic.job)
+            let latitude = center[1] * .pi / 180
+            let (column, row) = (center[0] / 360 + 0.5, 0.5 - asinh(tan(latitude)) / (2 * .pi))
+            let tiles = "/jobs/\(mosaic.job)/tiles/12/\(Int(column * 4096))/\(Int(row * 4096)).png"
+            let own = try await client.get(tiles)
+            let same = try await client.get("\(tiles)?range=-1,1&colormap=rdylgn")
+            #expect(own.body == same.body)
+            let other = try await client.get("\(tiles)?colormap=viridis")
+            #expect(other.body != own.body)
+            #expect(other.headers[.eTag] != own.headers[.eTag])
+            for wrong in ["range=1,0", "range=0", "range=a,b", "range=1e300,2e300", "colormap=pink"] {
+                #expect(try await client.get("\(tiles)?\(wrong)").status == .badRequest, "\(wrong)")
+            }
+            let named = try await client.json("/jobs/\(mosaic.job)/tilejson.json?range=0,0.5")
+            #expect(named["tiles"]?.list?.first?.text?.hasSuffix("?range=0.0,0.5&colormap=rdylgn") == true)
+        }
+    }
+
+    @Test func aHistogramCountsWhatIsSeen() async throws {
+        try await FinishedMosaic.withClient { client, mosaic in
+            let path = "/jobs/\(mosaic.job)/histogram"
+            let whole = try await client.json(path)
+            let seen = try #require(whole["counts"]?.numbers).reduce(0, +)
+            #expect(seen > 10_000)
+            let (low, high) = (try #require(whole["low"]?.number), try #require(whole["high"]?.number))
+            let usual = try #require(whole["usual"]?.numbers)
+            #expect(low <= usual[0] && usual[0] < usual[1] && usual[1] <= high && low >= -1 && high <= 1)
+            let beside = try await client.json("\(path)?bbox=0,0,1,1")
+            #expect(beside["counts"]?.numbers == [])
+            #expect(try await client.get("\(path)?bbox=0,0,1").status == .badRequest)
+            #expect(try await client.get("\(path)?index=ndsi").status == .notFound)
+        }
+    }
+
     @Test func aPointHasAValueADateAndAReason() async throws {
         try await FinishedMosaic.withClient { client, mosaic in
             let center = try await place(client, mosaic.job)

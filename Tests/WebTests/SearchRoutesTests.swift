@@ -120,8 +120,29 @@ import Testing
             let names = { (key: String) in json[key]?.list?.compactMap { $0["name"]?.text } ?? [] }
             #expect(names("reflectances") == SpectralIndex.reflectanceNames)
             #expect(names("periods") == PeriodRule.allCases.map(\.rawValue))
-            // A count of scenes needs a range, for which the form has no field.
-            #expect(names("selections") == SelectionRule.offered.filter { $0 != .count }.map(\.rawValue))
+            #expect(names("selections") == SelectionRule.offered.map(\.rawValue))
+            #expect(names("colormaps") == Colormap.allCases.map(\.rawValue))
+            #expect(names("classes") == CloudMask.knownClasses.map { "\($0)" })
+        }
+    }
+
+    /// A form asks about one field at a time: there need be no scenes.
+    @Test func aValueIsCheckedByItself() async throws {
+        try await withNode { station in
+            func check(_ inputs: String) async throws -> (Int, String) {
+                let answer = try await station.ask(
+                    "/processes/mosaic/check", method: "POST", body: "{\"inputs\": {\(inputs)}}")
+                return (answer.status, String(decoding: answer.body, as: UTF8.self))
+            }
+            let formula = { (text: String) in
+                "\"expressions\": [{\"name\": \"sr\", \"formula\": \"\(text)\"}]"
+            }
+            #expect(try await check(formula("nir / red")).0 == 204)
+            let wrong = try await check(formula("nir / rot"))
+            #expect(wrong.0 == 400 && wrong.1.contains("unknown band"))
+            #expect(try await check("\"mask_buffer\": 20000").0 == 400)
+            #expect(try await check("\"select\": \"count\"").1.contains("range"))
+            #expect(try await check("\"select\": \"count\", \"range\": [0, 10]").0 == 204)
         }
     }
 

@@ -146,6 +146,12 @@ extension Samples {
             .instruction(.render(job(), plan: digest(), TaskID(number(WireLimit.tasks - 1)))),
             .question(.events(job(), term: word(), number: word())), .question(.tasks(job())),
             .question(.tile(job(), index: number(7), MapTileName(zoom: 5, column: 31, row: 0)!)),
+            .question(
+                .tile(
+                    job(), index: 0, MapTileName(zoom: 0, column: 0, row: 0)!,
+                    MapColours(low: -0.25, high: 0.5, colormap: "viridis"))),
+            .question(
+                .values(job(), index: number(7), MapBox(west: 179.5, south: -10, east: 180.5, north: -9)!)),
             .question(.point(job(), longitude: -12.5, latitude: 61.25)), .question(.node),
             .question(.service([123, 125])), .question(.scenes(after: nil)),
             .question(.scenes(after: 2 + UInt64(number(.max - 2)))), .question(.entries([103, 101, 116])),

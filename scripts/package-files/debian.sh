@@ -3,7 +3,7 @@ name=arbutus-$version-linux-$(uname -m)
 build
 
 # The Debian packages of the libraries that the program names itself; each brings what it needs.
-packages=(ca-certificates libjs-leaflet gmt-gshhg-low)
+packages=(ca-certificates libjs-leaflet gmt-gshhg-low libtimezonemap-data)
 while read -r library; do
     file=$(ldd "$binary" | awk -v l="$library" '$1 == l && $3 ~ /^\// {print $3}')
     case $library in
@@ -27,6 +27,8 @@ strip "$stage/arbutus"
 # install.sh puts them where the program looks for them.
 web_files "$stage/web"
 licenses "$stage/licenses"
+# Its package would bring Qt to servers.
+borders "$stage" "$stage/licenses"
 printf '%s\n' "${packages[@]}" >"$stage/debian-packages"
 install -m 755 scripts/package-files/install.sh "$stage/install.sh"
 install -m 644 scripts/package-files/README.md LICENSE "$stage/"

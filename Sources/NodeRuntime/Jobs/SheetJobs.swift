@@ -199,3 +199,14 @@ struct SheetsUnderWay: Error, CustomStringConvertible {
 
     var description: String { of.map { "\(done) of \($0) sheets are complete" } ?? "preparing the sheets" }
 }
+
+extension JobView {
+    /// The share of a mosaic's sheets that are complete, as its coordinator said last; nil for other jobs.
+    public var sheetShare: Double? {
+        guard state == .running, id.mayHaveSheets,
+            let match = reason.firstMatch(of: /([0-9]{1,6}) of ([0-9]{1,6}) sheets are complete/),
+            let done = Double(match.1), let all = Double(match.2), all > 0
+        else { return nil }
+        return min(1, done / all)
+    }
+}

@@ -1,7 +1,7 @@
 import Cluster
 public import Engine
 public import Mosaic
-import Raster
+public import Raster
 public import Scenes
 import Threads
 
@@ -82,10 +82,16 @@ extension ClusterNode {
         }
     }
 
-    /// The coastlines for maps, as `Coastline.bytes` has them.
+    /// The coastlines for maps.
     ///
+    /// - Parameter path: `Coastline.usualPath` or `finePath`.
     /// - Throws: `RasterError` when they are not installed.
-    public func coastline() async throws -> [UInt8] {
-        try await blocking { try Coastline().bytes }
+    public func coastline(_ path: String) async throws -> Coastline {
+        try await blocking { try Coastline(path: path) }
+    }
+
+    /// Borders and names for maps, and a search of places, as far as their data are installed.
+    public func atlas() async throws -> Atlas {
+        try await blocking { Atlas() }
     }
 }

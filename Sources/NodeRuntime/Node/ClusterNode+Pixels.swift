@@ -2,6 +2,7 @@ import Cluster
 import Engine
 import Foundation
 import Mosaic
+public import Raster
 public import Wire
 
 // What a mosaic shows: answered here, or by a node that has the pixels.
@@ -9,21 +10,37 @@ public import Wire
 extension ClusterNode {
     /// A map tile as PNG, painted here or by a node that has the pixels; nil when none has them.
     ///
-    /// - Parameter index: the place of the index in the job's plan.
+    /// - Parameters:
+    ///   - index: the place of the index in the job's plan.
+    ///   - colours: nil: those of the job.
     /// - Throws: a sentence when the pixels cannot be read.
-    public func tile(_ tile: MapTileName, index: Int, of job: JobView) async throws -> [UInt8]? {
+    public func tile(
+        _ tile: MapTileName, index: Int, _ colours: MapColours? = nil, of job: JobView
+    ) async throws -> [UInt8]? {
         let outputs = job.outputs
-        let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile) }
+        let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
         if let name, let found = answers.pictures.cache[name] { return found }
         let nodes = [id] + (outputs == nil ? [job.coordinator] : job.holders)
         let bytes =
-            if let fine = try await fineTile(tile, index: index, of: job) {
+            if let fine = try await fineTile(tile, index: index, colours, of: job) {
                 fine
             } else {
-                try await ask(.tile(job.id, index: index, tile), of: nodes)
+                try await ask(.tile(job.id, index: index, tile, colours), of: nodes)
             }
         if let name, let bytes { answers.pictures.cache[name] = bytes }
         return bytes
+    }
+
+    /// How often the values of an index occur in a box of a mosaic; nil when no reachable node has the
+    /// pixels.
+    ///
+    /// - Throws: a sentence when the pixels cannot be read.
+    public func histogram(in box: MapBox, index: Int, of job: JobView) async throws -> ValueHistogram? {
+        let nodes = [id] + (job.outputs == nil ? [job.coordinator] : job.holders)
+        guard let bytes = try await ask(.values(job.id, index: index, box), of: nodes) else { return nil }
+        do { return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes)) } catch {
+            throw RuntimeError("the node with the pixels is older than this one; update it")
+        }
     }
 
     /// What a mosaic shows at a place (degrees); nil when no reachable node has the pixels.

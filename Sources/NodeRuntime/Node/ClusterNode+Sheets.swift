@@ -60,7 +60,9 @@ extension ClusterNode {
     }
 
     /// A map tile of the sheets; nil when the job's own pixels are fine enough for it.
-    func fineTile(_ tile: MapTileName, index: Int, of job: JobView) async throws -> [UInt8]? {
+    func fineTile(
+        _ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobView
+    ) async throws -> [UInt8]? {
         guard job.id.mayHaveSheets, let grid = try await grid(of: job), let places = grid.sheets,
             let sheets = try places.sheets(under: tile, of: job.id)
         else { return nil }
@@ -70,7 +72,7 @@ extension ClusterNode {
             guard let sheet = await self.job(id),
                 let own = try await self.grid(of: sheet)?.indices.firstIndex(where: {
                     $0.name == grid.indices[index].name
-                }), let picture = try await self.tile(tile, index: own, of: sheet)
+                }), let picture = try await self.tile(tile, index: own, colours, of: sheet)
             else { continue }
             pictures.append(picture)
         }

@@ -41,7 +41,10 @@ final class NodeAnswers: Sendable {
         case .events(let job, let term, let number):
             return try live.events(of: job, after: LiveEventID(term: term, number: number)).map(json)
         case .tasks(let job): return try live.trace(of: job).map { try json(TaskStates($0.trace, $0.last)) }
-        case .tile(let job, let index, let tile): return try pictures.tile(tile, index: index, of: job)
+        case .tile(let job, let index, let tile, let colours):
+            return try pictures.tile(tile, index: index, colours, of: job)
+        case .values(let job, let index, let box):
+            return try pictures.histogram(in: box, index: index, of: job).map(json)
         case .point(let job, let longitude, let latitude):
             return try pictures.point(longitude: longitude, latitude: latitude, of: job).map(json)
         case .node: return try facts().map(json)

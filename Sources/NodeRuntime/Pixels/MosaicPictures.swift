@@ -41,29 +41,54 @@ final class MosaicPictures: Sendable {
 
     /// A tile as PNG; nil when the pixels are not on this node.
     ///
+    /// - Parameter colours: nil: those of the job.
     /// - Throws: a sentence when they are and cannot be read.
-    func tile(_ tile: MapTileName, index: Int, of job: JobID) throws -> [UInt8]? {
+    func tile(_ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobID) throws -> [UInt8]? {
+        let outputs = header(job)?.state.manifest.outputs
+        let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
+        if let name, let found = cache[name] { return found }
+        let bytes = try reading(index, of: job) { painter, pixels, own in
+            let shown = colours.map { own.shown(in: $0) } ?? own
+            return try pixels.flatMap {
+                try painter.tile(
+                    zoom: tile.zoom, column: tile.column, row: tile.row, of: $0, index: shown)
+            } ?? painter.emptyTile()
+        }
+        if let name, let bytes { cache[name] = bytes }
+        return bytes
+    }
+
+    /// How often the values of an index occur in a box; nil when the pixels are not on this node.
+    ///
+    /// - Throws: a sentence when they are and cannot be read.
+    func histogram(in box: MapBox, index: Int, of job: JobID) throws -> ValueHistogram? {
+        let area = Area(west: box.west, south: box.south, east: box.east, north: box.north)
+        return try reading(index, of: job) { painter, pixels, index in
+            // The colours of a picture have no order.
+            guard let pixels, !index.isTrueColour else { return ValueHistogram([]) }
+            return ValueHistogram(try painter.sample(of: pixels, in: area))
+        }
+    }
+
+    /// Hands `work` the pixels of an index, nil where none has a value; nil when they are not on this node.
+    private func reading<T: Sendable>(
+        _ index: Int, of job: JobID,
+        _ work: @escaping @Sendable (MapTilePainter, (any MosaicPixels)?, SpectralIndex) throws -> T
+    ) throws -> T? {
         guard let header = header(job), let known = try known(header) else { return nil }
         let plan = known.engine.plan
         let shown = plan.outputs
         guard shown.indices.contains(index), let pixels = pixels(of: header, plan, shown[index].name)
         else { return nil }
-        let name = header.state.manifest.outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile) }
-        if let name, let found = cache[name] { return found }
-        let bytes = try pool.run { [store] desk in
+        return try pool.run { [store] desk in
             let source: (any MosaicPixels)? =
                 switch pixels {
                 case .cog(let path): try desk.cog(path, plan.grid)
                 case .blobs: Self.blobs(of: index, known, store)
                 case .empty: nil
                 }
-            return try source.flatMap {
-                try desk.painter.tile(
-                    zoom: tile.zoom, column: tile.column, row: tile.row, of: $0, index: shown[index])
-            } ?? desk.painter.emptyTile()
+            return try work(desk.painter, source, shown[index])
         }
-        if let name { cache[name] = bytes }
-        return bytes
     }
 
     // MARK: Where pixels are
@@ -109,6 +134,8 @@ final class TileCache: Sendable {
         let outputs: Digest
         let index: Int
         let tile: MapTileName
+        /// Nil: those of the job.
+        let colours: MapColours?
     }
 
     private struct State {
@@ -146,5 +173,15 @@ final class TileCache: Sendable {
                 }
             }
         }
+    }
+}
+
+extension SpectralIndex {
+    /// The same index in the colours that a reader chose; a colour map that this version lacks changes
+    /// nothing.
+    fileprivate func shown(in colours: MapColours) -> SpectralIndex {
+        shown(
+            in: Colormap(rawValue: colours.colormap) ?? colormap,
+            over: ValueRange(low: colours.low, high: colours.high))
     }
 }

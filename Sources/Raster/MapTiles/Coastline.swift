@@ -8,7 +8,7 @@ import Foundation
 /// the bin, the next three where it enters, the next three its level (1 land, 2 lake, 3 island in a lake, 5
 /// edge of Antarctica's ice), the rest how many points it has.
 public struct Coastline: Sendable {
-    /// A closed ring.
+    /// A closed ring; or a border, which is open.
     public struct Ring: Equatable, Sendable {
         public var level: Int
         /// Longitude, latitude, longitude, …: in degrees, going on past 180 where the ring crosses that
@@ -22,6 +22,12 @@ public struct Coastline: Sendable {
     public static let usualPath = ProgramFiles.path(
         "binned_GSHHS_l.nc", else: "/usr/share/gmt-gshhg/binned_GSHHS_l.nc")
 
+    init(rings: [Ring]) { self.rings = rings }
+
+    /// The same with smaller bays and lakes, for maps of a province.
+    public static let finePath = ProgramFiles.path(
+        "binned_GSHHS_i.nc", else: "/usr/share/gmt-gshhg/binned_GSHHS_i.nc")
+
     /// Reads GMT's file.
     ///
     /// - Throws: `RasterError` when it is not there or has another form.
@@ -32,7 +38,9 @@ public struct Coastline: Sendable {
 
     /// For each ring its level (2 bytes), the number of its points (4 bytes), and the points as hundred
     /// thousandths of a degree (4 bytes each); little endian.
-    public var bytes: [UInt8] {
+    public var bytes: [UInt8] { Self.bytes(of: rings) }
+
+    static func bytes(of rings: [Ring]) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(rings.reduce(0) { $0 + 6 + $1.points.count * 4 })
         for ring in rings {

@@ -33,7 +33,9 @@ public final class MapTilePainter {
     ) throws -> [UInt8]? {
         values.withUnsafeMutableBufferPointer { $0.update(repeating: .nan) }
         var isTouched = false
-        for lattice in try lattices(zoom, column, row, pixels.grid) {
+        let size = 2 * Self.halfWorld / Double(1 << zoom)
+        let (left, top) = (Double(column) * size - Self.halfWorld, Self.halfWorld - Double(row) * size)
+        for lattice in try lattices(left, top, size, size, pixels.grid) {
             isTouched = try fill(from: pixels, lattice) || isTouched
         }
         guard isTouched else { return nil }
@@ -48,6 +50,25 @@ public final class MapTilePainter {
         }
         guard indices.contains(where: { $0 != 0 }) else { return nil }
         return try png(indices, index.colormap.palette)
+    }
+
+    /// What a map shows in a box, as a sample of 256 × 256 values; NaN where it shows none.
+    ///
+    /// - Parameter area: degrees.
+    /// - Throws: `RasterError` when pixels cannot be read.
+    public func sample(of pixels: any MosaicPixels, in area: Area) throws -> [Float] {
+        values.withUnsafeMutableBufferPointer { $0.update(repeating: .nan) }
+        func height(_ latitude: Double) -> Double {
+            // A web map ends there.
+            let latitude = max(-85.06, min(85.06, latitude))
+            return log(tan(.pi / 4 + latitude * .pi / 360)) / .pi * Self.halfWorld
+        }
+        let (left, top) = (area.west / 180 * Self.halfWorld, height(area.north))
+        let right = area.unwrappedEast / 180 * Self.halfWorld
+        for lattice in try lattices(left, top, right - left, top - height(area.south), pixels.grid) {
+            _ = try fill(from: pixels, lattice)
+        }
+        return values
     }
 
     /// The tile of colours.
@@ -80,15 +101,16 @@ public final class MapTilePainter {
         }
     }
 
-    /// The tile's lattice; three for a grid in degrees, which may count on past 180° or begin at 0°.
-    private func lattices(_ zoom: Int, _ column: Int, _ row: Int, _ grid: Grid) throws -> [Lattice] {
-        let size = 2 * Self.halfWorld / Double(1 << zoom)
+    /// The lattice of a box in metres; three for a grid in degrees, which may count on past 180° or begin at
+    /// 0°.
+    private func lattices(
+        _ left: Double, _ top: Double, _ width: Double, _ height: Double, _ grid: Grid
+    ) throws -> [Lattice] {
         var (x, y): ([Double], [Double]) = ([], [])
         for down in 0...Self.cells {
             for across in 0...Self.cells {
-                x.append(
-                    (Double(column) + Double(across) / Double(Self.cells)) * size - Self.halfWorld)
-                y.append(Self.halfWorld - (Double(row) + Double(down) / Double(Self.cells)) * size)
+                x.append(left + Double(across) / Double(Self.cells) * width)
+                y.append(top - Double(down) / Double(Self.cells) * height)
             }
         }
         let transform = try transforms[grid.crs] ?? CoordinateTransform(from: Self.webMercator, to: grid.crs)

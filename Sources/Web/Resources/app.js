@@ -66,11 +66,16 @@ function fail(error) {
   if (isSilent) leave = onReach((isUp) => isUp && again());
 }
 
+/** The page of an address, and the words behind it. */
+function pageOf(address) {
+  const [name, ...rest] = address.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
+  const key = pages[name] ? name : 'map';
+  return { key, page: pages[key], rest };
+}
+
 async function show() {
   const number = ++visit;
-  const [name, ...rest] = location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
-  const key = pages[name] ? name : 'map';
-  const page = pages[key];
+  const { key, page, rest } = pageOf(location.hash);
   for (const link of nav.children) {
     if (link.dataset.page === (page.under ?? key)) link.setAttribute('aria-current', 'page');
     else link.removeAttribute('aria-current');
@@ -128,6 +133,8 @@ know([]);
 
 /** The first question finds out whether reading needs the token: streams and tiles cannot ask for it. */
 async function begin() {
+  // Its code comes meanwhile; what fails is told when it is shown.
+  pageOf(location.hash).page.load().catch(() => {});
   try {
     await ask('/jobs');
   } catch (error) {

@@ -9,6 +9,7 @@ import { h } from './dom.js';
  * @property {string} [period] what it shows: a day, month, year, or the first and the last day
  * @property {number} low the value of the first colour
  * @property {number} high the value of the last colour
+ * @property {string} [colormap] the name of its colours
  * @property {string[]} colours empty for true colour, which shows the land and needs no key
  */
 
@@ -26,6 +27,16 @@ export function nameOf(index) {
   return period ? `${title} ${period.replace('_', ' to ')}` : title;
 }
 
+/** A value for people, without the digits that computers add. */
+export const figure = (value) => String(Number(value.toPrecision(4))).replace('-', '−');
+
+/** What people call a colour map. */
+export const colormapTitle = (name) => (name === 'rdylgn' ? 'red to green' : name);
+
+/** The colours of an index from left to right. */
+export const ramp = ({ colours }) =>
+  h('div', { class: 'ramp', style: { background: `linear-gradient(to right, ${colours.join(', ')})` } });
+
 /**
  * The title, the colours and the values of an index.
  * @param {Index} index
@@ -35,14 +46,11 @@ export function legend(index) {
   if (isTrueColour(index)) return [h('div', { class: 'small' }, index.title)];
   return [
     h('div', { class: 'small' }, index.title),
-    h('div', {
-      class: 'ramp',
-      style: { background: `linear-gradient(to right, ${index.colours.join(', ')})` },
-    }),
+    ramp(index),
     h(
       'div',
       { class: 'scale' },
-      [index.low, (index.low + index.high) / 2, index.high].map((value) => h('span', {}, String(value))),
+      [index.low, (index.low + index.high) / 2, index.high].map((value) => h('span', {}, figure(value))),
     ),
   ];
 }

@@ -3,7 +3,8 @@ import { h, fill, say } from './dom.js';
 import { ask } from './api.js';
 import { Mosaic } from './mosaic-layer.js';
 import { downloads } from './downloads.js';
-import { isTrueColour, legend, nameOf } from './legend.js';
+import { isTrueColour, nameOf } from './legend.js';
+import { ColourKey } from './map-colours.js';
 import { copies } from './map-copies.js';
 
 /** What an index of a series shows, whatever its date. */
@@ -45,17 +46,27 @@ export class MosaicView {
       this.indices.map((index) => h('option', { value: index.name }, nameOf(index))),
     );
     this.pick.addEventListener('change', () => this.show(this.indices[this.pick.selectedIndex]));
-    this.legend = h('div', { class: 'key' });
+    this.colours = new ColourKey(map, this.job, this.bbox, () => this.#paint());
     this.files = h('div', { class: 'files' });
     this.land = h('input', { type: 'checkbox', checked: true, onchange: () => this.#back() });
-    this.landLabel = h('label', { class: 'check small' }, this.land, 'True colour behind it');
+    this.beside = h(
+      'button',
+      { type: 'button', class: 'quiet small', onclick: () => this.#compare() },
+      'Beside it',
+    );
+    this.landLabel = h(
+      'div',
+      { class: 'land' },
+      h('label', { class: 'check small' }, this.land, 'True colour behind it'),
+      this.beside,
+    );
     this.element = h(
       'section',
       { class: 'view', 'aria-label': title },
       h('h2', {}, h('a', { href: `#/job/${this.job}`, title: 'Show the job' }, title)),
       this.pick,
       this.#dates(),
-      this.legend,
+      this.colours.element,
       this.#opacity(),
       this.landLabel,
       h('details', { open: innerWidth > 720 }, h('summary', {}, 'Files'), this.files),
@@ -72,16 +83,30 @@ export class MosaicView {
     this.pick.value = index.name;
     this.date.value = String(this.periods.indexOf(index.period));
     say(this.day, index.period ?? '');
-    this.layer.show(index.name);
+    this.colours.show(index, kindOf(index));
+    this.#paint();
     this.#back();
-    fill(this.legend, legend(index));
     fill(this.files, downloads(this.job, index.name), copies(this.job, index.name));
   }
 
-  /** Lays the true colour of the same job and period behind an index, where the job has one. */
+  #paint() {
+    this.layer.show(this.index.name, this.colours.query);
+  }
+
+  /** The true colour of the same period, where the job has one. */
+  get #colour() {
+    return this.indices.find((index) => isTrueColour(index) && index.period === this.index.period);
+  }
+
+  /** Asks the page for the true colour on the other side of a line. */
+  #compare() {
+    const detail = { job: this.job, index: this.#colour.name };
+    this.element.dispatchEvent(new CustomEvent('beside', { bubbles: true, detail }));
+  }
+
+  /** Lays the true colour behind an index. */
   #back() {
-    const { period } = this.index;
-    const colour = this.indices.find((index) => isTrueColour(index) && index.period === period);
+    const colour = this.#colour;
     this.landLabel.hidden = !colour || colour === this.index;
     const isShown = !this.landLabel.hidden && this.land.checked;
     if (this.background?.index === colour?.name && isShown) return;
@@ -114,6 +139,7 @@ export class MosaicView {
   /** Takes the mosaic off the map, and its controls off the page. */
   remove() {
     this.layer.remove();
+    this.colours.remove();
     this.background?.remove();
     this.element.remove();
   }

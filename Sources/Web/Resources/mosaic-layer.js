@@ -25,7 +25,7 @@ export class Mosaic {
 
   renew() {
     this.number += 1;
-    const query = `index=${encodeURIComponent(this.index)}&v=${this.number}`;
+    const query = new URLSearchParams({ index: this.index, ...this.colours, v: this.number });
     const address = `/jobs/${this.job}/tiles/{z}/{x}/{y}.png?${query}`;
     const old = this.layer;
     this.layer = L.tileLayer(address, {
@@ -40,12 +40,14 @@ export class Mosaic {
     this.layer.addTo(this.map);
   }
 
-  /** @param {string} index */
-  show(index) {
-    if (index !== this.index) {
-      this.index = index;
-      this.renew();
-    }
+  /**
+   * @param {string} index
+   * @param {{ range: string, colormap: string }} [colours] other ones than the job's
+   */
+  show(index, colours) {
+    if (index === this.index && JSON.stringify(colours) === JSON.stringify(this.colours)) return;
+    Object.assign(this, { index, colours });
+    this.renew();
   }
 
   /** @param {number} value from 0 to 1 */

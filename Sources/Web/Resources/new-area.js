@@ -149,9 +149,14 @@ export class AreaPicker {
     this.changed(this.box);
   }
 
-  /** Moves the map to the box. */
+  /** Moves the map to the box, clear of what lies on its upper and lower edge. */
   look() {
-    this.map.fitBounds(boundsOf(this.box), { padding: [60, 60], animate: false });
+    const isHigh = this.map.getSize().y > 500;
+    this.map.fitBounds(boundsOf(this.box), {
+      paddingTopLeft: [60, 120],
+      paddingBottomRight: [60, isHigh ? 140 : 40],
+      animate: false,
+    });
   }
 
   /** What the fields say; null while some are empty. */

@@ -1,7 +1,8 @@
 // The request of the form in other words: as a command, in Python, and as JSON.
 import { h, fill, say } from './dom.js';
 
-const isFile = (text) => typeof text === 'string' && !text.trim().startsWith('{');
+/** Characters of GeoJSON that a command may have; longer ones need a file. */
+const longest = 4000;
 
 /** A word of a shell's command. */
 const quoted = (text) => (/^[\w./:,=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
@@ -9,39 +10,64 @@ const quoted = (text) => (/^[\w./:,=@%+-]+$/.test(text) ? text : `'${text.replac
 /**
  * What both the command and Python call options, with their values.
  * @param {object} request as the API takes it
- * @returns {Record<string, unknown>}
+ * @returns {{ words: Record<string, unknown>, notes: string[] }} notes: what there is to do first
  */
-function options({ indices, bbox, search, fields, ...rest }) {
-  const { scenes, found, ...rules } = rest;
-  const own = { index: indices };
-  if (search) own.stac = search.stac;
-  if (bbox) own.bbox = bbox;
-  // Drawn fields stand in the JSON; elsewhere they need a file.
-  if (fields) own.fields = isFile(fields) ? fields : 'fields.geojson';
-  for (const name of ['datetime', 'max_cloud']) if (search?.[name] !== undefined) own[name] = search[name];
-  if (rules.select === 'first') delete rules.select;
-  return { ...own, ...rules };
+function options({ indices, expressions, bbox, search, scenes, found, ...rules }) {
+  const words = {};
+  const notes = [];
+  if (indices.length) words.index = indices;
+  if (expressions)
+    words.expression = Object.fromEntries(expressions.map(({ name, formula }) => [name, formula]));
+  const { collections, ...asked } = search ?? {};
+  Object.assign(words, asked, collections && { collection: collections }, bbox && { bbox }, rules);
+  if (words.select === 'first') delete words.select;
+  for (const name of ['clip', 'fields']) {
+    if (!words[name]?.startsWith('{') || words[name].length <= longest) continue;
+    words[name] = `${name}.geojson`;
+    notes.push(`# First save the polygons, "${name}" in the JSON, as ${words[name]}.`);
+  }
+  return { words, notes };
+}
+
+/** An option of the command line with its value; several for formulas. */
+function flags(name, value) {
+  const flag = name.replaceAll('_', '-');
+  if (typeof value === 'boolean') return [`--${value ? '' : 'no-'}${flag}`];
+  const texts =
+    value.constructor === Object
+      ? Object.entries(value).map(([key, text]) => `${key}=${text}`)
+      : [value].flat();
+  if (name === 'expression') return texts.map((text) => `--${flag} ${quoted(text)}`);
+  return [`--${flag} ${quoted(texts.join(','))}`];
 }
 
 /** @param {object} request */
 export function command(request) {
-  const words = Object.entries(options(request)).map(
-    ([name, value]) => `--${name.replaceAll('_', '-')} ${quoted([value].flat().join(','))}`,
+  const { words, notes } = options(request);
+  const all = Object.entries(words).flatMap(([name, value]) => flags(name, value));
+  return [...notes, ['arbutus submit', ...(request.scenes ?? []).map(quoted), ...all].join(' \\\n  ')].join(
+    '\n',
   );
-  return ['arbutus submit', ...(request.scenes ?? []).map(quoted), ...words].join(' \\\n  ');
 }
 
 /** @param {object} request */
 export function python(request) {
-  const words = Object.entries(options(request)).map(([name, value]) => `${name}=${literal(value)}`);
-  const all = [...(request.scenes ? [literal(request.scenes)] : []), ...words];
+  const { words, notes } = options(request);
+  const all = Object.entries(words).map(([name, value]) => `${name}=${literal(value)}`);
+  if (request.scenes) all.unshift(literal(request.scenes));
   const address = JSON.stringify(location.origin);
-  return `import arbutus_eo as ab\n\njob = ab.Client(${address}).submit(\n    ${all.join(',\n    ')},\n)`;
+  const call = `job = ab.Client(${address}).submit(\n    ${all.join(',\n    ')},\n)`;
+  return ['import arbutus_eo as ab\n', ...notes, call].join('\n');
 }
 
-/** Texts, numbers and lists of them are the same in Python. */
-const literal = (value) =>
-  Array.isArray(value) ? `[${value.map((one) => JSON.stringify(one)).join(', ')}]` : JSON.stringify(value);
+/** Texts and numbers are the same in Python. */
+function literal(value) {
+  if (typeof value === 'boolean') return value ? 'True' : 'False';
+  if (Array.isArray(value)) return `[${value.map(literal).join(', ')}]`;
+  if (typeof value !== 'object') return JSON.stringify(value);
+  const pairs = Object.entries(value).map(([key, one]) => `${literal(key)}: ${literal(one)}`);
+  return `{${pairs.join(', ')}}`;
+}
 
 const json = (request) => JSON.stringify(request, null, 2);
 

@@ -13,9 +13,15 @@ export function keepDraft(form, key) {
   for (const field of kept ? fields() : []) {
     const values = kept[field.name];
     if (!values) continue;
+    const before = isChoice(field) ? field.checked : field.value;
     if (isChoice(field)) field.checked = values.includes(field.value);
     else if (field.tagName !== 'SELECT' || [...field.options].some((one) => one.value === values[0])) {
       [field.value] = values;
+    }
+    // What decides must not be out of sight.
+    const isOther = before !== (isChoice(field) ? field.checked : field.value);
+    for (let part = isOther && field.closest('details'); part; part = part.parentElement.closest('details')) {
+      part.open = true;
     }
   }
   const keep = () => {

@@ -2,6 +2,7 @@
 // Draws a box on a map: by dragging a pointer or a finger, with a click or tap for each of two corners, or by
 // keyboard with the middle of the map as the pointer.
 import { say } from './dom.js';
+import { drawByKeys } from './new-keys.js';
 
 /** What to do for the first corner, and then for the second. */
 const hints = {
@@ -45,7 +46,7 @@ export class BoxDrawing {
     element.addEventListener('pointermove', (event) => this.#move(event), true);
     element.addEventListener('pointerup', (event) => this.#up(event), true);
     element.addEventListener('pointercancel', (event) => this.#lose(event), true);
-    element.addEventListener('keydown', (event) => this.#press(event));
+    drawByKeys(this, (corner) => this.#set(corner));
   }
 
   /** A click without a pointer comes from a key. */
@@ -103,15 +104,7 @@ export class BoxDrawing {
 
   // MARK: Keys
 
-  #press(event) {
-    if (!this.isOn || event.target !== this.map.getContainer()) return;
-    if (event.key === 'Escape') {
-      this.turn(false);
-      this.button.focus();
-    }
-    if (event.key !== 'Enter') return;
-    event.preventDefault();
-    const corner = this.map.getCenter();
+  #set(corner) {
     if (!this.from) {
       this.way = 'keys';
       this.#begin(corner);

@@ -1,5 +1,7 @@
 // The elements of the page *New mosaic*; `page-new.js` gives them life.
 import { h } from './dom.js';
+import { colormapTitle } from './legend.js';
+import { ruleField } from './new-rules.js';
 
 const choices = (texts) => Object.entries(texts).map(([value, text]) => h('option', { value }, text));
 const field = (label, name, properties = {}) => h('label', {}, label, h('input', { name, ...properties }));
@@ -64,51 +66,151 @@ function pathFields(parts) {
 }
 
 const textsOf = (list) => Object.fromEntries(list.map(({ name, title }) => [name, title]));
+const select = (texts) => h('select', {}, choices(texts));
+const text = (placeholder, properties = {}) =>
+  h('input', { placeholder, autocomplete: 'off', spellcheck: false, ...properties });
+const figure = (placeholder) => text(placeholder, { inputmode: 'decimal' });
+const tick = (isUsual = false) => h('input', { type: 'checkbox', checked: isUsual && '' });
 
-function ruleFields({ selections, periods }) {
+/** The rule for overlapping scenes; two rules need the name of an index besides. */
+function selectionFields({ selections, indices, reflectances }) {
+  const rules = { ...textsOf(selections), 'max:': 'highest value of…', 'min:': 'lowest value of…' };
+  const known = [...indices, ...reflectances.slice(1)];
+  return [
+    ruleField('select', 'Where scenes overlap', '', select(rules)),
+    h(
+      'div',
+      { class: 'rule guide', hidden: true },
+      h('label', { for: 'rule-guide' }, 'Index that decides'),
+      text('ndvi', { id: 'rule-guide', name: 'guide', value: 'ndvi', list: 'guides' }),
+      h(
+        'datalist',
+        { id: 'guides' },
+        known.map(({ name, title }) => h('option', { value: name }, title)),
+      ),
+    ),
+  ];
+}
+
+function maskFields({ classes, masked }) {
+  const shown = { '': 'hide clouds and shadows', none: 'show everything', own: 'choose classes' };
+  return [
+    ruleField('mask', 'Clouds in the scenes', 'Hidden pixels come from other scenes.', select(shown)),
+    h(
+      'fieldset',
+      { class: 'chips classes', hidden: true },
+      h('legend', {}, 'Hide'),
+      classes.map(({ name, title }) =>
+        h(
+          'label',
+          {},
+          h('input', {
+            type: 'checkbox',
+            name: 'class',
+            value: name,
+            checked: masked.includes(Number(name)),
+          }),
+          h('span', {}, title),
+        ),
+      ),
+    ),
+    ruleField('mask_buffer', 'Grow hidden areas', 'Metres. Removes the haze around clouds.', figure('0')),
+  ];
+}
+
+function ruleFields(offers) {
+  const periods = { '': 'one of all scenes', ...textsOf(offers.periods) };
   return h(
     'details',
     {},
     h('summary', {}, 'Title and rules'),
-    h(
-      'div',
-      { class: 'fields' },
-      field('Title (optional)', 'title', { maxlength: '200' }),
-      h('label', {}, 'Where scenes overlap', h('select', { name: 'select' }, choices(textsOf(selections)))),
-      h(
-        'label',
-        {},
-        'A mosaic for each',
-        h('select', { name: 'each' }, choices({ '': 'no: one of all', ...textsOf(periods) })),
-      ),
-      h(
-        'label',
-        {},
-        'Clouds in the scenes',
-        h('select', { name: 'mask' }, choices({ automatic: 'hidden', none: 'shown' })),
-      ),
-      field('Pixel size (of the CRS)', 'resolution', { inputmode: 'decimal', placeholder: 'as the scenes' }),
-      field('CRS', 'crs', { placeholder: 'as the scenes' }),
+    ruleField('title', 'Title', 'Shown in lists and on the map.', text('Optional', { maxlength: '200' })),
+    selectionFields(offers),
+    ruleField(
+      'each',
+      'A mosaic for each',
+      'A series, with a slider for its dates on the map.',
+      select(periods),
     ),
+    maskFields(offers),
+    ruleField('resolution', 'Pixel size', 'In units of the CRS, mostly metres.', figure('as the scenes')),
+    ruleField('crs', 'CRS', 'Coordinate system, such as EPSG:25833.', text('as the scenes')),
   );
 }
 
-function tableFields(parts) {
+const sampling = { '': 'bilinear', nearest: 'nearest pixel', cubic: 'cubic' };
+
+/** What few mosaics need. */
+function rareFields({ colormaps }) {
+  const maps = {
+    '': 'as the index',
+    ...Object.fromEntries(colormaps.map(({ name }) => [name, colormapTitle(name)])),
+  };
   return h(
     'details',
     {},
-    h('summary', {}, 'A number for each field'),
-    h(
-      'div',
-      { class: 'stack tight' },
-      h('label', {}, 'GeoJSON with polygons', parts.fieldFile),
-      h('label', {}, 'Or the path of a file on a node', parts.fieldPath),
-      h('div', { class: 'row' }, parts.drawField, parts.dropFields),
-      parts.fieldProblem,
-      parts.fieldNote,
+    h('summary', {}, 'Picture, files and sensors'),
+    ruleField('colormap', 'Colours', 'Of the PNG and the map.', select(maps)),
+    ruleField('range', 'Value range', 'Values of the first and the last colour.', text('−1 to 1')),
+    ruleField('png', 'Picture (PNG)', 'Beside the GeoTIFF.', tick(true)),
+    ruleField('overlay', 'Picture for web maps', 'Also in Web Mercator.', tick()),
+    ruleField('provenance', 'Source of each pixel', 'Also a raster of scenes and dates.', tick()),
+    ruleField('bands', 'Bands of rasters', 'Band numbers of files with several bands.', text('red=1, nir=4')),
+    ruleField('offset', 'Offset', 'Added to the digital numbers of all scenes.', figure('as the scenes')),
+    ruleField(
+      'clamp',
+      'Negative reflectance',
+      'Occurs in deep shadow.',
+      select({ '': 'set to zero', keep: 'keep' }),
     ),
+    ruleField('resampling', 'Resampling', 'For scenes on another grid.', select(sampling)),
+    ruleField(
+      'averaging',
+      'Pixels of 20 m and more',
+      'For JPEG 2000. Wavelets are faster, but differ slightly.',
+      select({ '': 'mean of all', wavelet: 'wavelet levels' }),
+    ),
+    ruleField(
+      'on_error',
+      'When a part fails',
+      'Such as a damaged file.',
+      select({ '': 'finish without it', fail: 'stop the job' }),
+    ),
+    ruleField('sheets', 'Cut into files', 'Pixels a side, for mosaics that fill a disk.', figure('one file')),
   );
 }
+
+/** Where polygons come from: a file, a path, the map. */
+function polygonFields({ file, path, draw, drop, drawn, entry, problem, note }) {
+  return h(
+    'div',
+    { class: 'stack tight' },
+    h('div', { class: 'row' }, draw, drop),
+    entry && h('label', { hidden: true }, 'An area of the data share', entry),
+    h('label', {}, 'GeoJSON with polygons', file),
+    h('label', {}, 'Or the path of a file on a node', path),
+    drawn,
+    problem,
+    note,
+  );
+}
+
+const tableFields = ({ fields }) =>
+  h('details', {}, h('summary', {}, 'A number for each field'), polygonFields(fields));
+
+const clipFields = ({ clip }) => h('details', {}, h('summary', {}, 'Cut to polygons'), polygonFields(clip));
+
+/** @param {string} name in the request; the inputs' names begin with it */
+const polygonParts = (name, action, removal, example, hint) => ({
+  file: h('input', { type: 'file', accept: '.geojson,.json,application/geo+json' }),
+  path: h('input', { name, autocomplete: 'off', placeholder: example }),
+  draw: button(action, { 'aria-pressed': 'false' }),
+  drop: button(removal, { class: 'quiet', hidden: true }),
+  drawn: h('input', { type: 'hidden', name: `${name}_drawn` }),
+  problem: h('p', { class: 'error', role: 'alert' }),
+  note: h('p', { class: 'small soft', role: 'status' }),
+  hint,
+});
 
 /** Indices, true colour and bands as words to press; the first one is chosen. */
 const indexFields = ([colour, ...bands], indices) =>
@@ -119,13 +221,31 @@ const indexFields = ([colour, ...bands], indices) =>
     indices.map(({ name, title }, place) => chip(name, title, name.toUpperCase(), place === 0)),
     chip(colour.name, 'A picture in red, green and blue', colour.title),
     h(
-      'details',
-      {},
-      h('summary', {}, 'Bands'),
+      'div',
+      { class: 'more' },
       h(
-        'div',
-        { class: 'chips' },
-        bands.map(({ name, title }) => chip(name, title, name)),
+        'details',
+        {},
+        h('summary', {}, 'Bands'),
+        h(
+          'div',
+          { class: 'chips' },
+          bands.map(({ name, title }) => chip(name, title, name)),
+        ),
+      ),
+      h(
+        'details',
+        {},
+        h('summary', {}, 'Own formulas'),
+        ruleField(
+          'expressions',
+          'One a line: name = formula',
+          'Bands such as red, nir and swir16, numbers, + − * / ^ ( ), min, max, abs and sqrt.',
+          h('textarea', {
+            spellcheck: false,
+            placeholder: 'osavi = 1.16 * (nir - red) / (nir + red + 0.16)',
+          }),
+        ),
       ),
     ),
   );
@@ -135,8 +255,7 @@ const chip = (value, title, text, checked = false) =>
 
 /**
  * Builds the page.
- * @param {Record<string, { name: string, title: string }[]>} offers what nodes can do: indices, reflectances,
- *   selections, periods
+ * @param {Record<string, { name: string, title: string }[]>} offers what nodes can do, as `/indices` tells it
  * @returns {Record<string, HTMLElement>} the parts that change, by name
  */
 export function buildPage(offers) {
@@ -167,17 +286,15 @@ export function buildPage(offers) {
     list: h('ul', { class: 'found', 'aria-label': 'Scenes; arrow keys move, Space ticks' }),
     paths: h('textarea', { name: 'scenes', spellcheck: false, placeholder: '/data/S2A_MSIL2A_….SAFE' }),
     estimateButton: button('Estimate'),
-    fieldFile: h('input', { type: 'file', accept: '.geojson,.json,application/geo+json' }),
-    fieldPath: h('input', { name: 'fields', autocomplete: 'off', placeholder: '/data/parcels.gpkg' }),
-    drawField: button('Draw a field', { 'aria-pressed': 'false' }),
-    dropFields: button('Remove the fields', { class: 'quiet', hidden: true }),
-    fieldProblem: h('p', { class: 'error', role: 'alert' }),
-    fieldNote: h('p', { class: 'small soft', role: 'status' }),
     estimate: h('div', { class: 'estimate small', role: 'status' }),
     elsewhere: h('div', {}),
     startProblem: h('p', { class: 'error', role: 'alert' }),
     start: h('button', { class: 'main', type: 'submit' }, 'Start'),
   };
+  const { hint } = parts;
+  parts.fields = polygonParts('fields', 'Draw a field', 'Remove the fields', '/data/parcels.gpkg', hint);
+  parts.clip = polygonParts('clip', 'Draw a polygon', 'Remove the polygons', '/data/district.gpkg', hint);
+  parts.clip.entry = h('select', {});
   parts.form = h(
     'form',
     { novalidate: true },
@@ -196,8 +313,10 @@ export function buildPage(offers) {
       ),
       searchFields(parts),
       pathFields(parts),
+      clipFields(parts),
       tableFields(parts),
       ruleFields(offers),
+      rareFields(offers),
       parts.elsewhere,
     ),
     h('div', { class: 'end' }, parts.estimate, parts.startProblem, parts.start),

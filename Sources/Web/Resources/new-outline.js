@@ -1,16 +1,17 @@
 /* global L */
 // Draws a polygon on a map: a click, tap or Enter for each corner, and the last corner again to end.
 import { say } from './dom.js';
+import { drawByKeys } from './new-keys.js';
 
 const hints = {
-  pointer: 'Click the corners of the field. Click the last one again to finish, Escape to stop.',
+  pointer: 'Click the corners. Click the last one again to finish, Escape to stop.',
   keys: 'Arrow keys move the map. Enter sets a corner in its middle; Enter again finishes.',
 };
 
 /** Pixels between two clicks that mean the same corner, and that a pointer may move within a click. */
 const near = 10;
 
-/** The tool behind the button *Draw a field*. */
+/** The tool behind the buttons *Draw a field* and *Draw a polygon*. */
 export class OutlineDrawing {
   #corners = [];
   #shape = null;
@@ -30,7 +31,7 @@ export class OutlineDrawing {
       this.#start = [event.clientX, event.clientY];
     });
     element.addEventListener('click', (event) => this.#click(event), true);
-    element.addEventListener('keydown', (event) => this.#press(event));
+    drawByKeys(this, (corner) => this.#add(corner));
   }
 
   get isOn() {
@@ -51,6 +52,8 @@ export class OutlineDrawing {
     element.classList.toggle('drawing', isOn);
     element.classList.toggle('aimed', isOn && byKeys);
     if (isOn && byKeys) element.focus();
+    // On a phone the map may be above what is seen.
+    if (isOn) element.scrollIntoView({ block: 'nearest' });
     say(this.hint, isOn ? hints[byKeys ? 'keys' : 'pointer'] : '');
     // The second click of the last corner is half of a double click.
     if (isOn) this.map.doubleClickZoom.disable();
@@ -61,18 +64,8 @@ export class OutlineDrawing {
     if (!this.isOn || event.target.closest('.leaflet-control')) return;
     event.stopPropagation();
     const [x, y] = this.#start ?? [event.clientX, event.clientY];
-    if (Math.hypot(event.clientX - x, event.clientY - y) <= near) this.#add(this.map.mouseEventToLatLng(event));
-  }
-
-  #press(event) {
-    if (!this.isOn || event.target !== this.map.getContainer()) return;
-    if (event.key === 'Escape') {
-      this.turn(false);
-      this.button.focus();
-    }
-    if (event.key !== 'Enter') return;
-    event.preventDefault();
-    this.#add(this.map.getCenter());
+    if (Math.hypot(event.clientX - x, event.clientY - y) <= near)
+      this.#add(this.map.mouseEventToLatLng(event));
   }
 
   /** Whether two corners look the same on the map. */

@@ -5,10 +5,11 @@ export class FormRequest {
   /**
    * @param {HTMLFormElement} form
    * @param {import('./new-area.js').AreaPicker} area
-   * @param {import('./new-fields.js').FieldPicker} fields
+   * @param {Record<'fields' | 'clip', import('./new-polygons.js').PolygonPicker>} polygons
+   * @param {import('./new-rules.js').Rules} rules
    */
-  constructor(form, area, fields) {
-    Object.assign(this, { form, area, fields });
+  constructor(form, area, polygons, rules) {
+    Object.assign(this, { form, area, polygons, rules });
   }
 
   #text(name) {
@@ -20,10 +21,12 @@ export class FormRequest {
     return this.form.querySelector('input[name=way]:checked').value === 'search';
   }
 
-  #indices() {
-    const chosen = [...this.form.querySelectorAll('input[name=index]:checked')].map((one) => one.value);
-    if (!chosen.length) throw new Error('Choose at least one index.');
-    return chosen;
+  /** What the mosaic shows: indices, and formulas where there are any. */
+  #shown() {
+    const indices = [...this.form.querySelectorAll('input[name=index]:checked')].map((one) => one.value);
+    const expressions = this.rules.value('expressions');
+    if (!indices.length && !expressions) throw new Error('Choose at least one index.');
+    return expressions ? { indices, expressions } : { indices };
   }
 
   #bbox() {
@@ -33,7 +36,7 @@ export class FormRequest {
 
   /**
    * The part that decides which scenes a search finds.
-   * @returns {{ search: object, bbox: number[], indices: string[] }}
+   * @returns {{ search: object, bbox: number[], indices: string[], expressions?: object[] }}
    * @throws {Error} a sentence that says what is missing
    */
   search() {
@@ -44,7 +47,7 @@ export class FormRequest {
     const search = { stac: this.#text('service'), max_cloud: Number(this.#text('cloud')) };
     if (search.max_cloud === 100) delete search.max_cloud;
     if (from || to) search.datetime = `${from || '..'}/${to || '..'}`;
-    return { search, bbox, indices: this.#indices() };
+    return { search, bbox, ...this.#shown() };
   }
 
   /**
@@ -54,17 +57,15 @@ export class FormRequest {
    * @throws {Error} a sentence that says what is missing
    */
   whole(chosen) {
-    const result = { indices: this.#indices(), select: this.#text('select') };
-    for (const name of ['title', 'each', 'crs']) if (this.#text(name)) result[name] = this.#text(name);
-    if (this.#text('mask') === 'none') result.mask = 'none';
-    const size = this.#text('resolution');
-    if (size) result.resolution = Number(size.replace(',', '.'));
-    if (Number.isNaN(result.resolution)) throw new Error('The pixel size needs a number, such as 10.');
+    const result = { ...this.#shown(), ...this.rules.values() };
     const bbox = this.#bbox();
-    const fields = this.fields.value;
+    const [fields, clip] = [this.polygons.fields.value, this.polygons.clip.value];
+    if (fields && clip)
+      throw new Error('Fields make tables, which cannot be cut: remove the fields or the polygons.');
     // The area around the fields decides, which may be a bit larger than the box.
     if (fields) result.fields = fields;
     else if (bbox) result.bbox = bbox;
+    if (clip) result.clip = clip;
     if (!this.isSearch) return { ...result, scenes: this.#paths() };
     if (!chosen.found.length) throw new Error('Tick at least one scene.');
     return { ...result, ...chosen };

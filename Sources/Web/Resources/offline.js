@@ -1,5 +1,5 @@
 // A service worker: opens the web UI without a connection. The node's files always come before the kept ones.
-const ownFiles = /^\/($|[\w-]+\.(js|css|svg)$|leaflet\/|basemap\/)/;
+const ownFiles = /^\/($|[\w-]+\.(js|css|svg)$|leaflet\/|basemap\/[\w-]+\.)/;
 const store = 'arbutus-files';
 /** Milliseconds. */
 const patience = 5000;

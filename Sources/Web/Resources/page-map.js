@@ -35,16 +35,24 @@ class MapPage {
         'press Enter.',
       ),
     );
+    this.views[0].addEventListener('beside', ({ detail }) =>
+      this.#try(() => this.compare(this.#job(detail.job), detail.index)),
+    );
     this.problem = h('p', { class: 'float error', role: 'alert', hidden: true });
-    main.append(element, h('div', { class: 'aside' }, this.list.element, this.problem, this.card));
+    this.aside = h('div', { class: 'aside', hidden: true }, this.list.element, this.problem, this.card);
+    main.append(element, this.aside);
     this.map = makeMap(element);
     for (const [place, name] of ['left', 'right'].entries())
       this.map.createPane(name).style.zIndex = String(250 + place);
     this.swipe = new Swipe(this.map);
+    // On a phone the card makes room for the values of a pixel.
+    this.map.on('popupopen popupclose', ({ type }) =>
+      this.aside.classList.toggle('reading', type === 'popupopen'),
+    );
     watchPoints(
       this.map,
       (place) => this.#under(place),
-      () => this.#covered(),
+      () => this.#covered(0),
     );
   }
 
@@ -135,15 +143,17 @@ class MapPage {
   /**
    * Shows another mosaic to the right of a line, or none.
    * @param {import('./map-list.js').Job | undefined} job
+   * @param {string} [name] of its index
    */
-  async compare(job) {
+  async compare(job, name) {
     const view = job && (await MosaicView.open(this.map, 'right', job));
     this.right?.remove();
     this.right = view ?? null;
     this.card.classList.toggle('pair', Boolean(view));
     if (view) {
       // Two indices of one job are worth comparing; an index with itself is not.
-      if (job.jobID === this.left.job) view.show(view.indices.find((index) => index !== this.left.index));
+      const isOther = (index) => (name ? index.name === name : index.name !== this.left.index.name);
+      if (job.jobID === this.left.job) view.show(view.indices.find(isOther));
       fill(this.views[1], view.element);
       this.swipe.begin(this.map.getPane('left'), this.map.getPane('right'));
     } else this.swipe.end();
@@ -183,11 +193,10 @@ class MapPage {
     });
   }
 
-  /** Buttons lie on the left, the list and the card on the right; on a phone over the top and the bottom. */
-  #covered() {
-    if (innerWidth > 720) return { topLeft: [56, 24], bottomRight: [332, 32] };
-    const { offsetHeight } = this.card;
-    return { topLeft: [52, 60], bottomRight: [16, offsetHeight + 32] };
+  /** Buttons lie on the left and above, the list and the card on the right; on a phone over the top and the bottom. */
+  #covered(cardHeight = this.card.offsetHeight) {
+    if (innerWidth > 720) return { topLeft: [56, 56], bottomRight: [332, 32] };
+    return { topLeft: [52, 106], bottomRight: [16, cardHeight + 32] };
   }
 
   /** Which mosaic is seen at a place. */
@@ -207,9 +216,11 @@ class MapPage {
  * @param {string[]} words of the address: a job, and another one to compare it with
  */
 export async function show(main, [wanted, other]) {
-  await styles('/map.css');
   main.classList.add('full');
   const page = new MapPage(main);
+  // The map need not wait for how the rest looks.
+  await styles('/map.css');
+  page.aside.hidden = false;
   try {
     await page.begin(wanted, other);
   } catch (error) {

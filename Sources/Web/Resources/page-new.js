@@ -5,12 +5,14 @@ import { ask, send } from './api.js';
 import { makeMap } from './basemap.js';
 import { AreaPicker } from './new-area.js';
 import { RequestText } from './new-copy.js';
+import { SceneDates } from './new-dates.js';
 import { BoxDrawing } from './new-drawing.js';
 import { keepDraft } from './new-draft.js';
 import { Estimate } from './new-estimate.js';
-import { FieldPicker } from './new-fields.js';
 import { buildPage } from './new-form.js';
+import { PolygonPicker } from './new-polygons.js';
 import { FormRequest } from './new-request.js';
+import { Rules } from './new-rules.js';
 import { SceneList } from './new-scenes.js';
 import { SceneSearch } from './new-search.js';
 
@@ -18,6 +20,20 @@ import { SceneSearch } from './new-search.js';
 const usualDays = 90;
 /** Square degrees up to which a search begins by itself. */
 const smallArea = 16;
+
+/** What is said of polygons. */
+const words = {
+  fields: {
+    one: 'Field',
+    most: 48,
+    effect: (source) => `Fields: ${source}. The job makes a table for each index, and no pictures.`,
+  },
+  clip: {
+    one: 'Polygon',
+    most: 4,
+    effect: (source) => `Polygons: ${source}. The mosaic shows what lies inside them.`,
+  },
+};
 
 /** What outlives a visit besides the fields: what was unticked, the view of the map, a start that failed. */
 const memory = { unwanted: new Set(), view: null, attempt: null };
@@ -32,7 +48,11 @@ function size(box) {
 
 /** The page, as long as it is shown. */
 class NewMosaic {
-  constructor(parts) {
+  /**
+   * @param {Record<string, HTMLElement>} parts
+   * @param {Record<string, string>} hints what each rule for overlapping scenes does
+   */
+  constructor(parts, hints) {
     this.parts = parts;
     const { form, cloud, cloudText } = parts;
     form.elements.from.value = day(Date.now() - usualDays * 86400000);
@@ -43,10 +63,12 @@ class NewMosaic {
     cloud.addEventListener('input', showCloud);
     showCloud();
     this.#makeMap();
-    this.request = new FormRequest(form, this.area, this.fields);
+    this.rules = new Rules(form, hints);
+    this.request = new FormRequest(form, this.area, this.polygons, this.rules);
     this.estimate = new Estimate(parts.estimate, (answer) => this.#outline(answer));
     this.scenes = new SceneList(this.map, parts, () => this.#follow());
     this.scenes.unwanted = memory.unwanted;
+    this.dates = new SceneDates(this.map, form);
     this.search = new SceneSearch(
       parts,
       () => this.request.search(),
@@ -60,6 +82,7 @@ class NewMosaic {
   #makeMap() {
     const { form, map: element, draw, view, clear, hint, areaProblem } = this.parts;
     this.map = makeMap(element);
+    this.isFresh = !memory.view;
     if (memory.view) this.map.setView(...memory.view, { animate: false });
     this.map.on('moveend', () => {
       memory.view = [this.map.getCenter(), this.map.getZoom()];
@@ -76,30 +99,51 @@ class NewMosaic {
       done: (bounds) => this.area.set(bounds),
       dropped: () => this.area.drop(),
     });
-    this.fields = new FieldPicker(this.map, this.parts, (bounds) => this.#surround(bounds));
+    const { fields, clip } = this.parts;
+    this.polygons = {
+      fields: new PolygonPicker(this.map, fields, words.fields, (bounds) => this.#measure(bounds)),
+      clip: new PolygonPicker(this.map, clip, words.clip, (bounds) => this.#surround(bounds)),
+    };
+    const tools = [this.drawing, this.polygons.fields.drawing, this.polygons.clip.drawing];
+    const end = (tool) =>
+      tools.filter((other) => other !== tool && other.isOn).forEach((one) => one.turn(false));
     // Before the tool that is pressed says what to do.
-    draw.addEventListener('click', () => this.fields.drawing.turn(false), true);
-    this.parts.drawField.addEventListener('click', () => this.drawing.isOn && this.drawing.turn(false), true);
+    for (const tool of tools) tool.button.addEventListener('click', () => end(tool), true);
     view.addEventListener('click', () => this.area.set(this.map.getBounds()));
     clear.addEventListener('click', () => this.area.set(null));
   }
 
-  /** There are fields: scenes are searched around them, and dates tell most about them. */
-  #surround(bounds) {
+  /** There are other fields: dates tell most about them. */
+  #measure(bounds) {
     const { each } = this.parts.form.elements;
-    if (!each.value) each.value = 'date';
-    if (!bounds) return;
-    this.area.set(bounds);
-    this.area.look();
+    if (!each.value && this.polygons.fields.value) each.value = 'date';
+    this.#surround(bounds);
+  }
+
+  /** There are other polygons: scenes are searched around them. */
+  #surround(bounds) {
+    this.draft.keep();
+    if (bounds) {
+      // A hair wider, so that the four decimals of its sides cut nothing off.
+      const [south, west, north, east] = [
+        bounds.getSouth(),
+        bounds.getWest(),
+        bounds.getNorth(),
+        bounds.getEast(),
+      ];
+      this.area.set(L.latLngBounds([south - 1e-4, west - 1e-4], [north + 1e-4, east + 1e-4]));
+      this.area.look();
+    }
+    this.#follow();
+    this.text.show();
   }
 
   #listen() {
     const { form, estimateButton } = this.parts;
-    const followed = ['select', 'each', 'mask', 'resolution', 'crs'];
-    const searched = ['from', 'to', 'service', 'cloud', 'index', 'way'];
+    const searched = ['from', 'to', 'service', 'cloud', 'index', 'way', 'expressions'];
     form.addEventListener('change', ({ target }) => {
       if (searched.includes(target.name)) this.#changed();
-      if (followed.includes(target.name)) this.#follow();
+      else if (target.closest('.rule, .classes')) this.#follow();
       this.text.show();
     });
     estimateButton.addEventListener('click', () => this.#try(() => this.estimate.ask(this.#inputs())));
@@ -123,7 +167,10 @@ class NewMosaic {
   async begin() {
     const draft = JSON.parse(sessionStorage.getItem('arbutus.new') ?? '{}');
     await this.search.begin(draft.service?.[0]);
-    if (this.parts.page.isConnected) this.#changed();
+    await this.dates.load(!this.draft.isRestored);
+    if (!this.parts.page.isConnected) return;
+    if (!this.area.box && this.isFresh) this.dates.own.look();
+    this.#changed();
   }
 
   // MARK: Scenes
@@ -137,6 +184,7 @@ class NewMosaic {
     this.search.stop();
     if (!isSearch) {
       this.scenes.clear();
+      this.dates.show(this.area.box, []);
       start.disabled = false;
       this.estimate.say('');
       return;
@@ -164,6 +212,7 @@ class NewMosaic {
       this.scenes.clear();
       this.parts.start.disabled = true;
     }
+    this.dates.show(this.area.box, this.scenes.choices);
   }
 
   /** Footprints of typed scenes, as the estimate found them. */
@@ -254,7 +303,9 @@ export async function show(main, [area]) {
   main.classList.add('full');
   const parts = buildPage(offers);
   main.append(parts.page);
-  const page = new NewMosaic(parts);
+  const hints = Object.fromEntries(offers.selections.map(({ name, hint }) => [name, hint]));
+  hints['max:'] = hints['min:'] = 'At each pixel one scene gives all indices.';
+  const page = new NewMosaic(parts, hints);
   if (area) page.take(area);
   page.begin();
   return () => page.close();

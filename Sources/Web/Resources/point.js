@@ -15,8 +15,8 @@ const buttons = { topLeft: [52, 16], bottomRight: [16, 24] };
 
 /** Pixels of a popup beside its content. */
 const sides = 34;
-/** A popup takes no more of the free height, so that the mosaic stays in view. */
-const most = 0.6;
+/** A popup takes no more of the free height, so that the mosaic stays in view; on a phone it needs more. */
+const most = () => (innerWidth > 720 ? 0.6 : 0.85);
 
 /**
  * Shows the values of the pixel that is clicked, or that the keyboard's cross is on when Enter is pressed.
@@ -54,7 +54,7 @@ function openPopup(map, place, { topLeft, bottomRight }) {
     autoPanPaddingTopLeft: topLeft,
     autoPanPaddingBottomRight: bottomRight,
     maxWidth: Math.min(340, x - topLeft[0] - bottomRight[0] - sides),
-    maxHeight: Math.max(120, most * (y - topLeft[1] - bottomRight[1])),
+    maxHeight: Math.max(120, most() * (y - topLeft[1] - bottomRight[1])),
   })
     .setLatLng(place)
     .setContent(element)

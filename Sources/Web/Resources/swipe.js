@@ -4,7 +4,7 @@ import { h } from './dom.js';
 /** Half the width of the knob in pixels: the middle of the knob is the line. */
 const knob = 22;
 
-/** The swipe between two panes of a map. */
+/** The swipe between two panes of a map. It lies in a pane of its own, below popups. */
 export class Swipe {
   isOn = false;
 
@@ -26,6 +26,8 @@ export class Swipe {
     for (const name of ['pointerdown', 'mousedown', 'touchstart', 'click', 'dblclick', 'keydown']) {
       this.range.addEventListener(name, (event) => event.stopPropagation(), { passive: true });
     }
+    map.createPane('swipe').style.zIndex = '640';
+    this.box = h('div', { class: 'swipe-box' }, this.line, this.range);
     map.on('move zoomend resize', () => this.#cut());
   }
 
@@ -42,7 +44,7 @@ export class Swipe {
   begin(left, right) {
     this.end();
     Object.assign(this, { left, right, isOn: true });
-    this.map.getContainer().append(this.line, this.range);
+    this.map.getPane('swipe').append(this.box);
     this.#cut();
   }
 
@@ -51,8 +53,7 @@ export class Swipe {
     if (!this.isOn) return;
     this.isOn = false;
     for (const pane of [this.left, this.right]) pane.style.clipPath = '';
-    this.line.remove();
-    this.range.remove();
+    this.box.remove();
   }
 
   #cut() {
@@ -61,6 +62,12 @@ export class Swipe {
     this.line.style.left = `${this.x}px`;
     const start = this.map.containerPointToLayerPoint([0, 0]);
     const end = this.map.containerPointToLayerPoint([size.x, size.y]);
+    // The pane moves with the map, and the line does not.
+    Object.assign(this.box.style, {
+      transform: `translate(${start.x}px, ${start.y}px)`,
+      width: `${size.x}px`,
+      height: `${size.y}px`,
+    });
     const x = start.x + this.x;
     const box = (west, east) =>
       `polygon(${west}px ${start.y}px, ${east}px ${start.y}px, ${east}px ${end.y}px, ${west}px ${end.y}px)`;

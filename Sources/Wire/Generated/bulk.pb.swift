@@ -240,72 +240,100 @@ nonisolated struct ProtoRendering: Sendable {
 }
 
 /// Answered by bytes that follow raw: JSON, or a picture for a map tile; absent when the node does not know.
-nonisolated struct ProtoPeerQuestion: Sendable {
+nonisolated struct ProtoPeerQuestion: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var about: ProtoPeerQuestion.OneOf_About? = nil
+  var about: OneOf_About? {
+    get {return _storage._about}
+    set {_uniqueStorage()._about = newValue}
+  }
 
   var events: ProtoJobEventsQuestion {
     get {
-      if case .events(let v)? = about {return v}
+      if case .events(let v)? = _storage._about {return v}
       return ProtoJobEventsQuestion()
     }
-    set {about = .events(newValue)}
+    set {_uniqueStorage()._about = .events(newValue)}
   }
 
   /// The state of each task of a job: the job's id.
   var tasks: Data {
     get {
-      if case .tasks(let v)? = about {return v}
+      if case .tasks(let v)? = _storage._about {return v}
       return Data()
     }
-    set {about = .tasks(newValue)}
+    set {_uniqueStorage()._about = .tasks(newValue)}
   }
 
   var tile: ProtoMapTileQuestion {
     get {
-      if case .tile(let v)? = about {return v}
+      if case .tile(let v)? = _storage._about {return v}
       return ProtoMapTileQuestion()
     }
-    set {about = .tile(newValue)}
+    set {_uniqueStorage()._about = .tile(newValue)}
   }
 
   var point: ProtoMapPointQuestion {
     get {
-      if case .point(let v)? = about {return v}
+      if case .point(let v)? = _storage._about {return v}
       return ProtoMapPointQuestion()
     }
-    set {about = .point(newValue)}
+    set {_uniqueStorage()._about = .point(newValue)}
   }
 
   /// The node itself: load, memory, work. Always true.
   var node: Bool {
     get {
-      if case .node(let v)? = about {return v}
+      if case .node(let v)? = _storage._about {return v}
       return false
     }
-    set {about = .node(newValue)}
+    set {_uniqueStorage()._about = .node(newValue)}
   }
 
   /// With `node`: scenes or signatures that take credentials, as JSON. An older node tells of itself.
-  var service: Data = Data()
+  var service: Data {
+    get {_storage._service}
+    set {_uniqueStorage()._service = newValue}
+  }
 
   /// With `node`: its list of scenes instead, unless the asker has it by this number; 1: the asker has none.
   /// An older node tells of itself.
-  var scenes: UInt64 = 0
+  var scenes: UInt64 {
+    get {_storage._scenes}
+    set {_uniqueStorage()._scenes = newValue}
+  }
 
   /// With `node`: of entries on the map; a word, then lines (EntryQuestion). An older node tells of itself.
-  var entries: Data = Data()
+  var entries: Data {
+    get {_storage._entries}
+    set {_uniqueStorage()._entries = newValue}
+  }
 
   /// With `node`: how the copy of a job's outputs in object storage stands: the job's id. An older node tells
   /// of itself.
-  var copy: Data = Data()
+  var copy: Data {
+    get {_storage._copy}
+    set {_uniqueStorage()._copy = newValue}
+  }
 
   /// With `node`: what is remembered of a job: the job's id, then what the asker wants kept of it, as
   /// JSON (JobHistory). An older node tells of itself.
-  var history: Data = Data()
+  var history: Data {
+    get {_storage._history}
+    set {_uniqueStorage()._history = newValue}
+  }
+
+  /// With `node`: how often the values of a mosaic occur in a box. An older node tells of itself.
+  var values: ProtoMapValuesQuestion {
+    get {_storage._values ?? ProtoMapValuesQuestion()}
+    set {_uniqueStorage()._values = newValue}
+  }
+  /// Returns true if `values` has been explicitly set.
+  var hasValues: Bool {_storage._values != nil}
+  /// Clears the value of `values`. Subsequent reads from it will return its default value.
+  mutating func clearValues() {_uniqueStorage()._values = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -321,6 +349,8 @@ nonisolated struct ProtoPeerQuestion: Sendable {
   }
 
   init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct ProtoJobEventsQuestion: Sendable {
@@ -356,6 +386,60 @@ nonisolated struct ProtoMapTileQuestion: Sendable {
   var column: UInt32 = 0
 
   var row: UInt32 = 0
+
+  /// Other colours than the job's. An older node paints its own.
+  var colours: ProtoMapColours {
+    get {_colours ?? ProtoMapColours()}
+    set {_colours = newValue}
+  }
+  /// Returns true if `colours` has been explicitly set.
+  var hasColours: Bool {self._colours != nil}
+  /// Clears the value of `colours`. Subsequent reads from it will return its default value.
+  mutating func clearColours() {self._colours = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _colours: ProtoMapColours? = nil
+}
+
+nonisolated struct ProtoMapColours: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The values of the first and the last colour.
+  var low: Double = 0
+
+  var high: Double = 0
+
+  /// As requests name it.
+  var colormap: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct ProtoMapValuesQuestion: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var job: Data = Data()
+
+  /// Which index of the job's plan, from 0.
+  var index: UInt32 = 0
+
+  /// Degrees (WGS 84); east is greater than west, also beyond 180.
+  var west: Double = 0
+
+  var south: Double = 0
+
+  var east: Double = 0
+
+  var north: Double = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -858,132 +942,185 @@ nonisolated extension ProtoRendering: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PeerQuestion"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0\u{1}values\0")
+
+  fileprivate class _StorageClass {
+    var _about: ProtoPeerQuestion.OneOf_About?
+    var _service: Data = Data()
+    var _scenes: UInt64 = 0
+    var _entries: Data = Data()
+    var _copy: Data = Data()
+    var _history: Data = Data()
+    var _values: ProtoMapValuesQuestion? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _about = source._about
+      _service = source._service
+      _scenes = source._scenes
+      _entries = source._entries
+      _copy = source._copy
+      _history = source._history
+      _values = source._values
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try {
-        var v: ProtoJobEventsQuestion?
-        var hadOneofValue = false
-        if let current = self.about {
-          hadOneofValue = true
-          if case .events(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try {
+          var v: ProtoJobEventsQuestion?
+          var hadOneofValue = false
+          if let current = _storage._about {
+            hadOneofValue = true
+            if case .events(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._about = .events(v)
+          }
+        }()
+        case 2: try {
+          var v: Data?
+          try decoder.decodeSingularBytesField(value: &v)
+          if let v = v {
+            if _storage._about != nil {try decoder.handleConflictingOneOf()}
+            _storage._about = .tasks(v)
+          }
+        }()
+        case 3: try {
+          var v: ProtoMapTileQuestion?
+          var hadOneofValue = false
+          if let current = _storage._about {
+            hadOneofValue = true
+            if case .tile(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._about = .tile(v)
+          }
+        }()
+        case 4: try {
+          var v: ProtoMapPointQuestion?
+          var hadOneofValue = false
+          if let current = _storage._about {
+            hadOneofValue = true
+            if case .point(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._about = .point(v)
+          }
+        }()
+        case 5: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._about != nil {try decoder.handleConflictingOneOf()}
+            _storage._about = .node(v)
+          }
+        }()
+        case 6: try { try decoder.decodeSingularBytesField(value: &_storage._service) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._scenes) }()
+        case 8: try { try decoder.decodeSingularBytesField(value: &_storage._entries) }()
+        case 9: try { try decoder.decodeSingularBytesField(value: &_storage._copy) }()
+        case 10: try { try decoder.decodeSingularBytesField(value: &_storage._history) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._values) }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.about = .events(v)
-        }
-      }()
-      case 2: try {
-        var v: Data?
-        try decoder.decodeSingularBytesField(value: &v)
-        if let v = v {
-          if self.about != nil {try decoder.handleConflictingOneOf()}
-          self.about = .tasks(v)
-        }
-      }()
-      case 3: try {
-        var v: ProtoMapTileQuestion?
-        var hadOneofValue = false
-        if let current = self.about {
-          hadOneofValue = true
-          if case .tile(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.about = .tile(v)
-        }
-      }()
-      case 4: try {
-        var v: ProtoMapPointQuestion?
-        var hadOneofValue = false
-        if let current = self.about {
-          hadOneofValue = true
-          if case .point(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.about = .point(v)
-        }
-      }()
-      case 5: try {
-        var v: Bool?
-        try decoder.decodeSingularBoolField(value: &v)
-        if let v = v {
-          if self.about != nil {try decoder.handleConflictingOneOf()}
-          self.about = .node(v)
-        }
-      }()
-      case 6: try { try decoder.decodeSingularBytesField(value: &self.service) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.scenes) }()
-      case 8: try { try decoder.decodeSingularBytesField(value: &self.entries) }()
-      case 9: try { try decoder.decodeSingularBytesField(value: &self.copy) }()
-      case 10: try { try decoder.decodeSingularBytesField(value: &self.history) }()
-      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    switch self.about {
-    case .events?: try {
-      guard case .events(let v)? = self.about else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    }()
-    case .tasks?: try {
-      guard case .tasks(let v)? = self.about else { preconditionFailure() }
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
-    }()
-    case .tile?: try {
-      guard case .tile(let v)? = self.about else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case .point?: try {
-      guard case .point(let v)? = self.about else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    }()
-    case .node?: try {
-      guard case .node(let v)? = self.about else { preconditionFailure() }
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
-    }()
-    case nil: break
-    }
-    if !self.service.isEmpty {
-      try visitor.visitSingularBytesField(value: self.service, fieldNumber: 6)
-    }
-    if self.scenes != 0 {
-      try visitor.visitSingularUInt64Field(value: self.scenes, fieldNumber: 7)
-    }
-    if !self.entries.isEmpty {
-      try visitor.visitSingularBytesField(value: self.entries, fieldNumber: 8)
-    }
-    if !self.copy.isEmpty {
-      try visitor.visitSingularBytesField(value: self.copy, fieldNumber: 9)
-    }
-    if !self.history.isEmpty {
-      try visitor.visitSingularBytesField(value: self.history, fieldNumber: 10)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      switch _storage._about {
+      case .events?: try {
+        guard case .events(let v)? = _storage._about else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      }()
+      case .tasks?: try {
+        guard case .tasks(let v)? = _storage._about else { preconditionFailure() }
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+      }()
+      case .tile?: try {
+        guard case .tile(let v)? = _storage._about else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .point?: try {
+        guard case .point(let v)? = _storage._about else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      }()
+      case .node?: try {
+        guard case .node(let v)? = _storage._about else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+      }()
+      case nil: break
+      }
+      if !_storage._service.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._service, fieldNumber: 6)
+      }
+      if _storage._scenes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._scenes, fieldNumber: 7)
+      }
+      if !_storage._entries.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._entries, fieldNumber: 8)
+      }
+      if !_storage._copy.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._copy, fieldNumber: 9)
+      }
+      if !_storage._history.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._history, fieldNumber: 10)
+      }
+      try { if let v = _storage._values {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: ProtoPeerQuestion, rhs: ProtoPeerQuestion) -> Bool {
-    if lhs.about != rhs.about {return false}
-    if lhs.service != rhs.service {return false}
-    if lhs.scenes != rhs.scenes {return false}
-    if lhs.entries != rhs.entries {return false}
-    if lhs.copy != rhs.copy {return false}
-    if lhs.history != rhs.history {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._about != rhs_storage._about {return false}
+        if _storage._service != rhs_storage._service {return false}
+        if _storage._scenes != rhs_storage._scenes {return false}
+        if _storage._entries != rhs_storage._entries {return false}
+        if _storage._copy != rhs_storage._copy {return false}
+        if _storage._history != rhs_storage._history {return false}
+        if _storage._values != rhs_storage._values {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1031,7 +1168,7 @@ nonisolated extension ProtoJobEventsQuestion: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension ProtoMapTileQuestion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MapTileQuestion"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}index\0\u{1}zoom\0\u{1}column\0\u{1}row\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}index\0\u{1}zoom\0\u{1}column\0\u{1}row\0\u{1}colours\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1044,12 +1181,17 @@ nonisolated extension ProtoMapTileQuestion: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.zoom) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.column) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.row) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._colours) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.job.isEmpty {
       try visitor.visitSingularBytesField(value: self.job, fieldNumber: 1)
     }
@@ -1065,6 +1207,9 @@ nonisolated extension ProtoMapTileQuestion: SwiftProtobuf.Message, SwiftProtobuf
     if self.row != 0 {
       try visitor.visitSingularUInt32Field(value: self.row, fieldNumber: 5)
     }
+    try { if let v = self._colours {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1074,6 +1219,102 @@ nonisolated extension ProtoMapTileQuestion: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.zoom != rhs.zoom {return false}
     if lhs.column != rhs.column {return false}
     if lhs.row != rhs.row {return false}
+    if lhs._colours != rhs._colours {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoMapColours: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".MapColours"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}low\0\u{1}high\0\u{1}colormap\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularDoubleField(value: &self.low) }()
+      case 2: try { try decoder.decodeSingularDoubleField(value: &self.high) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.colormap) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.low.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.low, fieldNumber: 1)
+    }
+    if self.high.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.high, fieldNumber: 2)
+    }
+    if !self.colormap.isEmpty {
+      try visitor.visitSingularStringField(value: self.colormap, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoMapColours, rhs: ProtoMapColours) -> Bool {
+    if lhs.low != rhs.low {return false}
+    if lhs.high != rhs.high {return false}
+    if lhs.colormap != rhs.colormap {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoMapValuesQuestion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".MapValuesQuestion"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}index\0\u{1}west\0\u{1}south\0\u{1}east\0\u{1}north\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.job) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.index) }()
+      case 3: try { try decoder.decodeSingularDoubleField(value: &self.west) }()
+      case 4: try { try decoder.decodeSingularDoubleField(value: &self.south) }()
+      case 5: try { try decoder.decodeSingularDoubleField(value: &self.east) }()
+      case 6: try { try decoder.decodeSingularDoubleField(value: &self.north) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.job.isEmpty {
+      try visitor.visitSingularBytesField(value: self.job, fieldNumber: 1)
+    }
+    if self.index != 0 {
+      try visitor.visitSingularUInt32Field(value: self.index, fieldNumber: 2)
+    }
+    if self.west.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.west, fieldNumber: 3)
+    }
+    if self.south.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.south, fieldNumber: 4)
+    }
+    if self.east.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.east, fieldNumber: 5)
+    }
+    if self.north.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.north, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoMapValuesQuestion, rhs: ProtoMapValuesQuestion) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.index != rhs.index {return false}
+    if lhs.west != rhs.west {return false}
+    if lhs.south != rhs.south {return false}
+    if lhs.east != rhs.east {return false}
+    if lhs.north != rhs.north {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -56,6 +56,29 @@ import Testing
         return pixels
     }
 
+    @Test func aSampleHasTheValuesOfItsBox() throws {
+        // Pixels of a degree from 0° on: the box has four columns of them, and two without any.
+        let pixels = Checkers(west: 0, columns: 4)
+        let area = Area(west: -1, south: 0, east: 5, north: 6)
+        let values = try MapTilePainter().sample(of: pixels, in: area)
+        let middle = 128 * 256
+        let row = [20, 63, 105, 148, 191, 233].map { (column: Int) -> Float in values[middle + column] }
+        #expect(row[0].isNaN && row[5].isNaN)
+        #expect(Array(row[1...4]) == [-1, 1, -1, 1])
+    }
+
+    @Test func aHistogramLeavesOutliersAtItsEnds() {
+        var values = (0..<10_000).map { (place: Int) -> Float in Float(place) / 10_000 }
+        values += [.nan, 1e30, -.infinity]
+        let histogram = ValueHistogram(values)
+        #expect(histogram.counts.reduce(0, +) == 10_001)
+        #expect(abs(histogram.low - 0.001) < 1e-3 && abs(histogram.high - 0.999) < 1e-3)
+        #expect(abs(histogram.usual[0] - 0.02) < 1e-3 && abs(histogram.usual[1] - 0.98) < 1e-3)
+        #expect(ValueHistogram([.nan]).counts.isEmpty)
+        let equal = ValueHistogram([3, 3, 3])
+        #expect(equal.low < 3 && equal.high > 3 && equal.counts.max() == 3)
+    }
+
     @Test func pixelsFallWhereTheyBelong() throws {
         // The mosaic begins at 0°, 0° and goes south-east: tile 8/8 of zoom 4 begins there too.
         let pixels = Checkers(zoom: 4, columns: 300, rows: 100)

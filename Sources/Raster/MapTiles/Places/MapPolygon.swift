@@ -1,0 +1,128 @@
+import CGDAL
+
+/// A polygon of a coarse map.
+struct MapPolygon {
+    /// Its corners in hundred thousandths of a degree, the last one equal to the first: neighbours have equal
+    /// corners.
+    struct Ring {
+        var x: [Int]
+        var y: [Int]
+    }
+
+    /// The outer one first.
+    let rings: [Ring]
+    let west: Double
+    let south: Double
+    let east: Double
+    let north: Double
+    /// Square degrees, about.
+    let size: Double
+
+    init(rings: [Ring]) {
+        self.rings = rings
+        let (x, y) = (rings[0].x, rings[0].y)
+        (west, east) = (Double(x.min() ?? 0) / 1e5, Double(x.max() ?? 0) / 1e5)
+        (south, north) = (Double(y.min() ?? 0) / 1e5, Double(y.max() ?? 0) / 1e5)
+        var sum = 0
+        for next in 1..<x.count { sum += x[next - 1] * y[next] - x[next] * y[next - 1] }
+        size = Double(abs(sum)) / 2e10
+    }
+
+    /// All polygons of a geometry.
+    static func all(of geometry: OGRGeometryH) -> [MapPolygon] {
+        let kind = OGR_GT_Flatten(OGR_G_GetGeometryType(geometry))
+        let parts = (0..<OGR_G_GetGeometryCount(geometry)).compactMap { OGR_G_GetGeometryRef(geometry, $0) }
+        if kind == wkbMultiPolygon { return parts.flatMap(all) }
+        let rings = parts.map(ring).filter { $0.x.count > 3 }
+        return kind == wkbPolygon && !rings.isEmpty ? [MapPolygon(rings: rings)] : []
+    }
+
+    private static func ring(_ geometry: OGRGeometryH) -> Ring {
+        let count = Int(OGR_G_GetPointCount(geometry))
+        var (x, y) = ([Double](repeating: 0, count: count), [Double](repeating: 0, count: count))
+        let step = Int32(MemoryLayout<Double>.stride)
+        _ = OGR_G_GetPoints(geometry, &x, step, &y, step, nil, 0)
+        return Ring(x: x.map { whole($0, 180) }, y: y.map { whole($0, 90) })
+    }
+
+    private static func whole(_ degrees: Double, _ limit: Double) -> Int {
+        Int((max(-limit, min(limit, degrees)) * 1e5).rounded())
+    }
+
+    /// Whether less than ten degrees lie between the boxes of two.
+    func isNear(_ other: MapPolygon) -> Bool {
+        max(west - other.east, other.west - east, south - other.north, other.south - north) < 10
+    }
+
+    /// The middle of the widest stretch inside, on the parallel half way up.
+    var middle: [Double] {
+        // Between two whole numbers, so that no corner lies on it.
+        let level = ((south + north) / 2 * 1e5).rounded() + 0.5
+        var crossings: [Double] = []
+        for ring in rings {
+            for next in 1..<ring.x.count {
+                let (low, high) = (Double(ring.y[next - 1]), Double(ring.y[next]))
+                guard (low > level) != (high > level) else { continue }
+                let (begin, end) = (Double(ring.x[next - 1]), Double(ring.x[next]))
+                crossings.append(begin + (level - low) / (high - low) * (end - begin))
+            }
+        }
+        crossings.sort()
+        var widest = (west: west * 1e5, east: west * 1e5)
+        for pair in 0..<crossings.count / 2 {
+            let (begin, end) = (crossings[2 * pair], crossings[2 * pair + 1])
+            if end - begin > widest.east - widest.west { widest = (begin, end) }
+        }
+        return [(widest.west + widest.east) / 2e5, level / 1e5]
+    }
+}
+
+/// The lines along which provinces touch.
+struct BorderLines {
+    /// Level 1 between countries, 2 between provinces of one.
+    private(set) var lines: [Coastline.Ring] = []
+
+    /// - Parameter provinces: each with its country.
+    init(_ provinces: [(country: String, polygons: [MapPolygon])]) {
+        // Who has an edge last: the one before draws it.
+        var owners: [Int: Int] = [:]
+        for (number, province) in provinces.enumerated() {
+            for ring in province.polygons.flatMap(\.rings) {
+                for next in 1..<ring.x.count { owners[Self.edge(ring, next)] = number }
+            }
+        }
+        for (number, province) in provinces.enumerated() {
+            for ring in province.polygons.flatMap(\.rings) {
+                add(ring) { next in
+                    guard let other = owners[Self.edge(ring, next)], other != number else { return 0 }
+                    return provinces[other].country == province.country ? 2 : 1
+                }
+            }
+        }
+    }
+
+    /// What tells the edge that ends at a corner from all others, from whichever side: its middle, for
+    /// borders do not cross.
+    private static func edge(_ ring: MapPolygon.Ring, _ end: Int) -> Int {
+        (ring.x[end - 1] + ring.x[end]) << 32 + ring.y[end - 1] + ring.y[end]
+    }
+
+    /// Adds the stretches of a ring that have a level.
+    private mutating func add(_ ring: MapPolygon.Ring, level: (Int) -> Int) {
+        var last = 0
+        for next in 1..<ring.x.count {
+            let now = level(next)
+            if now != 0 {
+                if now != last {
+                    lines.append(Coastline.Ring(level: now, points: Self.corner(ring, next - 1)))
+                }
+                lines[lines.count - 1].points += Self.corner(ring, next)
+            }
+            last = now
+        }
+    }
+
+    private static func corner(_ ring: MapPolygon.Ring, _ place: Int) -> [Double] {
+        [Double(ring.x[place]) / 1e5, Double(ring.y[place]) / 1e5]
+    }
+}

@@ -1,0 +1,244 @@
+// The colours of a mosaic on the map: what they mean, how often their values occur, and a choice of others.
+import { h, fill, say } from './dom.js';
+import { ask } from './api.js';
+import { colormapTitle, figure, isTrueColour, ramp } from './legend.js';
+
+/** Milliseconds after a movement of the map before values are counted. */
+const pause = 250;
+
+/** The colour maps that nodes have, asked for once. */
+let known;
+async function colormaps() {
+  known ??= ask('/indices').then((offers) => offers.colormaps);
+  try {
+    return await known;
+  } catch (error) {
+    known = undefined;
+    throw error;
+  }
+}
+
+/**
+ * Colours that a reader chose for an index.
+ * @typedef {{ low: number, high: number, colormap: string, colours: string[] }} Choice
+ */
+
+/** The key of the index on the map. */
+export class ColourKey {
+  /** Choices by kind of index, so that the dates of a series stay comparable. @type {Map<string, Choice>} */
+  #choices = new Map();
+  #bars = null;
+
+  /**
+   * @param {L.Map} map
+   * @param {string} job
+   * @param {number[]} [bbox] where the mosaic lies
+   * @param {() => void} changed
+   */
+  constructor(map, job, bbox, changed) {
+    Object.assign(this, { map, job, bbox, changed });
+    this.key = h('div', { class: 'key' });
+    const end = (label) =>
+      h('input', {
+        'aria-label': label,
+        inputmode: 'decimal',
+        autocomplete: 'off',
+        onchange: () => this.#type(),
+      });
+    [this.low, this.high] = [end('Value of the first colour'), end('Value of the last colour')];
+    this.palette = h('select', { 'aria-label': 'Colour map', onchange: () => this.#choose() });
+    this.problem = h('p', { class: 'error small', role: 'alert' });
+    const fit = 'Spread the colours over the values in view';
+    this.fit = h('button', { type: 'button', title: fit, onclick: () => this.#fit() }, 'Fit to view');
+    this.reset = h('button', { type: 'button', class: 'quiet', onclick: () => this.#reset() }, 'Reset');
+    this.tools = h(
+      'div',
+      { class: 'colours' },
+      h('div', { class: 'ends' }, this.low, this.palette, this.high),
+      this.problem,
+      h('div', { class: 'row' }, this.fit, this.reset),
+    );
+    this.element = h('div', {}, this.key, this.tools);
+    this.move = () => this.#count();
+    map.on('moveend', this.move);
+    this.#offer();
+  }
+
+  async #offer() {
+    try {
+      this.maps = await colormaps();
+    } catch (error) {
+      console.warn(`there is no choice of colours: ${error.message}`);
+      return;
+    }
+    fill(
+      this.palette,
+      this.maps.map(({ name }) => h('option', { value: name }, colormapTitle(name))),
+    );
+    if (this.index) this.#show();
+  }
+
+  /**
+   * @param {import('./legend.js').Index} index
+   * @param {string} kind what it shows, whatever its date
+   */
+  show(index, kind) {
+    Object.assign(this, { index, kind });
+    this.#bars = null;
+    this.tools.hidden = isTrueColour(index);
+    this.#show();
+    this.#count();
+  }
+
+  /** The index in the colours that it has on the map. */
+  get #shown() {
+    return { ...this.index, ...this.#choices.get(this.kind) };
+  }
+
+  /** What the address of a tile says of its colours; undefined: those of the job. */
+  get query() {
+    const choice = this.#choices.get(this.kind);
+    return choice && { range: `${choice.low},${choice.high}`, colormap: choice.colormap };
+  }
+
+  #show() {
+    const shown = this.#shown;
+    this.#draw();
+    if (isTrueColour(shown)) return;
+    [this.low.value, this.high.value] = [shown.low, shown.high].map(figure);
+    this.palette.value = shown.colormap;
+    this.reset.hidden = !this.query;
+  }
+
+  /** Draws the values and their colours, and leaves alone what is being typed. */
+  #draw() {
+    const shown = this.#shown;
+    fill(this.key, h('div', { class: 'small' }, shown.title));
+    if (isTrueColour(shown)) return;
+    this.key.append(this.#histogram(shown), ramp(shown));
+    this.fit.disabled = !this.#bars?.counts.length;
+  }
+
+  // MARK: Values
+
+  /** Counts the values in view, soon. */
+  #count() {
+    clearTimeout(this.timer);
+    if (!this.index || isTrueColour(this.index)) return;
+    this.timer = setTimeout(() => this.#ask(), pause);
+  }
+
+  async #ask() {
+    const { index, map } = this;
+    const number = (this.asked = (this.asked ?? 0) + 1);
+    const view = map.getBounds();
+    let box = [view.getWest(), view.getSouth(), view.getEast(), view.getNorth()];
+    if (this.bbox) {
+      const [west, south, east, north] = this.bbox;
+      box = [
+        Math.max(box[0], west),
+        Math.max(box[1], south),
+        Math.min(box[2], east),
+        Math.min(box[3], north),
+      ];
+    }
+    let bars = { counts: [] };
+    const isSeen = box[0] < box[2] && box[1] < box[3];
+    const query = new URLSearchParams({ index: index.name, bbox: box.map((side) => side.toFixed(6)) });
+    try {
+      if (isSeen) bars = await ask(`/jobs/${this.job}/histogram?${query}`);
+    } catch (error) {
+      console.warn(`the values in view are not known: ${error.message}`);
+    }
+    if (index !== this.index || number !== this.asked) return;
+    this.#bars = bars;
+    this.#draw();
+  }
+
+  /** Bars above the colours of their values. */
+  #histogram({ low, high, colours }) {
+    const space = 'http://www.w3.org/2000/svg';
+    const make = (name, properties) => {
+      const element = document.createElementNS(space, name);
+      for (const [key, value] of Object.entries(properties)) element.setAttribute(key, value);
+      return element;
+    };
+    const picture = make('svg', {
+      class: 'histogram',
+      viewBox: '0 0 100 30',
+      preserveAspectRatio: 'none',
+      role: 'img',
+    });
+    const { counts = [], low: first, high: last, usual } = this.#bars ?? {};
+    let text = this.#bars ? 'No values in view' : 'Counting the values in view…';
+    if (usual?.length) text = `Values in view: most lie between ${figure(usual[0])} and ${figure(usual[1])}`;
+    picture.setAttribute('aria-label', text);
+    const title = make('title', {});
+    title.textContent = text;
+    picture.append(title);
+    const step = (last - first) / counts.length;
+    const place = (value) => ((value - low) / (high - low)) * 100;
+    const seen = counts.map((count, number) => ({ count, at: place(first + number * step) }));
+    const most = Math.max(...seen.filter(({ at }) => at > -1 && at < 100).map(({ count }) => count), 1);
+    for (const { count, at } of seen) {
+      const width = (step / (high - low)) * 100;
+      const share = Math.min(1, Math.max(0, (at + width / 2) / 100));
+      const height = Math.min(30, (count / most) * 30);
+      const fill = colours[Math.round(share * (colours.length - 1))];
+      picture.append(make('rect', { x: at, y: 30 - height, width: width + 0.1, height, fill }));
+    }
+    return picture;
+  }
+
+  // MARK: Choices
+
+  #type() {
+    const read = (field) => Number(field.value.trim().replace(',', '.').replace('−', '-') || NaN);
+    const [low, high] = [read(this.low), read(this.high)];
+    const isRange = low < high;
+    say(this.problem, isRange ? '' : 'Enter two numbers, the smaller one first.');
+    if (isRange) this.#paint({ low, high });
+  }
+
+  #choose() {
+    this.#paint({});
+  }
+
+  #fit() {
+    const [low, high] = this.#bars.usual;
+    const margin = high > low ? 0 : 0.01;
+    // Three digits suffice, and can be read.
+    const digits = 2 - Math.floor(Math.log10(high - low + 2 * margin));
+    const round = (value, way) => Math[way](value * 10 ** digits) / 10 ** digits;
+    this.#paint({ low: round(low - margin, 'floor'), high: round(high + margin, 'ceil') });
+  }
+
+  #reset() {
+    this.#choices.delete(this.kind);
+    this.#finish();
+    this.fit.focus();
+  }
+
+  /** @param {Partial<Choice>} change */
+  #paint(change) {
+    const { low, high } = this.#shown;
+    const chosen = this.maps?.find(({ name }) => name === this.palette.value);
+    const { name: colormap, colours } = chosen ?? {
+      name: this.#shown.colormap,
+      colours: this.#shown.colours,
+    };
+    this.#choices.set(this.kind, { low, high, colormap, colours, ...change });
+    this.#finish();
+  }
+
+  #finish() {
+    say(this.problem, '');
+    this.#show();
+    this.changed();
+  }
+
+  remove() {
+    clearTimeout(this.timer);
+    this.map.off('moveend', this.move);
+  }
+}

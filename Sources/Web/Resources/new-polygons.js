@@ -1,0 +1,161 @@
+/* global L */
+// Polygons of a new job: from a file, from a path on a node, drawn on the map, or entries of the map.
+import { h, fill, say } from './dom.js';
+import { ask } from './api.js';
+import { OutlineDrawing } from './new-outline.js';
+import { pages } from './parts.js';
+
+/** Degrees with seven decimals are exact to a centimetre. */
+const place = ({ lng, lat }) => [Number(lng.toFixed(7)), Number(lat.toFixed(7))];
+
+/** Only shapes with an inside; of an entry with several shapes those that have one. */
+function areasOf(geometry) {
+  if (geometry?.type === 'GeometryCollection') return geometry.geometries.flatMap(areasOf);
+  return geometry?.type.endsWith('Polygon') ? [geometry] : [];
+}
+
+/**
+ * What the picker says and takes.
+ * @typedef {object} Words
+ * @property {string} one what a polygon is called: `Field`
+ * @property {number} most MiB that a request may carry
+ * @property {(source: string) => string} effect what happens with them
+ */
+
+/** What a request has as `fields` or `clip`: GeoJSON, or the path of a file. */
+export class PolygonPicker {
+  #text = '';
+  #name = '';
+  #layer = null;
+
+  /**
+   * @param {L.Map} map
+   * @param {Record<string, HTMLElement>} parts file, path, draw, drop, drawn, entry, problem, note and hint
+   * @param {Words} words
+   * @param {(bounds: L.LatLngBounds | null) => void} changed told where they are; null: nobody knows
+   */
+  constructor(map, parts, words, changed) {
+    Object.assign(this, { map, parts, words, changed });
+    const { file, path, draw, drop, entry, hint } = parts;
+    this.drawing = new OutlineDrawing(map, draw, hint, (corners) => this.#draw(corners));
+    file.addEventListener('change', () => this.#read(file.files[0]));
+    path.addEventListener('change', () => this.#show());
+    drop.addEventListener('click', () => this.#drop());
+    entry?.addEventListener('change', () => this.#take(entry.value));
+    if (entry && pages.share) this.#offer();
+    this.#show(false);
+  }
+
+  /** GeoJSON, or a path; empty without polygons. */
+  get value() {
+    const path = this.parts.path.value.trim();
+    if (path) return path;
+    if (this.#text) return this.#text;
+    const features = this.#drawn;
+    return features.length ? JSON.stringify({ type: 'FeatureCollection', features }) : '';
+  }
+
+  /** Features that were drawn or taken from the map. The form keeps them like what is typed. */
+  get #drawn() {
+    return JSON.parse(this.parts.drawn.value || '[]');
+  }
+
+  /** Adds a polygon to those that were drawn; it replaces a file. */
+  #add(name, geometry) {
+    const features = [...this.#drawn, { type: 'Feature', properties: { name }, geometry }];
+    this.parts.drawn.value = JSON.stringify(features);
+    [this.#text, this.parts.path.value] = ['', ''];
+    this.#show();
+  }
+
+  async #read(file) {
+    if (!file) return;
+    const { problem, drawn } = this.parts;
+    const { most } = this.words;
+    say(problem, '');
+    if (file.size > most << 20) {
+      say(problem, `${file.name} is larger than ${most} MiB. Put it on a node, and type its path.`);
+      return;
+    }
+    const text = await file.text();
+    try {
+      const { type } = JSON.parse(text);
+      if (typeof type !== 'string') throw new Error();
+    } catch {
+      say(problem, `${file.name} is not GeoJSON. For other formats, type the path of the file on a node.`);
+      return;
+    }
+    [this.#text, this.#name, drawn.value] = [text, file.name, ''];
+    this.#show();
+  }
+
+  #draw(corners) {
+    const ring = [...corners, corners[0]].map(place);
+    const name = `${this.words.one} ${this.#drawn.length + 1}`;
+    this.#add(name, { type: 'Polygon', coordinates: [ring] });
+  }
+
+  /** Lists the areas that people added to the map. */
+  async #offer() {
+    const { entry } = this.parts;
+    let features = [];
+    try {
+      ({ features } = await ask('/entries?kind=area&limit=1000'));
+    } catch (error) {
+      console.warn(`there is no choice of entries: ${error.message}`);
+    }
+    this.entries = new Map(features.map((feature) => [feature.id, feature]));
+    entry.closest('label').hidden = !features.length;
+    const names = features.map(({ id, properties }) =>
+      h('option', { value: id }, properties.name || 'Untitled'),
+    );
+    fill(entry, h('option', { value: '' }, 'Choose…'), names);
+  }
+
+  #take(id) {
+    const feature = this.entries.get(id);
+    for (const geometry of areasOf(feature?.geometry)) this.#add(feature.properties.name, geometry);
+    this.parts.entry.value = '';
+  }
+
+  #drop() {
+    const { file, path, drawn, problem } = this.parts;
+    [this.#text, this.#name, file.value, path.value, drawn.value] = ['', '', '', '', ''];
+    say(problem, '');
+    this.#show();
+  }
+
+  /** Draws the polygons, and says what they do. @param {boolean} [isNew] whether the reader chose them now */
+  #show(isNew = true) {
+    const { note, drop, path } = this.parts;
+    this.#layer?.remove();
+    this.#layer = null;
+    const { value } = this;
+    drop.hidden = !value;
+    const isPath = value && value === path.value.trim();
+    const source = isPath ? 'this file' : this.#text ? this.#name : `${this.#drawn.length} on the map`;
+    say(note, value ? this.words.effect(source) : '');
+    const bounds = value && !isPath ? this.#outline(value) : null;
+    if (isNew) this.changed(bounds);
+  }
+
+  /** Draws GeoJSON in degrees. @returns {L.LatLngBounds | null} null where it is in another system */
+  #outline(text) {
+    try {
+      const layer = L.geoJSON(JSON.parse(text), {
+        interactive: false,
+        renderer: L.canvas(),
+        style: { color: '#2f6d4f', weight: 1.5, fillOpacity: 0.2 },
+        pointToLayer: () => L.layerGroup(),
+      });
+      const bounds = layer.getBounds();
+      if (!bounds.isValid() || Math.abs(bounds.getNorth()) > 90 || Math.abs(bounds.getEast()) > 360)
+        return null;
+      this.#layer = layer.addTo(this.map);
+      return bounds;
+    } catch {
+      // The node says what is wrong with it.
+      return null;
+    }
+  }
+}

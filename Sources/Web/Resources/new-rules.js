@@ -1,0 +1,170 @@
+// The rules of a new mosaic: a field for each, a word on what it does, and beside it what is wrong with it.
+import { h, say } from './dom.js';
+import { send } from './api.js';
+
+const number = (text) => {
+  const value = Number(text.replace(',', '.').replace('−', '-'));
+  if (Number.isNaN(value)) throw new Error('Enter a number, such as 10.');
+  return value;
+};
+
+/** `0 to 0.8`, `0, 0.8` */
+const numbers = (text) => {
+  const found = text.replaceAll('−', '-').match(/[-+]?\d*\.?\d+(?:e[-+]?\d+)?/gi) ?? [];
+  if (found.length !== 2) throw new Error('Enter two numbers, such as 0 to 0.8.');
+  return found.map(Number);
+};
+
+/** `red=1, nir=4` */
+const pairs = (text) =>
+  Object.fromEntries(
+    text.split(/[,;\n]/).map((part) => {
+      const [name, value] = part.split('=').map((word) => word.trim());
+      if (!/^\d+$/.test(value)) throw new Error('Enter names with numbers, such as red=1, nir=4.');
+      return [name, Number(value)];
+    }),
+  );
+
+/** `sr = nir / red`, one a line. */
+const formulas = (text) =>
+  text
+    .split('\n')
+    .filter((line) => line.trim())
+    .map((line) => {
+      const at = line.indexOf('=');
+      if (at < 1) throw new Error(`Write “${line.trim()}” as name = formula, such as sr = nir / red.`);
+      return { name: line.slice(0, at).trim(), formula: line.slice(at + 1).trim() };
+    });
+
+/** How what is typed becomes a value of the request; texts stay as they are. */
+const readers = {
+  expressions: formulas,
+  bands: pairs,
+  range: numbers,
+  resolution: number,
+  mask_buffer: number,
+  offset: number,
+  sheets: number,
+};
+
+/** A field with its help, and a place for what is wrong with it. */
+export function ruleField(name, label, hint, control) {
+  const [id, help, problem] = [`rule-${name}`, `help-${name}`, `problem-${name}`];
+  Object.assign(control, { id, name });
+  control.setAttribute('aria-describedby', `${help} ${problem}`);
+  return h(
+    'div',
+    { class: 'rule' },
+    h('label', { for: id }, label),
+    control,
+    h('p', { class: 'small soft', id: help }, hint),
+    h('p', { class: 'error', id: problem, role: 'alert' }),
+  );
+}
+
+/** The fields of the form that are rules, by their names in the request. */
+export class Rules {
+  /**
+   * @param {HTMLFormElement} form
+   * @param {Record<string, string>} hints what each rule for overlapping scenes does
+   */
+  constructor(form, hints) {
+    Object.assign(this, { form, hints });
+    form.addEventListener('change', ({ target }) => {
+      this.#adapt();
+      const name = { guide: 'select', class: 'mask' }[target.name] ?? target.name;
+      if (!this.#problem(name)) return;
+      this.check(name);
+      if (name === 'range' || name === 'expressions') this.check('select');
+    });
+    this.#adapt();
+  }
+
+  #problem(name) {
+    return this.form.querySelector(`#problem-${name}`);
+  }
+
+  /** Shows what belongs to a choice, and what the choice does. */
+  #adapt() {
+    const { select, mask } = this.form.elements;
+    this.form.querySelector('.guide').hidden = !select.value.endsWith(':');
+    this.form.querySelector('.classes').hidden = mask.value !== 'own';
+    say(this.form.querySelector('#help-select'), this.hints[select.value]);
+  }
+
+  /**
+   * A value as the request has it; undefined where the field says nothing.
+   * @param {string} name
+   * @throws {Error} a sentence for what cannot be read
+   */
+  value(name) {
+    const field = this.form.elements[name];
+    if (name === 'mask') {
+      if (field.value !== 'own') return field.value || undefined;
+      const chosen = [...this.form.querySelectorAll('input[name=class]:checked')];
+      if (!chosen.length) throw new Error('Choose at least one class, or show everything.');
+      return chosen.map((one) => Number(one.value));
+    }
+    if (field.type === 'checkbox') return field.checked === field.defaultChecked ? undefined : field.checked;
+    const text = field.value.trim();
+    if (!text) return undefined;
+    if (name === 'select' && text.endsWith(':')) return text + this.form.elements.guide.value.trim();
+    return readers[name]?.(text) ?? text;
+  }
+
+  /**
+   * The values of all rules that say something.
+   * @returns {object}
+   * @throws {Error} a sentence, which also stands beside the field
+   */
+  values() {
+    const values = {};
+    for (const place of this.form.querySelectorAll('.rule > .error')) {
+      const name = place.id.replace('problem-', '');
+      try {
+        const value = this.value(name);
+        if (value !== undefined) values[name] = value;
+      } catch (error) {
+        this.#complain(name, error.message);
+        throw error;
+      }
+    }
+    return values;
+  }
+
+  /** What the node needs to know besides to judge a rule for overlapping scenes. */
+  #company(rule) {
+    if (rule === 'count') return { range: this.value('range') };
+    const own = this.value('expressions')?.find(({ name }) => rule.endsWith(`:${name}`));
+    return own && { expressions: [own] };
+  }
+
+  #complain(name, text) {
+    say(this.#problem(name), text);
+    const field = this.form.elements[name];
+    if (text) field.setAttribute('aria-invalid', 'true');
+    else field.removeAttribute('aria-invalid');
+  }
+
+  /** Asks the node about a single value: whatever it finds wrong is wrong with this field. */
+  async check(name) {
+    const inputs = {};
+    try {
+      inputs[name] = this.value(name);
+      if (name === 'select') Object.assign(inputs, this.#company(inputs.select));
+    } catch (error) {
+      this.#complain(name, error.message);
+      return;
+    }
+    const asked = JSON.stringify(inputs);
+    this.asked = { ...this.asked, [name]: asked };
+    let problem = '';
+    try {
+      if (inputs[name] !== undefined) await send('/processes/mosaic/check', { inputs });
+    } catch (error) {
+      if (error.status !== 400) return;
+      problem = error.message.replace(/^`\w+` /, '').replaceAll('`', '');
+    }
+    if (this.asked[name] === asked) this.#complain(name, problem);
+  }
+}

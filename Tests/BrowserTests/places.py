@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""Where a reader is and what there is, in Chromium without a window, against one real node on loopback.
+
+usage: places.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
+
+The map has coasts, borders and names from the node alone, and OpenStreetMap's tiles when its button is
+pressed. A search finds places and coordinates. *New mosaic* shows the node's scenes and their dates
+before any search. Writes screenshots to WORK-FOLDER/shots. Exit code 0: all of it held.
+"""
+
+import base64
+import pathlib
+import sys
+import urllib.request
+
+from nodes import Node, free_port, shoot, until
+from playwright.sync_api import expect, sync_playwright
+
+TILE = base64.b64decode(
+    "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg=="
+)
+
+GRAZ = "47.0700° N, 15.4400° E"
+WRITTEN = {
+    "47.07, 15.44": GRAZ,
+    "47,07 15,44": GRAZ,
+    "47,07, 15,44": GRAZ,
+    "15.44E 47.07N": GRAZ,
+    "N47.07 E15.44": GRAZ,
+    "47°04\u203212\u2033N, 15°26\u203224\u2033E": GRAZ,
+    "47°04'N 15°26'E": "47.0667° N, 15.4333° E",
+    "\u221233.9, 151.2": "33.9000° S, 151.2000° E",
+    "47,15": "47.0000° N, 15.0000° E",
+    "https://www.openstreetmap.org/#map=12/47.0700/15.4400": GRAZ,
+    "https://www.google.com/maps/@47.07,15.44,12z": GRAZ,
+    "geo:47.07,15.44": GRAZ,
+    "95, 15": None,
+    "15.44E 47.07E": None,
+    "47.07": None,
+    "Main Street 5": None,
+}
+
+
+def read_coordinates(page):
+    """Coordinates are read as people write them."""
+    found = page.evaluate(
+        """async (texts) => {
+      const { placeIn, written } = await import('/coordinates.js');
+      return texts.map((text) => placeIn(text) && written(placeIn(text)));
+    }""",
+        list(WRITTEN),
+    )
+    for (text, expected), place in zip(WRITTEN.items(), found):
+        assert place == expected, f"{text} is {place}, not {expected}"
+
+
+def preload_all(page):
+    """Every script of the first page is named in its head, so that they come at once."""
+    scripts = page.evaluate("""() => {
+      const named = [...document.querySelectorAll('link[rel=modulepreload], script[src]')];
+      const paths = new Set(named.map((one) => new URL(one.href ?? one.src).pathname));
+      const loaded = performance.getEntriesByType('resource').map(({ name }) => new URL(name).pathname);
+      return [loaded.filter((path) => path.endsWith('.js') && !paths.has(path)),
+              [...paths].filter((path) => !loaded.includes(path))];
+    }""")
+    assert scripts == [[], []], f"missing in index.html, and named in vain: {scripts}"
+
+
+def find_places(page):
+    """A city by keyboard, a province by mouse, coordinates; each in the middle of the map."""
+    field = page.get_by_label("Go to a place or to coordinates")
+    options = page.get_by_role("option")
+    field.fill("graz")
+    expect(options.first).to_contain_text("Styria, Austria")
+    field.press("Enter")
+    expect(page.locator(".found-place")).to_have_count(1)
+    expect(page.locator(".leaflet-control-scale-line")).to_contain_text("km")
+    field.fill("styria")
+    expect(options.first).to_contain_text("Steiermark")
+    options.first.click()
+    expect(options.first).to_be_hidden()
+    field.fill("österreich")
+    expect(options.first).to_contain_text("Austria")
+    field.fill("47°04'N 15°26'E")
+    expect(options.first).to_contain_text("47.0667° N")
+    field.press("Enter")
+    expect(page.locator(".found-place")).to_have_count(1)
+    field.fill("xyzzy")
+    expect(page.locator(".finder")).to_contain_text("No place called “xyzzy”.")
+    field.press("Escape")
+
+
+def press_streets(page, asked):
+    """OpenStreetMap is asked when the button is pressed, and never before."""
+    assert not asked, f"somebody else was asked: {asked[:3]}"
+    button = page.get_by_role("button", name="OpenStreetMap")
+    button.click()
+    expect(page.locator("img.leaflet-tile-loaded").first).to_be_visible()
+    expect(page.locator(".leaflet-control-attribution")).to_contain_text("OpenStreetMap contributors")
+    assert asked
+    assert all(address.startswith("https://tile.openstreetmap.org/") for address in asked), asked[:3]
+    button.click()
+    expect(page.locator("img.leaflet-tile")).to_have_count(0)
+
+
+def see_own_scenes(page, address, shots):
+    """The node's scenes lie on the map, and their dates on a line, where the period is chosen."""
+    page.goto(f"{address}/#/new")
+    expect(page.locator(".own-scenes")).to_have_count(2)
+    line = page.locator(".timeline")
+    expect(line).to_contain_text("2 of 2 dates")
+    shoot(page, shots, "new-own")
+    page.get_by_role("slider", name="First day").press("ArrowRight")
+    page.get_by_role("slider", name="First day").press("ArrowRight")
+    expect(page.locator("input[name=from]")).to_have_value("2024-07-15")
+    expect(line).to_contain_text("1 of 2 dates")
+    line.get_by_role("button", name="All dates").click()
+    expect(page.locator("input[name=from]")).to_have_value("2024-07-10")
+    strip = page.locator(".strip")
+    strip.scroll_into_view_if_needed()
+    box = strip.bounding_box()
+    page.mouse.move(box["x"] + box["width"] * 0.3, box["y"] + 20)
+    page.mouse.down()
+    page.mouse.move(box["x"] + box["width"] * 0.2, box["y"] + 20)
+    page.mouse.up()
+    expect(page.locator("input[name=to]")).to_have_value("2024-07-10")
+
+
+def main():
+    if len(sys.argv) < 4:
+        sys.exit(__doc__)
+    program, folder, work = sys.argv[1], pathlib.Path(sys.argv[2]).resolve(), pathlib.Path(sys.argv[3])
+    chromium = sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium"
+    shots = work / "shots"
+    shots.mkdir(parents=True, exist_ok=True)
+    port = free_port()
+    node = Node(program, work / "places", port, free_port(), port, {"ARBUTUS_WORK_SCENE_ROOTS": str(folder)})
+    address = f"http://127.0.0.1:{node.web}"
+    try:
+        until("the node answers", 60, lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
+        until("it has read its folder", 60, lambda: len(node.get("/scenes")["scenes"]) == 2)
+        until("it knows Graz", 120, lambda: node.get("/basemap/places?name=graz")["places"])
+        with sync_playwright() as player:
+            browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+            page = browser.new_page(viewport={"width": 1360, "height": 860})
+            problems, asked = [], []
+            page.on("pageerror", lambda error: problems.append(str(error)))
+
+            def elsewhere(route):
+                asked.append(route.request.url)
+                route.fulfill(body=TILE, content_type="image/png")
+
+            page.route(lambda url: not url.startswith((address, "data:", "blob:")), elsewhere)
+            page.goto(address)
+            page.locator("canvas.leaflet-tile-loaded").first.wait_for()
+            expect(page.locator(".leaflet-control-attribution")).to_contain_text("Natural Earth")
+            preload_all(page)
+            shoot(page, shots, "map-empty")
+            read_coordinates(page)
+            find_places(page)
+            shoot(page, shots, "map-graz")
+            press_streets(page, asked)
+            see_own_scenes(page, address, shots)
+            assert not problems, f"the browser complains: {problems[:5]}"
+            browser.close()
+    finally:
+        node.kill()
+    print(f"places: all held; screenshots in {shots}")
+
+
+main()
