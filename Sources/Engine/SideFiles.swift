@@ -106,6 +106,7 @@ struct SideFiles {
         request.scenes = request.scenes.map(\.withoutSecrets)
         request.clip = request.clip?.withoutSecrets
         request.fields = request.fields?.withoutSecrets
+        request.maskFile = request.maskFile?.withoutSecrets
         if var search = request.search {
             search.stac = search.stac.withoutSecrets
             search.also = search.also?.map(\.withoutSecrets)

@@ -29,6 +29,9 @@ import Testing
             "below work.scene_roots"
         ),
         (#"{"indices": ["ndvi"], "scenes": ["https://127.0.0.1/a.tif"]}"#, "is not allowed"),
+        (#"{"scenes": ["/data/a"], "mask_file": "https://127.0.0.1/a.tif"}"#, "is not allowed"),
+        (#"{"scenes": ["/data/a"], "mask_file": "/vsis3/bucket/a.tif"}"#, "is not allowed"),
+        (#"{"scenes": ["/data/a"], "mask_file": "/data/{scene}/../../a.tif"}"#, "is not allowed"),
         (#"{"indices": ["ndvi"], "scenes": ["/data/a"], "crs": "/data/secret"}"#, "use EPSG:"),
         (
             #"{"indices": ["ndvi"], "search": {"stac": "https://example.org"}, "bbox": [1, 1, 2, 2]}"#,

@@ -72,6 +72,14 @@ public struct RequestRules: Sendable {
                 "scene \(RequestError.quoted(scene)) is not allowed; use the path of a file or "
                     + "folder below work.scene_roots")
         }
+        if let mask = request.maskFile {
+            let isPath = mask.hasPrefix("/") && !mask.hasPrefix("/vsi")
+            guard isPath || !mask.contains(where: "/:~".contains), !mask.contains("..") else {
+                throw RequestError(
+                    "mask \(RequestError.quoted(mask)) is not allowed; use a path below work.scene_roots, "
+                        + "or the name of a file beside each scene")
+            }
+        }
         for name in request.search?.services ?? []
         where !catalogues.contains(where: { [name, name.lowercased()].contains($0) }) {
             throw RequestError(
