@@ -69,12 +69,11 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     /// The path of the fields; nil without any, and when they are written in the request itself.
     public var fieldsPath: String? { fields?.hasPrefix("{") == true ? nil : fields }
 
-    /// The file or folder that must be there for an absolute `maskFile`; nil for others.
+    /// The part of `maskFile` that is the same for all scenes, a file or a folder; nil without any.
     public var maskPath: String? {
-        guard let maskFile, maskFile.hasPrefix("/") else { return nil }
-        let parts = maskFile.split(separator: "/", omittingEmptySubsequences: false)
+        let parts = maskFile?.split(separator: "/", omittingEmptySubsequences: false) ?? []
         let plain = parts.prefix { !$0.contains("{scene}") }
-        return plain.count <= 1 ? "/" : plain.joined(separator: "/")
+        return plain.isEmpty ? nil : plain == [""] ? "/" : plain.joined(separator: "/")
     }
 }
 

@@ -19,10 +19,21 @@ public enum MaskKind: String, Codable, CaseIterable, Sendable {
 
     /// The kind by a name; nil for one that tells nothing.
     public init?(naming name: String) {
-        let tokens = name.lowercased().split { !$0.isLetter && !$0.isNumber }
-        let text = "_" + tokens.joined(separator: "_") + "_"
-        guard let found = Self.words.first(where: { text.contains("_\($0.word)_") }) else { return nil }
+        guard let found = Self.words.first(where: { name.has(word: $0.word) }) else { return nil }
         self = found.kind
+    }
+
+    /// The whole number that means "certain" in a file or band of this name; nil where the name does not
+    /// tell. Sentinel Hub's CLP fills a byte, and Sen2Cor counts per cent.
+    public static func unit(naming name: String) -> Double? {
+        name.has(word: "clp") ? 255 : ["cldprb", "probability", "prob"].contains(where: name.has) ? 100 : nil
+    }
+}
+
+extension String {
+    fileprivate func has(word: String) -> Bool {
+        let tokens = lowercased().split { !$0.isLetter && !$0.isNumber }
+        return ("_" + tokens.joined(separator: "_") + "_").contains("_\(word)_")
     }
 }
 
@@ -43,30 +54,39 @@ public enum MaskNumbers: Codable, Hashable, Sendable {
     private static let cloudProbability = 0.4
     /// From which score a pixel is clear, as the authors of Cloud Score+ advise.
     private static let clearScore = 0.6
+    /// Cubic resampling, also that of overviews, leaves numbers beyond their range.
+    private static let overshoot = 1.25
 
     /// What the numbers of a mask say, by its kind and a coarse look.
     ///
     /// - Parameters:
     ///   - kind: nil: neither the user nor a name tells.
     ///   - values: some samples, those without data left out.
+    ///   - unit: the number that means 1, where the file tells: a clear scene has no large numbers.
     /// - Returns: nil when nobody can tell.
-    public init?(_ kind: MaskKind?, values: [Double]) {
+    public init?(_ kind: MaskKind?, values: [Double], unit: Double? = nil) {
         let most = values.max() ?? 0
-        let isWhole = values.allSatisfy { $0 == $0.rounded() && $0 >= 0 }
+        let one = unit.flatMap { most <= $0 * Self.overshoot ? $0 : nil } ?? Self.unit(most)
+        let isWhole = values.allSatisfy { $0 == $0.rounded() }
         switch kind {
         case .flags: self = .classes([Self.clear, Self.cloud])
         case .omnicloudmask, nil:
             guard isWhole, most <= 3 else { return nil }
             let all = [Self.clear, Self.cloud, Self.thinCloud, Self.shadow]
             self = .classes(most <= 1 && kind == nil ? Array(all[..<2]) : all)
-        case .s2cloudless where isWhole && most <= 1: self = .classes([Self.clear, Self.cloud])
-        case .s2cloudless: self = .cloudy(from: Self.cloudProbability * Self.unit(most))
-        case .cloudscore: self = .clear(from: Self.clearScore * Self.unit(most))
+        case .s2cloudless where isWhole && most <= 3 && unit == nil:
+            // Digital Earth's has 1 for clear and 2 for cloud.
+            guard most <= 1 else { return nil }
+            self = .classes([Self.clear, Self.cloud])
+        case .s2cloudless: self = .cloudy(from: Self.cloudProbability * one)
+        case .cloudscore: self = .clear(from: Self.clearScore * one)
         }
     }
 
     /// The number that means 1: files hold fractions, per cent, bytes or ten-thousandths.
-    private static func unit(_ most: Double) -> Double { [1, 100, 255].first { most <= $0 } ?? 10_000 }
+    private static func unit(_ most: Double) -> Double {
+        [1, 100, 255].first { most <= $0 * overshoot } ?? 10_000
+    }
 
     /// The SCL class of a number that is data.
     public func sclClass(of number: Float) -> UInt8 {
@@ -74,8 +94,8 @@ public enum MaskNumbers: Codable, Hashable, Sendable {
         case .hidden(let numbers): numbers.contains { Float($0) == number } ? Self.cloud : Self.clear
         case .classes(let classes):
             number >= 0 && number < Float(classes.count) ? classes[Int(number)] : .max
-        case .cloudy(let least): Double(number) >= least ? Self.cloud : Self.clear
-        case .clear(let least): Double(number) >= least ? Self.clear : Self.cloud
+        case .cloudy(let least): number <= -1 ? .max : number >= Float(least) ? Self.cloud : Self.clear
+        case .clear(let least): number >= Float(least) ? Self.clear : Self.cloud
         }
     }
 }

@@ -38,23 +38,30 @@ struct OwnMasks {
             info.bands.firstIndex { $0.description?.lowercased() == "cs_cdf" }
             ?? kinds.firstIndex { $0 != nil } ?? 0
         let stored = info.bands[place]
-        let named = kinds[place] ?? MaskKind(naming: SourceAddress.name(of: address))
-        let isFlagged = stored.nodata.map { $0 != 0 } ?? false
+        let name = kinds[place].flatMap { _ in stored.description } ?? SourceAddress.name(of: address)
+        // Tools write 0 as no data, though it is what they call clear.
+        let tagged = stored.nodata == 0 ? nil : stored.nodata
+        var nodata = tagged ?? (stored.sample == .uint8 && hidden?.contains(255) != true ? 255 : nil)
         let numbers: MaskNumbers
         if let hidden {
             numbers = .hidden(hidden)
         } else {
             let look = try files.open(address).look(band: place + 1, side: 512).values
-            let values = look.filter { $0.isFinite && $0 != stored.nodata && (isFlagged || $0 != 255) }
-            guard let told = MaskNumbers(kind ?? named, values: values) else { throw doubt(address, values) }
+            // Fill often has no tag.
+            let values = look.filter { $0.isFinite && $0 > -1 && $0 != tagged ?? 255 }
+            let scaled = stored.scale.flatMap { $0 > 0 && $0 < 1 ? 1 / $0 : nil }
+            let unit = stored.sample.isInteger ? scaled ?? MaskKind.unit(naming: name) : nil
+            guard let told = MaskNumbers(kind ?? MaskKind(naming: name), values: values, unit: unit) else {
+                throw doubt(address, values)
+            }
             numbers = told
+            // Of scores that fill a byte, 255 is the clearest.
+            if case .clear(let least) = told, least > 100 { nodata = tagged }
         }
         try checkPlace(info.grid, of: scene, draft, address)
-        // Tools write 0 as no data, though it is what they call clear.
-        let usual = stored.sample == .uint8 && !(hidden?.contains(255) ?? false) ? 255.0 : nil
         var band = Band(
-            file: info.file, number: place + 1, grid: info.grid, sample: stored.sample,
-            nodata: isFlagged ? stored.nodata : usual, zero: .value,
+            file: info.file, number: place + 1, grid: info.grid, sample: stored.sample, nodata: nodata,
+            zero: .value,
             radiometry: Radiometry(scale: 1, offset: 0, origin: .assumed))
         band.maskNumbers = numbers
         return band

@@ -11,15 +11,17 @@ public struct SceneOwners: Equatable, Sendable {
 
     public init(_ nodes: [String: PeerDisk] = [:]) { self.nodes = nodes }
 
-    /// The addresses of a request that are paths on a disk (scenes, those found on nodes, clip and fields),
-    /// with the file or folder that must be there. Addresses that already say the node (`/vsipeer/…`) are not
-    /// among them.
+    /// The addresses of a request that are paths on a disk (scenes, those found on nodes, clip, fields,
+    /// mask), with the file or folder that must be there. Addresses that already say the node (`/vsipeer/…`)
+    /// are not among them.
     ///
     /// - Throws: `SceneError` for an address that is none, and for a relative path, which no two nodes
     ///   understand alike.
     public static func paths(of request: MosaicRequest) throws -> [(address: String, file: String)] {
         let listed = Set((request.found ?? []).compactMap(\.address)).subtracting(request.scenes).sorted()
-        let mask = request.maskPath.flatMap { file in request.maskFile.map { (address: $0, file: file) } }
+        // A relative one lies with the scenes.
+        let maskPath = request.maskPath.flatMap(PeerAddress.file)
+        let mask = maskPath.flatMap { file in request.maskFile.map { (address: $0, file: file) } }
         return try (request.scenes + [request.clipPath, request.fieldsPath].compactMap { $0 } + listed)
             .compactMap { address in
                 var path = try SourceAddress.virtualPath(address)

@@ -36,6 +36,10 @@ import Testing
         ("s2cloudless.tif", [0.3, 0.45, 0.39, 1], [true, false, true, false]),
         ("s2cloudless.tif", [30, 45, 39, 100], [true, false, true, false]),
         ("s2cloudless.tif", [0, 1, 0, 1], [true, false, true, false]),
+        ("cs_cdf.tif", [255, 140, 160, 10], [true, false, true, false]),
+        ("s2cloudless.tif", [-0.02, 0.45, -9999, 1.04], [true, false, false, false]),
+        ("CLP.tif", [3, 45, 90, 0], [true, true, true, true]),
+        ("MSK_CLDPRB_20m.tif", [0, 1, 0, 1], [true, true, true, true]),
         ("mine.tif", [0, 1, 1, 255], [true, false, false, false]),
     ]) func numbersOfKnownMasksAreUnderstood(name: String, numbers: [Double], clear: [Bool]) throws {
         let trial = try trial()
@@ -44,6 +48,11 @@ import Testing
             trial.folder + "/" + name)
         trial.request.maskFile = trial.folder + "/" + name
         #expect(try trial.run().values().map { !$0.isNaN } == clear)
+    }
+
+    /// Digital Earth's mask: taken for per cent, it would hide nothing.
+    @Test func classesAreNotTakenForProbabilities() {
+        #expect(MaskNumbers(.s2cloudless, values: [0, 1, 2]) == nil)
     }
 
     @Test func othersAreNamedByNumber() throws {

@@ -114,6 +114,12 @@ function maskFields({ classes, masked }) {
         ),
       ),
     ),
+    ruleField(
+      'mask_file',
+      'Your own cloud masks',
+      'A path on a node, or a name beside each scene, such as {scene}_mask.tif.',
+      text('none'),
+    ),
     ruleField('mask_buffer', 'Grow hidden areas', 'Metres. Removes the haze around clouds.', figure('0')),
   ];
 }

@@ -101,6 +101,8 @@ export class Rules {
     const field = this.form.elements[name];
     if (name === 'mask') {
       if (field.value !== 'own') return field.value || undefined;
+      if (this.value('mask_file'))
+        throw new Error('Your own masks have other classes: hide clouds and shadows.');
       const chosen = [...this.form.querySelectorAll('input[name=class]:checked')];
       if (!chosen.length) throw new Error('Choose at least one class, or show everything.');
       return chosen.map((one) => Number(one.value));

@@ -59,8 +59,9 @@ extension MosaicRequest {
         scenes = scenes.map { Self.absolute($0, from: folder) }
         clip = clipPath.map { Self.absolute($0, from: folder) } ?? clip
         fields = fieldsPath.map { Self.absolute($0, from: folder) } ?? fields
-        // A pattern is looked up beside each scene that somebody named.
-        if let maskFile, scenes.isEmpty || !maskFile.contains("{scene}") {
+        // A mask that is not here is looked up beside each scene on a disk.
+        let isHere = maskPath.map { access(Self.absolute($0, from: folder), F_OK) == 0 } ?? false
+        if let maskFile, isHere || (scenes.isEmpty && search?.asksNodes != true) {
             self.maskFile = Self.absolute(maskFile, from: folder)
         }
     }
