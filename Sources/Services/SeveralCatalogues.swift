@@ -54,7 +54,7 @@ extension SceneSearch {
         answer.search?.stac = query.stac
         answer.search?.also = others
         answer.search?.collections = Set(scenes.map(\.collection)).sorted()
-        if let note = holes(of: query, scenes, area) {
+        if answer.found?.isEmpty == false, let note = holes(of: query, scenes, area) {
             notes.append(note)
             answer.found?[0].warnings = [note]
         }
@@ -70,12 +70,17 @@ extension SceneSearch {
 
     // MARK: Holes
 
+    private static func isArchive(_ name: String) -> Bool {
+        SceneService.builtIn.contains { $0.name == name }
+    }
+
     /// The months of which all services together lack passes; nil where a limit hides some scenes.
     private func holes(of query: SceneQuery, _ scenes: [FoundScene], _ area: Area) -> String? {
         guard let dates = query.datetime, query.maxCloud ?? 100 >= 100, query.limit == nil else { return nil }
         var narrow = SceneFilter()
         (narrow.area, narrow.dates) = (area.middle, dates)
-        let holes = PassRhythm(narrow.choose(scenes)).holes(in: dates, now: now)
+        let holes = PassRhythm(narrow.choose(scenes)).holes(
+            in: dates, now: now, isArchive: query.services.contains(where: Self.isArchive))
         return holes.isEmpty ? nil : "these services lack passes; \(PassRhythm.sentence(holes))"
     }
 
@@ -95,7 +100,7 @@ extension SceneSearch {
             listed = all
         }
         let rhythm = PassRhythm(listed)
-        let holes = rhythm.holes(in: dates, now: now)
+        let holes = rhythm.holes(in: dates, now: now, isArchive: Self.isArchive(catalogue.service.name))
         guard !holes.isEmpty else { return nil }
         let name = catalogue.service.name
         let sentence = "\(name) lacks passes; \(PassRhythm.sentence(holes))"

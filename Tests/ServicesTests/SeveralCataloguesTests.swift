@@ -52,6 +52,14 @@ import Testing
         #expect(outcome.request.found?.map(\.id) == ["C"])
     }
 
+    @Test func aSinglePassInAMonthIsAHole() async throws {
+        let (search, server) = try search([item("a", "2024-07-02T10:00:00Z")], [])
+        defer { withExtendedLifetime(server) {} }
+        let outcome = try await search.find(
+            request("earth-search", "2024-07"), in: place, bands: ["red", "nir"])
+        #expect(outcome.notes.last == "earth-search lacks passes; 2024-07: 1 of 6 expected passes")
+    }
+
     @Test func monthsWithoutTheirPassesAreNamedAndWhoHasThem() async throws {
         let all = passes().enumerated().map { item("all\($0)", $1) }
         let few = passes(besides: [7, 12, 17]).enumerated().map { item("few\($0)", $1) }

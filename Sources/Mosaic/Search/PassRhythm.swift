@@ -56,15 +56,18 @@ public struct PassRhythm: Sendable {
 
     /// The months of a period of which a third of the passes is missing, or more.
     ///
-    /// - Parameter now: seconds since 1970.
-    public func holes(in dates: DateRange, now: Double) -> [Hole] {
-        guard let start = dates.start, passes.count >= Self.fewest else { return [] }
+    /// - Parameters:
+    ///   - now: seconds since 1970.
+    ///   - isArchive: the catalogue is meant to hold all passes, however few it has.
+    public func holes(in dates: DateRange, now: Double, isArchive: Bool) -> [Hole] {
+        guard let start = dates.start, isArchive || passes.count >= Self.fewest else { return [] }
         let end = min(dates.end ?? now, now - Self.delay)
         func month(_ time: Double) -> String? { CivilDate(secondsSince1970: time)?.text(.month) }
         var expected: [String: Int] = [:]
-        var time = start + Self.day / 2
+        // The first time in the period at which a satellite could pass.
+        var time =
+            ((max(start, Self.twins) + shift) / Self.day - 0.5).rounded(.up) * Self.day + Self.day / 2 - shift
         while time < end {
-            // A pass lies in the middle of a shifted day.
             if phases.contains(Self.phase(time + shift)), let name = month(time) {
                 expected[name, default: 0] += 1
             }

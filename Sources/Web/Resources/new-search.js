@@ -123,7 +123,8 @@ export class SceneSearch {
     const lines = answer.notes.map((text) => text.replace(/(\d{4})-(\d\d)-(\d\d)/g, '$1\u2011$2\u2011$3'));
     fill(
       this.parts.notes,
-      lines.map((text) => h('li', {}, text)),
+      // The form searches one catalogue at a time.
+      lines.map((text) => h('li', {}, text.replace('; search both with `stac`', ''))),
     );
     this.answered(answer);
   }
