@@ -201,7 +201,7 @@ private struct Column {
         while text.last == "\u{FFFD}" { text.removeLast() }
         text = text.trimmingCharacters(in: .whitespacesAndNewlines)
         // Columns of a .dbf have as many decimals as there is room.
-        if type == OFTReal, text.contains(".") {
+        if type == OFTReal, text.contains("."), !text.contains("e") {
             text = String(text.reversed().drop { $0 == "0" }.drop { $0 == "." }.reversed())
         }
         return text.isEmpty ? nil : text
