@@ -9,7 +9,7 @@ import Testing
 /// GeoTIFFs with overviews, as catalogues have them.
 @Suite struct OverviewLevelsTests {
     /// Writes a scene of one band of 1024 × 1024 pixels, with overviews of 2, 4 and 8 pixels.
-    private func scene(_ trial: Trial, overviews method: String) throws {
+    private func scene(_ trial: Trial, overviews method: String?) throws {
         let hills = TinyBand(columns: 1024, rows: 1024) { x, y in
             let noise = (x * 7919 + y * 31_337 + x * y % 4099) % 400
             return x < 16 ? 0 : 3000 + 1500 * sin(Double(x) / 40) * cos(Double(y) / 55) + Double(noise)
@@ -23,7 +23,9 @@ import Testing
         let written = try #require(copy)
         GDALClose(source)
         #expect(GDALSetRasterNoDataValue(GDALGetRasterBand(written, 1), 0) == CE_None)
-        #expect(GDALBuildOverviews(written, method, 3, [2, 4, 8], 0, nil, nil, nil) == CE_None)
+        if let method {
+            #expect(GDALBuildOverviews(written, method, 3, [2, 4, 8], 0, nil, nil, nil) == CE_None)
+        }
         GDALClose(written)
         try FileManager.default.removeItem(atPath: folder + "/B08.tif")
         try FileManager.default.moveItem(atPath: folder + "/copy.tif", toPath: folder + "/B08.tif")
@@ -40,6 +42,19 @@ import Testing
         let near = try trial.run(into: "near").values()
         try #require(exact.count == near.count)
         #expect(zip(exact, near).allSatisfy { $0.isNaN == $1.isNaN && ($0.isNaN || abs($0 - $1) < 0.0002) })
+    }
+
+    /// As QGIS writes them. Their blocks do not lie in the band's file.
+    @Test func overviewsBesideAFileAreNotRead() throws {
+        let trial = try Trial().kept
+        try scene(trial, overviews: nil)
+        let band = try #require(GDALOpen(trial.folder + "/a/B08.tif", GA_ReadOnly))
+        #expect(GDALBuildOverviews(band, "NEAREST", 2, [2, 4], 0, nil, nil, nil) == CE_None)
+        GDALClose(band)
+        trial.request.resolution = 20
+        let exact = try trial.run(into: "exact").values()
+        trial.request.averaging = .overviews
+        #expect(equal(try trial.run(into: "near").values(), exact, tolerance: 0))
     }
 
     /// Overviews of a single sample in four, which no mean of all samples would have.

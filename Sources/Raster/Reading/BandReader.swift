@@ -150,13 +150,29 @@ final class BandReader {
     private static func overview(_ times: Int, of band: GDALRasterBandH, in dataset: Dataset)
         -> GDALRasterBandH?
     {
-        guard GDALGetMetadataItem(dataset.handle, "OVERVIEW_FILE", "OVERVIEWS") == nil else { return nil }
         let cell = 1 << times
         let size = dataset.size
         let wanted = ((size.columns + cell - 1) / cell, (size.rows + cell - 1) / cell)
         return (0..<GDALGetOverviewCount(band)).lazy.compactMap { GDALGetOverview(band, $0) }.first {
             (Int(GDALGetRasterBandXSize($0)), Int(GDALGetRasterBandYSize($0))) == wanted
                 && GDALGetRasterDataType($0) == GDALGetRasterDataType(band)
+                && isStored(GDALGetBandDataset($0), like: dataset)
+        }
+    }
+
+    /// Whether an overview lies in the raster's own file, not in an `.ovr`, and is compressed the same way.
+    private static func isStored(_ overview: GDALDatasetH?, like dataset: Dataset) -> Bool {
+        let files = GDALGetFileList(dataset.handle)
+        defer { CSLDestroy(files) }
+        let names = StringList.strings(files).map { $0.lowercased() }
+        guard let overview, !names.contains(where: { $0.hasSuffix(".ovr") || $0.hasSuffix(".aux") }) else {
+            return false
+        }
+        return ["COMPRESSION", "PREDICTOR"].allSatisfy { key in
+            let both = [overview, dataset.handle].map { handle in
+                GDALGetMetadataItem(handle, key, "IMAGE_STRUCTURE").map { String(cString: $0) }
+            }
+            return both[0] == both[1]
         }
     }
 
