@@ -95,7 +95,7 @@ struct OwnMasks {
     }
 
     private func doubt(_ address: String, _ values: [Double]) -> SceneError {
-        let (least, most) = (values.min() ?? 0, values.max() ?? 0)
+        let (least, most) = (Float(values.min() ?? 0), Float(values.max() ?? 0))
         return SceneError(
             "cannot tell what the numbers of the mask \(address.onOneLine) mean (\(least) to \(most)); set "
                 + "`mask_kind` to \(MaskKind.allCases.map(\.rawValue).joined(separator: ", ")), or "

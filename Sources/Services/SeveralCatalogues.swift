@@ -116,7 +116,7 @@ extension SceneSearch {
         }
         guard let best else { return sentence }
         return sentence + ". \(best.name) has \(best.count) there, and \(name) \(rhythm.count(in: dates)); "
-            + "search both with `stac`"
+            + "search there, too"
     }
 
     /// Services with the same scenes that may be asked without being named: of those that everybody may use,

@@ -70,7 +70,7 @@ import Testing
         #expect(
             outcome.notes.last
                 == "earth-search lacks passes; 2024-07: 3 of 6 expected passes. cdse has 6 there, and "
-                + "earth-search 3; search both with `stac`")
+                + "earth-search 3; search there, too")
         #expect(outcome.request.found?.first?.warnings == outcome.notes.suffix(1))
         var both = try request("earth-search", "2024-07")
         both.search?.also = ["cdse"]

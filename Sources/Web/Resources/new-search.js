@@ -123,8 +123,7 @@ export class SceneSearch {
     const lines = answer.notes.map((text) => text.replace(/(\d{4})-(\d\d)-(\d\d)/g, '$1\u2011$2\u2011$3'));
     fill(
       this.parts.notes,
-      // The form searches one catalogue at a time.
-      lines.map((text) => h('li', {}, text.replace('; search both with `stac`', ''))),
+      lines.map((text) => h('li', {}, text)),
     );
     this.answered(answer);
   }
