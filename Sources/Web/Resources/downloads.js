@@ -70,6 +70,14 @@ function links(job, index, item) {
   ];
 }
 
+/** Of a mosaic in sheets, the links give the overview alone; null for other mosaics. */
+async function sheetNote(job) {
+  const { sheets } = await ask(`/jobs/${job}/sheets`);
+  if (!sheets.length) return null;
+  const command = h('code', {}, `arbutus fetch ${job.slice(0, 8)} --out DIR`);
+  return h('p', { class: 'small soft' }, 'These files are an overview. Download all sheets with ', command);
+}
+
 /**
  * Downloads of a finished mosaic: GeoTIFF and PNG of one index, all files as a ZIP archive. The element is
  * there at once and fills itself.
@@ -79,8 +87,8 @@ function links(job, index, item) {
  */
 export function downloads(job, index) {
   const element = h('div', { class: 'row downloads', role: 'group', 'aria-label': 'Downloads' });
-  itemOf(job)
-    .then((item) => fill(element, links(job, index, item)))
+  Promise.all([itemOf(job), sheetNote(job)])
+    .then(([item, note]) => fill(element, links(job, index, item), note))
     .catch((error) => {
       const text =
         error.status === 404
