@@ -273,6 +273,14 @@ uint8_t *arb_jp2_unstuff(const uint8_t *bytes, size_t size, uint8_t *out) {
     int count = 0;  // bits not yet written
     uint8_t previous = 0;
     for (size_t i = 0; i < size; i++) {
+        // Eight bytes at a time where none is 0xFF.
+        for (; previous != 0xFF && i + 8 < size; i += 8, out += 8) {
+            const uint64_t ones = 0x0101010101010101, word = mq_word(bytes + i);
+            if ((~word - ones) & word & ones << 7) break;
+            uint64_t plain = __builtin_bswap64(pending << 1 << (63 - count) | word >> count);
+            memcpy(out, &plain, 8);
+            pending = word & (((uint64_t)1 << count) - 1);
+        }
         if (previous == 0xFF) {
             if (bytes[i] > 0x8F) break;
             // Seven new bits; the eighth is a carry into what stands before.

@@ -2,6 +2,7 @@
 #include "tile.h"
 
 #include <stdlib.h>
+#include <sys/mman.h>
 
 #include "block.h"
 #include "wavelet.h"
@@ -18,7 +19,7 @@ struct workshop {
     struct arb_jp2_block *block;
     uint8_t *joined, *plain;  // the bytes of one code block, as they came and without stuffing
     int32_t *numbers;         // of all bands
-    int32_t *finer[2];        // the resolutions, in turn
+    int32_t *finer[2];        // the resolutions, in turn; behind the numbers
     int32_t *scratch;
 };
 
@@ -101,20 +102,33 @@ static void join_resolutions(const struct tile *tile, const struct workshop *sho
     }
 }
 
+/// Memory in pages of 2 MiB where it fills one and the system has them (madvise(2)). In small pages, a tile
+/// costs a thousand page faults.
+static void *allocate_large(size_t bytes) {
+    enum { PAGE = 2 << 20 };
+    if (bytes < PAGE) return malloc(bytes);
+    void *memory;
+    if (posix_memalign(&memory, PAGE, bytes) != 0) return NULL;
+    (void)madvise(memory, bytes, MADV_HUGEPAGE);
+    return memory;
+}
+
 static int furnish(struct tile *tile, struct workshop *shop) {
     const struct resolution *wanted = tile->resolutions + finest(tile);
     size_t width = wanted->x1 - wanted->x0, height = wanted->y1 - wanted->y0;
     shop->block = calloc(1, sizeof *shop->block);
     shop->joined = malloc(tile->longest + 1);
     shop->plain = malloc(tile->longest + 24);
-    shop->numbers = calloc(width * height, 4);
     // The finest resolution goes straight to the samples.
-    for (int i = 0; i < 2; i++) shop->finer[i] = malloc((width / 2 + 1) * (height / 2 + 1) * 4);
+    size_t all = width * height, quarter = (width / 2 + 1) * (height / 2 + 1);
+    shop->numbers = allocate_large((all + 2 * quarter) * 4);
     shop->scratch = malloc(arb_jp2_join_space(width) * 4);
     if (shop->block == NULL || shop->joined == NULL || shop->plain == NULL || shop->numbers == NULL ||
-        shop->finer[0] == NULL || shop->finer[1] == NULL || shop->scratch == NULL) {
+        shop->scratch == NULL) {
         return 0;
     }
+    memset(shop->numbers, 0, all * 4);
+    for (int i = 0; i < 2; i++) shop->finer[i] = shop->numbers + all + i * quarter;
     arb_jp2_block_begin(shop->block);
     int32_t *numbers = shop->numbers;
     for (int r = 0; r <= finest(tile); r++) {
@@ -132,8 +146,6 @@ static void dismiss(struct workshop *shop) {
     free(shop->joined);
     free(shop->plain);
     free(shop->numbers);
-    free(shop->finer[0]);
-    free(shop->finer[1]);
     free(shop->scratch);
 }
 
