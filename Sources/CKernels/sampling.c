@@ -1,4 +1,5 @@
 #include <math.h>
+#include <string.h>
 
 #include "pixels.h"
 #include "dispatch.h"
@@ -70,7 +71,7 @@ static inline float sample(const float *src, ptrdiff_t stride, int32_t width, in
   return x >= 0 && x < width && y >= 0 && y < height ? src[y * stride + x] : NAN;
 }
 
-ARB_BODY void arb_bilinear_body(const float *src, ptrdiff_t stride, int32_t width, int32_t height, const float *xs,
+ARB_BODY void bilinear_each(const float *src, ptrdiff_t stride, int32_t width, int32_t height, const float *xs,
                      const float *ys, float *out, size_t n) {
   for (size_t i = 0; i < n; i++) {
     float fx = floorf(xs[i]), fy = floorf(ys[i]);
@@ -98,6 +99,51 @@ ARB_BODY void arb_bilinear_body(const float *src, ptrdiff_t stride, int32_t widt
     float weight = (w[0] + w[1]) + (w[2] + w[3]);
     float value = ((v[0] * w[0] + v[1] * w[1]) + (v[2] * w[2] + v[3] * w[3])) / weight;
     out[i] = weight >= enough ? value : NAN;
+  }
+}
+
+typedef float floats __attribute__((ext_vector_type(8)));
+typedef int32_t integers __attribute__((ext_vector_type(8)));
+typedef uint64_t pairs __attribute__((ext_vector_type(4)));
+
+// The same sums for eight pixels whose neighbours all lie in the raster. Returns 0 for others.
+ARB_BODY int bilinear_eight(const float *src, ptrdiff_t stride, int32_t width, int32_t height, const float *xs,
+                            const float *ys, float *out) {
+  floats x, y, v[4];
+  memcpy(&x, xs, sizeof x);
+  memcpy(&y, ys, sizeof y);
+  if (!__builtin_reduce_and((x > 0) & (y > 0) & (x < (float)(width - 1)) & (y < (float)(height - 1)))) return 0;
+  integers column = __builtin_convertvector(x, integers), row = __builtin_convertvector(y, integers);
+  floats tx = x - __builtin_convertvector(column, floats), ty = y - __builtin_convertvector(row, floats);
+  for (int down = 0; down < 2; down++) {
+    pairs halves[2] = {0};
+    for (int i = 0; i < 8; i++) {
+      uint64_t pair;
+      memcpy(&pair, src + (row[i] + down) * stride + column[i], sizeof pair);
+      halves[i / 4][i % 4] = pair;
+    }
+    v[2 * down] = __builtin_shufflevector((floats)halves[0], (floats)halves[1], 0, 2, 4, 6, 8, 10, 12, 14);
+    v[2 * down + 1] = __builtin_shufflevector((floats)halves[0], (floats)halves[1], 1, 3, 5, 7, 9, 11, 13, 15);
+  }
+  floats w[4] = {(1.0f - tx) * (1.0f - ty), tx * (1.0f - ty), (1.0f - tx) * ty, tx * ty};
+  for (int k = 0; k < 4; k++) {
+    integers valid = v[k] == v[k];
+    w[k] = (floats)((integers)w[k] & valid);
+    v[k] = (floats)((integers)v[k] & valid);
+  }
+  floats weight = (w[0] + w[1]) + (w[2] + w[3]);
+  floats value = ((v[0] * w[0] + v[1] * w[1]) + (v[2] * w[2] + v[3] * w[3])) / weight;
+  integers has = weight >= enough, bits = ((integers)value & has) | ((int32_t)ARB_NAN_BITS & ~has);
+  memcpy(out, &bits, sizeof bits);
+  return 1;
+}
+
+ARB_BODY void arb_bilinear_body(const float *src, ptrdiff_t stride, int32_t width, int32_t height, const float *xs,
+                                const float *ys, float *out, size_t n) {
+  for (size_t i = 0; i < n; i += 8) {
+    size_t count = n - i < 8 ? n - i : 8;
+    if (count < 8 || !bilinear_eight(src, stride, width, height, xs + i, ys + i, out + i))
+      bilinear_each(src, stride, width, height, xs + i, ys + i, out + i, count);
   }
 }
 ARB_KERNEL(void, arb_bilinear,

@@ -9,6 +9,8 @@ final class BandSampler {
     var fillsCorners = false
     private let job: Grid
     private var transforms: [CRS: CoordinateTransform] = [:]
+    /// Whose coordinates the scratch holds: the bands of a scene mostly share them.
+    private var placed: (window: PixelWindow, lattice: Grid)?
 
     init(job: Grid, reader: SourceReader, scratch: Scratch) {
         self.job = job
@@ -41,8 +43,11 @@ final class BandSampler {
         }
         let xs = scratch.doubles(.coordinateX, atLeast: window.count)
         let ys = scratch.doubles(.coordinateY, atLeast: window.count)
+        if let placed, placed == (window, lattice) { return .free(xs, ys) }
+        placed = nil
         let coordinates = Coordinates(job: job, source: lattice, transform: try transform(to: lattice.crs))
         try coordinates.fill(window, xs, ys)
+        placed = (window, lattice)
         return .free(xs, ys)
     }
 
@@ -144,6 +149,7 @@ final class BandSampler {
     ) throws {
         guard method == .bilinear else {
             let count = x.count * y.count
+            placed = nil
             let xs = scratch.doubles(.coordinateX, atLeast: count)
             let ys = scratch.doubles(.coordinateY, atLeast: count)
             for row in y.indices {
@@ -234,13 +240,12 @@ final class BandSampler {
         }
         let x = scratch.floats(.rowValues, atLeast: count)
         let y = scratch.floats(.rowWeights, atLeast: count)
-        for index in 0..<count {
-            x[index] = Float(xs[index] - 0.5 - Double(window.x))
-            y[index] = Float(ys[index] - 0.5 - Double(window.y))
-        }
+        arb_from_centre(xs, Double(window.x), x, count)
+        arb_from_centre(ys, Double(window.y), y, count)
         let kernel = method == .cubic ? arb_cubic : arb_bilinear
         kernel(pixels, window.width, Int32(window.width), Int32(window.height), x, y, target, count)
-        for index in 0..<count where fillsCorners && target[index].isNaN {
+        guard fillsCorners else { return }
+        for index in 0..<count where target[index].isNaN {
             guard let column = Self.edgeSample(xs[index], of: band.grid.columns),
                 let row = Self.edgeSample(ys[index], of: band.grid.rows)
             else { continue }
@@ -253,23 +258,18 @@ final class BandSampler {
         _ xs: UnsafeMutablePointer<Double>, _ ys: UnsafeMutablePointer<Double>, _ count: Int, in grid: Grid,
         halo: Int
     ) -> PixelWindow? {
-        var (left, right, top, bottom) = (
-            Double.infinity, -Double.infinity, Double.infinity, -Double.infinity
-        )
-        let (width, height) = (Double(grid.columns), Double(grid.rows))
-        for index in 0..<count {
-            let (x, y) = (xs[index], ys[index])
-            guard x > -1, y > -1, x < width + 1, y < height + 1 else { continue }
-            left = min(left, x)
-            right = max(right, x)
-            top = min(top, y)
-            bottom = max(bottom, y)
-        }
+        let found = arb_extent_within(xs, ys, count, extent(of: grid, grownBy: 1))
+        let (left, right, top, bottom) = (found.left, found.right, found.top, found.bottom)
         guard left <= right else { return nil }
         return PixelWindow(
             x: Int(left.rounded(.down)) - halo, y: Int(top.rounded(.down)) - halo,
             width: Int(right.rounded(.down)) - Int(left.rounded(.down)) + 1 + 2 * halo,
             height: Int(bottom.rounded(.down)) - Int(top.rounded(.down)) + 1 + 2 * halo)
+    }
+
+    private static func extent(of grid: Grid, grownBy reach: Double) -> arb_extent {
+        arb_extent(
+            left: -reach, top: -reach, right: Double(grid.columns) + reach, bottom: Double(grid.rows) + reach)
     }
 
     private func load(
@@ -332,16 +332,19 @@ final class BandSampler {
         }
     }
 
+    /// Samples by which a coordinate may miss an edge and still lie on it.
+    private static let edge = 1e-3
+
     /// Whether a coordinate lies on an axis of `count` samples or up to `reach` samples beside it. Both ends
     /// do: a pixel whose centre is on the edge is half covered, which is enough (Grid.md: less than half
     /// valid is nodata); in degrees its centre comes out on either side.
-    private static func lies(_ place: Double, on count: Int, reach: Double = 1e-3) -> Bool {
+    private static func lies(_ place: Double, on count: Int, reach: Double = edge) -> Bool {
         place >= -reach && place <= Double(count) + reach
     }
 
     /// The sample at a coordinate, the outermost one beside the axis. A number before or after them all where
     /// the coordinate is out of reach or not finite.
-    private static func nearest(_ place: Double, of count: Int, reach: Double = 1e-3) -> Int {
+    private static func nearest(_ place: Double, of count: Int, reach: Double = edge) -> Int {
         guard lies(place, on: count, reach: reach) else { return place < 0 ? -1 : count }
         return max(0, min(Int(place), count - 1))
     }
@@ -378,13 +381,7 @@ final class BandSampler {
             }
             return rows.count(where: { $0 }) * columns.count(where: { $0 })
         case .free(let xs, let ys):
-            var inside = 0
-            for index in 0..<window.count {
-                let covered = Self.lies(xs[index], on: grid.columns) && Self.lies(ys[index], on: grid.rows)
-                target[index] = covered ? 1 : 0
-                inside += covered ? 1 : 0
-            }
-            return inside
+            return arb_mark_within(xs, ys, window.count, Self.extent(of: grid, grownBy: Self.edge), target)
         }
     }
 }

@@ -1,3 +1,4 @@
+import CKernels
 import Mosaic
 
 /// Where the pixels of a window of the job grid lie in a source grid of another CRS.
@@ -85,11 +86,9 @@ struct Coordinates {
             let leftY = quad.y.0 + (quad.y.2 - quad.y.0) * down
             let rightY = quad.y.1 + (quad.y.3 - quad.y.1) * down
             let line = (row - window.y) * window.width + part.x - window.x
-            for index in 0..<part.width {
-                let across = (Double(part.x - square.x + index) + 0.5) * step
-                xs[line + index] = leftX + (rightX - leftX) * across
-                ys[line + index] = leftY + (rightY - leftY) * across
-            }
+            let (first, count) = (Int32(part.x - square.x), Int32(part.width))
+            arb_interpolate(leftX, rightX, first, step, xs + line, count)
+            arb_interpolate(leftY, rightY, first, step, ys + line, count)
         }
     }
 

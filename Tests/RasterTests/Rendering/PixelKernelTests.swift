@@ -179,6 +179,28 @@ struct PixelKernelPairTests {
         }
     }
 
+    @Test func eightPixelsAtOnceHaveTheBitsOfEachAlone() {
+        var numbers = TestNumbers(state: 8)
+        let source = raster(90, 70, &numbers)
+        let xs = (0..<803).map { Float($0) * 0.1131 - 1 }
+        let ys = (0..<803).map { 70 - Float($0) * 0.0877 }
+        let alone = xs.indices.flatMap { index in
+            floats(1) { arb_bilinear_base(source, 90, 90, 70, [xs[index]], [ys[index]], $0, 1) }
+        }
+        #expect(floats(803) { arb_bilinear_base(source, 90, 90, 70, xs, ys, $0, 803) } == alone)
+        #expect(floats(803) { arb_bilinear_avx2(source, 90, 90, 70, xs, ys, $0, 803) } == alone)
+    }
+
+    @Test func pointsOutsideTheLimitsHaveNoPartInAnExtent() {
+        let (xs, ys) = ([.nan, 3, 10, 1, .infinity, 7], [1, 4, 9, -2, 1, 2.5])
+        let limits = arb_extent(left: 0, top: 0, right: 10, bottom: 10)
+        let found = arb_extent_within(xs, ys, 6, limits)
+        #expect([found.left, found.top, found.right, found.bottom] == [3, 2.5, 7, 4])
+        var marks = [UInt8](repeating: 9, count: 6)
+        let count = arb_mark_within(xs, ys, 6, limits, &marks)
+        #expect(count == 3 && marks == [0, 1, 1, 0, 0, 1])
+    }
+
     @Test(arguments: [(1, 1), (2, 3), (9, 7), (17, 16), (33, 5)]) func bilinearRows(width: Int, height: Int) {
         var numbers = TestNumbers(state: UInt64(width * 64 + height) + 9)
         let source = raster(width, height, &numbers)
