@@ -114,23 +114,52 @@ ARB_KERNEL(void, arb_normalised_difference,
        int clamp),
       (a, b, out, reason, n, oa, ob, fa, fb, clamp))
 
+ARB_BODY void arb_reflectance_body(const float *samples, float offset, float scale, float least, float *out, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    float value = (samples[i] + offset) * scale;
+    out[i] = value <= least ? least : value;
+  }
+}
+ARB_KERNEL(void, arb_reflectance, (const float *samples, float offset, float scale, float least, float *out, size_t n),
+      (samples, offset, scale, least, out, n))
+
+ARB_BODY void arb_divide_body(float *restrict left, const float *restrict right, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    float value = left[i] / right[i];
+    left[i] = right[i] == 0 ? NAN : value;
+  }
+}
+ARB_KERNEL(void, arb_divide, (float *left, const float *right, size_t n), (left, right, n))
+
+ARB_BODY void arb_formula_values_body(const float *restrict results, const float *const *bands, size_t count, size_t start,
+                                      float *restrict out, uint8_t *restrict reason, size_t n) {
+  for (size_t i = 0; i < n; i++) reason[i] = fabsf(results[i]) < INFINITY ? 0 : 4;
+  for (size_t band = 0; band < count; band++) {
+    const float *samples = bands[band] + start;
+    for (size_t i = 0; i < n; i++) {
+      uint8_t had = reason[i];
+      reason[i] = samples[i] != samples[i] ? 2 : had;
+    }
+  }
+  for (size_t i = 0; i < n; i++) {
+    float value = results[i];
+    out[i] = reason[i] == 0 ? value : NAN;
+  }
+}
+ARB_KERNEL(void, arb_formula_values,
+      (const float *results, const float *const *bands, size_t count, size_t start, float *out, uint8_t *reason, size_t n),
+      (results, bands, count, start, out, reason, n))
+
 void arb_hide(const uint8_t *restrict hidden, uint8_t *restrict reason, size_t n) {
   for (size_t i = 0; i < n; i++) reason[i] = (hidden[i] && reason[i] != 2) ? 3 : reason[i];
 }
 
-// Whether one of eight bytes is `byte`.
-static inline int has_byte(uint64_t eight, uint8_t byte) {
-  const uint64_t ones = 0x0101010101010101;
-  uint64_t zeros = eight ^ ones * byte;
-  return ((zeros - ones) & ~zeros & ones << 7) != 0;
-}
-
 void arb_dark(const float *restrict value, const uint8_t *restrict hidden, uint8_t *restrict reason, size_t n) {
-  for (size_t i = 0; i < n; i++) {
-    uint64_t eight;
-    // Most blocks have none without a value.
-    while (i + 8 <= n && (memcpy(&eight, reason + i, 8), !has_byte(eight, 2))) i += 8;
-    if (i < n && reason[i] == 2 && value[i] == value[i] && !(hidden && hidden[i])) reason[i] = 4;
+  // Most blocks have no pixel without data.
+  const uint8_t *first = memchr(reason, 2, n);
+  for (size_t i = first ? (size_t)(first - reason) : n; i < n; i++) {
+    int is_dark = (reason[i] == 2) & (value[i] == value[i]) & !(hidden && hidden[i]);
+    reason[i] += 2 * is_dark;
   }
 }
 

@@ -27,6 +27,17 @@ ARB_DECLARE(void, arb_to_float, (const void *src, enum arb_sample type, float *d
 ARB_DECLARE(void, arb_normalised_difference, (const float *a, const float *b, float *out, uint8_t *reason, size_t n, float offset_a,
                                float offset_b, float factor_a, float factor_b, int clamp));
 
+// (samples[i] + offset) * scale, and no less than `least`; NaN stays.
+ARB_DECLARE(void, arb_reflectance, (const float *samples, float offset, float scale, float least, float *out, size_t n));
+
+// left[i] /= right[i]; NaN where that is 0.
+ARB_DECLARE(void, arb_divide, (float *left, const float *right, size_t n));
+
+// What a formula gave becomes values and reasons: 0 valid, 2 nodata (one of `count` bands is NaN at start + i), 4 undefined
+// (not finite).
+ARB_DECLARE(void, arb_formula_values, (const float *results, const float *const *bands, size_t count, size_t start, float *out,
+                    uint8_t *reason, size_t n));
+
 // reason[i] = 3 (masked) where hidden[i] and reason[i] is not 2 (nodata).
 void arb_hide(const uint8_t *hidden, uint8_t *reason, size_t n);
 

@@ -59,6 +59,7 @@ enum IndexKernel {
         out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
         let chunk = 256
+        let bands = inputs.map { UnsafePointer<Float>?($0.0) }
         let stack = UnsafeMutablePointer<Float>.allocate(capacity: chunk * program.stackDepth)
         defer { stack.deallocate() }
         for start in stride(from: 0, to: count, by: chunk) {
@@ -67,13 +68,7 @@ enum IndexKernel {
             for operation in program.operations {
                 apply(operation, inputs, clamp, start, size, stack, chunk, &top)
             }
-            for index in 0..<size {
-                let value = stack[index]
-                let missing = inputs.contains { $0.0[start + index].isNaN }
-                let valid = !missing && value.isFinite
-                out[start + index] = valid ? value : .nan
-                reason[start + index] = (missing ? Reason.nodata : valid ? .valid : .undefined).rawValue
-            }
+            arb_formula_values(stack, bands, bands.count, start, out + start, reason + start, size)
         }
     }
 
@@ -90,16 +85,12 @@ enum IndexKernel {
             let (plane, rule) = inputs[index]
             let (scale, offset) = (Float(rule.scale), Float(rule.offset))
             let least: Float = clamp == .zero ? 0 : -.infinity
-            for pixel in 0..<size {
-                let value = (plane[start + pixel] + offset) * scale
-                left[pixel] = value > least || value.isNaN ? value : least
-            }
+            arb_reflectance(plane + start, offset, scale, least, left, size)
         case .constant(let number): left.update(repeating: number, count: size)
         case .add: for pixel in 0..<size { left[pixel] += right[pixel] }
         case .subtract: for pixel in 0..<size { left[pixel] -= right[pixel] }
         case .multiply: for pixel in 0..<size { left[pixel] *= right[pixel] }
-        case .divide:
-            for pixel in 0..<size { left[pixel] = right[pixel] == 0 ? .nan : left[pixel] / right[pixel] }
+        case .divide: arb_divide(left, right, size)
         case .negate: for pixel in 0..<size { left[pixel] = -left[pixel] }
         case .power: for pixel in 0..<size { left[pixel] = Power.raise(left[pixel], to: right[pixel]) }
         case .minimum:
