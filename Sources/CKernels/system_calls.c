@@ -17,7 +17,11 @@ void arb_start_write_back(int file, int64_t offset, int64_t length) {
     (void)sync_file_range(file, offset, length, SYNC_FILE_RANGE_WRITE);
 }
 
-void arb_return_buffers_from(size_t bytes) { (void)mallopt(M_MMAP_THRESHOLD, (int)bytes); }
+void arb_return_buffers_from(size_t bytes) {
+    (void)mallopt(M_MMAP_THRESHOLD, (int)bytes);
+    // Or the heap shrinks and grows again with each smaller buffer, such as the frames between nodes.
+    (void)mallopt(M_TRIM_THRESHOLD, 4 * (int)bytes);
+}
 
 _Static_assert(sizeof(struct stat) <= 256, "arb_file_status_bytes");
 
