@@ -51,9 +51,11 @@ extension MosaicPlan {
             rules.maskBuffer /= scale
         }
         let scenes = touching.map { self.scenes[$0] }
+        // The other sheets keep all nodes busy. With smaller tasks, several would decode the same tile.
+        let least = part.scale > 1 ? 0 : min(taskEdge, 1024)
         return MosaicPlan(
             grid: own, scenes: scenes, extents: touching.map { extents[$0] }, indices: indices, rules: rules,
-            taskEdge: Planner.taskEdge(columns: own.columns, rows: own.rows),
+            taskEdge: max(least, Planner.taskEdge(columns: own.columns, rows: own.rows)),
             periods: try rule.map { try MosaicPeriod.all(of: scenes, each: $0, indices: indices.count) })
     }
 

@@ -42,6 +42,14 @@ import Testing
         }
     }
 
+    @Test func smallSheetsHaveTheTasksOfTheWhole() throws {
+        let small = try whole()
+        let whole = MosaicPlan(
+            grid: small.grid, scenes: small.scenes, extents: small.extents, indices: small.indices,
+            rules: small.rules, taskEdge: 1024, periods: nil)
+        #expect(try whole.part(sheet(whole.grid.window), each: nil).taskEdge == 1024)
+    }
+
     @Test func anOverviewHasLargerPixels() throws {
         let whole = try whole()
         #expect(whole.overviewScale == 1)
