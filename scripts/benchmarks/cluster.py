@@ -43,8 +43,8 @@ class ClusterBench:
         """Whether the scenes are DATA's, whose masks and offsets mean nothing."""
         return self.options.data.resolve() in scenes[0].parents
 
-    def submit(self, node, scenes):
-        return node.submit(scenes, **({"offset": 0, "mask": "none"} if self.plain(scenes) else {}))
+    def submit(self, node, scenes, **more):
+        return node.submit(scenes, **more, **({"offset": 0, "mask": "none"} if self.plain(scenes) else {}))
 
     def cluster(self, count, *more, share=None):
         self.number += 1
@@ -100,10 +100,10 @@ class ClusterBench:
         print(f"\nThree nodes on this machine, two SAFE granules of 10980 px, NDVI: {statistics.median(together):.1f} s "
               f"of CPU; arbutus run: {statistics.median(alone):.1f} s (medians of {self.options.runs})")
         self.verdicts.most("CPU of three nodes / arbutus run", statistics.median(together) / statistics.median(alone),
-                           1.15)
+                           1.10)
 
     def scaling(self):
-        """Half an hour: one node of a tenth of a core takes most of it."""
+        """Half an hour: one node of a tenth of a core takes most of it. Questions are rare, as they cost it time."""
         scenes = self.scenes(10980, "safe")
         took = {}
         for count in (1, 8):
@@ -112,15 +112,25 @@ class ClusterBench:
                     job = self.submit(cluster.nodes[0], scenes)
                     cluster.nodes[0].wait(f"/jobs/{job}", lambda status: status["phase"] == "running", 300, 0.05)
                     begin = time.monotonic()
-                    cluster.nodes[0].wait(f"/jobs/{job}", lambda status: status["phase"] != "running", 3600, 0.05)
+                    cluster.nodes[0].wait(f"/jobs/{job}", lambda status: status["phase"] != "running", 3600, 0.5)
                     rendered = time.monotonic() - begin
-                    cluster.nodes[0].wait(f"/jobs/{job}", is_complete, 3600, 0.05)
+                    cluster.nodes[0].wait(f"/jobs/{job}", is_complete, 3600, 0.5)
                     took.setdefault(count, []).append((rendered, time.monotonic() - begin))
         one, eight = ([statistics.median(t) for t in zip(*took[count])] for count in (1, 8))
         print(f"\nEach node held to a tenth of a core, two SAFE granules of 10980 px, NDVI: one node {one[0]:.1f} s "
               f"(with its outputs {one[1]:.1f} s), eight {eight[0]:.1f} s ({eight[1]:.1f} s)")
         self.verdicts.least("efficiency of eight nodes, planning and outputs apart", one[0] / eight[0] / 8, 0.85)
-        print(f"  with outputs: {one[1] / eight[1] / 8:.2f}")
+        print(f"  with outputs in one file: {one[1] / eight[1] / 8:.2f}")
+        sheets = statistics.median(self.in_sheets(scenes) for _ in range(max(1, self.options.runs // 2)))
+        self.verdicts.least(f"with outputs in sheets, planning included ({sheets:.1f} s)", one[1] / sheets / 8, 0.80)
+
+    def in_sheets(self, scenes, side=4096):
+        """Seconds that eight nodes of a tenth of a core take for a mosaic in sheets."""
+        with self.cluster(8, "--slots", 1, share=0.1) as cluster:
+            job = self.submit(cluster.nodes[0], scenes, sheets=side)
+            begin = time.monotonic()
+            cluster.nodes[0].wait(f"/jobs/{job}", is_complete, 3600, 0.5)
+            return time.monotonic() - begin
 
     def takeover(self):
         scenes = self.scenes(10980, "cog")

@@ -70,7 +70,8 @@ class Bench:
         scenes = [data / "T10UDB", data / "T10UEB"]
         ours = self.ours("arbutus", scenes)
         both = self.ours("arbutus ndvi+ndsi", scenes, index=("ndvi", "ndsi"))
-        contenders = [ours, both]
+        alike = self.ours("arbutus ndvi+savi", scenes, index=("ndvi", "savi"))
+        contenders = [ours, both, alike]
         if self.has_peers:
             tuned = self.peer("rasterio tuned", "peer_rasterio.py", data, "--level", "1", "--pnglevel", "1")
             default = self.peer("rasterio default", "peer_rasterio.py", data)
@@ -78,7 +79,7 @@ class Bench:
         contest(contenders, self.options.runs, self.scratch)
         self.table("W-full, NDVI: two granules of 10980 px, COG + PNG", contenders)
         if self.has_peers:
-            self.verdicts.most("CPU / tuned rasterio", ours.cpu / tuned.cpu, 0.40)
+            self.verdicts.most("CPU / tuned rasterio", ours.cpu / tuned.cpu, 0.22)
             self.verdicts.most("wall / tuned rasterio", ours.wall / tuned.wall, 0.40)
             print(f"  CPU / default rasterio: {ours.cpu / default.cpu:.2f}, wall: {ours.wall / default.wall:.2f}")
         self.verdicts.most("peak memory", ours.peak / 1e6, 600, " MB")
@@ -86,7 +87,8 @@ class Bench:
         self.verdicts.most("PNG", ours.sizes["png"] / 1e6, 106, " MB")
         # The two indices, which share no band, share next to nothing: NDSI alone costs 0.9 of NDVI.
         self.verdicts.most("NDVI and NDSI / NDVI alone, wall", both.wall / ours.wall, 1.8)
-        self.verdicts.most("NDVI and NDSI / NDVI alone, CPU", both.cpu / ours.cpu, 1.8)
+        self.verdicts.most("NDVI and NDSI / NDVI alone, CPU", both.cpu / ours.cpu, 1.6)
+        self.verdicts.most("NDVI and SAVI, of the same bands / NDVI alone, CPU", alike.cpu / ours.cpu, 1.2)
         if self.has_peers:
             self.compare(ours, tuned)
 
@@ -119,10 +121,10 @@ class Bench:
         contest(contenders, self.options.runs, self.scratch)
         self.table("W-full-jp2, NDVI: the same from JPEG 2000", contenders)
         self.verdicts.most("NDVI and NDSI / NDVI alone, wall", both.wall / ours.wall, 1.8)
-        self.verdicts.most("NDVI and NDSI / NDVI alone, CPU", both.cpu / ours.cpu, 1.8)
+        self.verdicts.most("NDVI and NDSI / NDVI alone, CPU", both.cpu / ours.cpu, 1.6)
         if self.has_peers:
             self.verdicts.most("CPU / rasterio, whole bands", ours.cpu / whole.cpu, 0.65)
-            self.verdicts.most("CPU / rasterio, windows", ours.cpu / windows.cpu, 0.45)
+            self.verdicts.most("CPU / rasterio, windows", ours.cpu / windows.cpu, 0.30)
             self.compare(ours, whole)
             self.compare(ours, windows)
         # Blocks of 1024 in 10980 px: 11 x 11, two bands of two granules.
@@ -141,7 +143,7 @@ class Bench:
         contest(contenders, self.options.runs, self.scratch)
         self.table("W-warp, NDVI: two UTM zones", contenders)
         if len(contenders) > 1:
-            self.verdicts.most("CPU / gdalwarp + gdal_calc", ours.cpu / warp.cpu, 0.35)
+            self.verdicts.most("CPU / gdalwarp + gdal_calc", ours.cpu / warp.cpu, 0.09)
 
     def selection(self):
         """Five scenes over one area: the two granules' acquisitions of a sample."""
