@@ -150,7 +150,7 @@ let package = Package(
             ]),
         .testTarget(
             name: "BrowserTests", dependencies: ["arbutus"],
-            exclude: ["browser.py", "catalogue.py", "nodes.py", "share.py"]),
+            exclude: ["browser.py", "catalogue.py", "map.py", "nodes.py", "places.py", "share.py", "tabs.py"]),
         .testTarget(
             name: "PythonTests", dependencies: ["arbutus"],
             exclude: ["cluster.py", "module.py", "notebooks.py"]),

@@ -27,7 +27,9 @@ import Testing
         let outcome = try await find(search, request("earth-search", "2024-07", maxCloud: 20))
         #expect(outcome.request.found?.map(\.id) == ["b"])
         #expect(outcome.request.search?.collections == ["sentinel-2-l2a"])
-        #expect(outcome.notes == ["earth-search: 1 acquisition (sentinel-2-l2a), 2024-07-08"])
+        #expect(outcome.notes.first == "earth-search: 1 acquisition (sentinel-2-l2a), 2024-07-08")
+        // The cloudy pass counts, too.
+        #expect(outcome.notes.dropFirst() == ["earth-search lacks passes; 2024-07: 2 of 6 expected passes"])
         let asked = try #require(server.requests.first)
         #expect(asked.target == "/search")
         #expect(asked.json["collections"] as? [String] == ["sentinel-2-c1-l2a", "sentinel-2-l2a"])
