@@ -69,6 +69,8 @@ def search_by_keyboard(page, shots):
     assert north > south and west < east, f"the box has the sides {north, west, south, east}"
     ticks = page.locator(".found .scene:not(.day) input")
     expect(ticks).to_have_count(2, timeout=30000)
+    expect(page.locator(".new")).to_contain_text("2024-01: 0 of 6 expected passes")
+    ticks.first.scroll_into_view_if_needed()  # pictures are loaded when they are in view
     expect(page.locator(".found img").first).to_be_visible(timeout=30000)
     ticks.first.focus()
     press(page, "Space")

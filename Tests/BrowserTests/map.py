@@ -130,6 +130,7 @@ def tell_apart(page):
     }""")
     assert names == ["Alps, May", "Alps, June", "Jura"], names
     files = [{"href": f"/artifacts/x/{name}.tif"} for name in ("ndvi", "ndsi")]
+    page.route("**/jobs/x/sheets", lambda route: route.fulfill(json={"sheets": [{}]}))
     for title, expected in (("ndvi, ndsi", ["ndvi.tif", "ndsi.tif"]),
                             ("NDVI Cranbrook", ["NDVI-Cranbrook-ndvi.tif", "NDVI-Cranbrook-ndsi.tif"])):
         item = {"assets": dict(enumerate(files)), "properties": {"title": title}}
@@ -138,6 +139,7 @@ def tell_apart(page):
           const { downloads } = await import('/downloads.js');
           const all = ['ndvi', 'ndsi'].map((index) => downloads('x', index));
           while (!all.every((one) => one.firstChild)) await new Promise((done) => setTimeout(done, 20));
+          if (!all[0].textContent.includes('arbutus fetch x')) return 'the sheets are not mentioned';
           return all.map((one) => one.querySelector('a').download);
         }""")
         assert found == expected, found

@@ -72,13 +72,15 @@ export class Estimate {
       fill(this.element, h('span', { class: 'error' }, problem.message));
       return;
     }
+    // The search has named its holes, above the scenes.
+    const warnings = answer.warnings.filter((text) => !text.includes('expected passes'));
     const tasks = `${answer.tasks} task${answer.tasks === 1 ? '' : 's'}`;
     fill(
       this.element,
       h('b', { class: 'num' }, range(answer.seconds)),
       h('span', { class: 'num' }, ` · ${tasks} · ${amount(answer.inputBytes, 'B')} to read`),
       h('span', { class: 'num soft' }, ` · ${amount(answer.pixels, 'px')} in ${answer.crs}`),
-      answer.warnings.map((text) => h('div', { class: 'error small' }, text)),
+      warnings.map((text) => h('div', { class: 'error small' }, text)),
     );
     this.answered(answer);
   }
