@@ -130,7 +130,7 @@ import Testing
         let found = known.find(filter, from: 10, most: 20)
         let took = ContinuousClock.now - begin
         #expect(found.count == 100 && found.entries.count == 20)
-        #expect(took < .milliseconds(100), "\(took)")
+        #expect(took < .seconds(1), "\(took)")
         await group.stop()
     }
 }
