@@ -44,7 +44,8 @@ export async function dateScenes(jobs) {
     const { datetime, start_datetime: begin = datetime, end_datetime: end = datetime } = properties;
     const job = jobs.find((one) => one.jobID === id);
     job.hasTables = Object.values(assets).some(({ href }) => href.endsWith('.csv'));
-    if (begin && end) job.scenes = days.formatRange(new Date(begin), new Date(end));
+    // Scenes without a date span all time.
+    if (begin && end && !end.startsWith('9999')) job.scenes = days.formatRange(new Date(begin), new Date(end));
   }
 }
 
