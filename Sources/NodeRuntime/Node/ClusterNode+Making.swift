@@ -256,11 +256,15 @@ private struct WorkNow: Sendable {
     init(_ node: Node, _ room: NodeRoom?) {
         self.room = room
         guard let jobs = node.jobs else { return }
-        self.room?.largest = (room?.largest ?? []).compactMap { job in
-            let known = JobID(job.job).flatMap { jobs.book[$0] }
-            var job = job
-            job.title = known?.title ?? ""
-            return known?.isDeleted == true ? nil : job
+        var sizes: [JobID: Int] = [:]
+        for job in room?.largest ?? [] {
+            guard let id = JobID(job.job), jobs.book[id]?.isDeleted != true else { continue }
+            // Sheets count for their mosaic.
+            sizes[id.whole.flatMap { jobs.book[$0]?.id } ?? id, default: 0] += job.bytes
+        }
+        let largest = sizes.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(5)
+        self.room?.largest = largest.map { id, bytes in
+            NodeRoom.Job(job: "\(id)", title: jobs.book[id]?.title ?? "", bytes: bytes)
         }
         coordinates = jobs.coordinators.values.count { $0.header.isLive }
         (running, queued) = jobs.worker.load

@@ -9,8 +9,8 @@ final class DiskSurvey: Sendable {
         var next = ContinuousClock.now
     }
 
-    /// Jobs that are named.
-    private static let most = 5
+    /// Jobs that are named: enough for this node's sheets of a country.
+    private static let most = 500
 
     private let data: String
     private let outputs: OutputStore
