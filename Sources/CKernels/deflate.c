@@ -2,25 +2,22 @@
 // and a search for other matches costs three times as long and finds chance.
 #include "deflate.h"
 
+#include <immintrin.h>
+
 #include "dispatch.h"
 
-typedef uint8_t octets __attribute__((ext_vector_type(16)));
-typedef _Bool lanes __attribute__((ext_vector_type(16)));
+typedef uint8_t octets __attribute__((ext_vector_type(64)));
+typedef _Bool lanes __attribute__((ext_vector_type(64)));
 
-// Bit i: whether a[i] equals b[i], for 16 bytes.
-ARB_BODY uint64_t equal16(const uint8_t *a, const uint8_t *b) {
+// Bit i: whether a[i] equals b[i], for 64 bytes.
+ARB_BODY uint64_t equal64(const uint8_t *a, const uint8_t *b) {
     octets x, y;
     memcpy(&x, a, sizeof x);
     memcpy(&y, b, sizeof y);
     lanes same = __builtin_convertvector(x == y, lanes);
-    uint16_t bits;
+    uint64_t bits;
     memcpy(&bits, &same, sizeof bits);
     return bits;
-}
-
-ARB_BODY uint64_t equal64(const uint8_t *a, const uint8_t *b) {
-    return equal16(a, b) | equal16(a + 16, b + 16) << 16 | equal16(a + 32, b + 32) << 32
-        | equal16(a + 48, b + 48) << 48;
 }
 
 // Four tables, so that equal neighbours do not wait for each other's sum.
@@ -53,10 +50,10 @@ ARB_BODY uint32_t length_symbol(uint32_t length) {
 
 // Where a run ends that goes on at `i`.
 ARB_BODY size_t run_end(const uint8_t *bytes, size_t i, size_t count, size_t distance) {
-    while (i + 16 <= count) {
-        uint64_t differ = equal16(bytes + i, bytes + i - distance) ^ 0xFFFF;
+    while (i + 64 <= count) {
+        uint64_t differ = ~equal64(bytes + i, bytes + i - distance);
         if (differ) return i + (size_t)__builtin_ctzll(differ);
-        i += 16;
+        i += 64;
     }
     while (i < count && bytes[i] == bytes[i - distance]) i++;
     return i;
@@ -100,38 +97,127 @@ ARB_KERNEL(size_t, arb_deflate_scan,
 
 ARB_BODY uint64_t code_bits(uint32_t code) { return code >> 8; }
 
-ARB_BODY void put_literals(const uint8_t *bytes, size_t count, const uint32_t *codes,
+/// The codes of the literals, each part in a table of its own.
+struct literals {
+    _Alignas(64) uint8_t lengths[256], low[256], high[256];
+    uint64_t bits[256];
+};
+
+ARB_BODY void put_literals(const uint8_t *bytes, size_t count, const struct literals *codes,
                            struct arb_bit_writer *writer) {
     struct arb_bit_writer w = *writer;
     size_t i = 0;
     for (; i + 4 <= count; i += 4) {
-        uint32_t a = codes[bytes[i]], b = codes[bytes[i + 1]];
-        uint32_t c = codes[bytes[i + 2]], d = codes[bytes[i + 3]];
-        uint64_t low = code_bits(a) | code_bits(b) << (a & 63);
-        uint64_t high = code_bits(c) | code_bits(d) << (c & 63);
-        uint32_t low_count = (a + b) & 63, high_count = (c + d) & 63;
-        arb_put(&w, low | high << low_count, low_count + high_count);
+        for (int k = 0; k < 4; k++) {
+            const uint8_t literal = bytes[i + k];
+            w.bits |= codes->bits[literal] << (w.count & 63);
+            w.count = (uint8_t)(w.count + codes->lengths[literal]);
+        }
+        arb_put(&w, 0, 0);
     }
-    for (; i < count; i++) arb_put(&w, code_bits(codes[bytes[i]]), codes[bytes[i]] & 63);
+    for (; i < count; i++) arb_put(&w, codes->bits[bytes[i]], codes->lengths[bytes[i]]);
     *writer = w;
 }
 
-ARB_BODY void arb_deflate_emit_body(const uint8_t *bytes, size_t count, const struct arb_run *runs,
-                                    size_t run_count, const uint32_t *codes, struct arb_bit_writer *writer) {
-    size_t done = 0;
-    for (size_t r = 0; r < run_count; r++) {
-        put_literals(bytes + done, runs[r].start - done, codes, writer);
-        for (uint32_t left = runs[r].length, piece; left > 0; left -= piece) {
-            piece = next_piece(left);
-            uint32_t code = codes[length_symbol(piece)], extra = extra_bits(piece);
-            uint64_t beyond = (piece - 3) & ((1u << extra) - 1);
-            arb_put(writer, code_bits(code) | beyond << (code & 63), (code & 63) + extra + 1);
-        }
-        done = (size_t)runs[r].start + runs[r].length;
-    }
-    put_literals(bytes + done, count - done, codes, writer);
+ARB_AVX512 ARB_BODY __m512i look_up(const uint8_t *table, __m512i bytes, __mmask64 wanted) {
+    const __m512i *part = (const __m512i *)table;
+    return _mm512_mask_blend_epi8(_mm512_movepi8_mask(bytes),
+                                  _mm512_maskz_permutex2var_epi8(wanted, part[0], bytes, part[1]),
+                                  _mm512_maskz_permutex2var_epi8(wanted, part[2], bytes, part[3]));
 }
-ARB_KERNEL(void, arb_deflate_emit,
-           (const uint8_t *bytes, size_t count, const struct arb_run *runs, size_t run_count,
-            const uint32_t *codes, struct arb_bit_writer *writer),
-           (bytes, count, runs, run_count, codes, writer))
+
+typedef uint32_t doubled __attribute__((vector_size(64)));
+typedef uint64_t quads __attribute__((vector_size(64)));
+
+/// Lane i gets what lane i - n has, and the first ones 0.
+#define LATER(x, n) ((quads)_mm512_alignr_epi64((__m512i)(x), _mm512_setzero_si512(), 8 - (n)))
+
+/// Appends `count` (1 to 32) codes, which come with their lengths in lanes of 16 bits; the others are 0. The
+/// bits of the byte at hand are those in memory, not the writer's.
+ARB_AVX512 ARB_BODY void put_lanes(doubled codes, doubled lengths, size_t count, struct arb_bit_writer *w) {
+    const quads pairs = (quads)((codes & 0xFFFF) | codes >> 16 << (lengths & 0xFFFF));
+    const quads first_lengths = (quads)_mm512_sad_epu8((__m512i)((quads)lengths & 0xFFFFFFFF), (__m512i){0});
+    const quads quad_lengths = (quads)_mm512_sad_epu8((__m512i)lengths, (__m512i){0});
+    quads ends = quad_lengths;
+    ends += LATER(ends, 1), ends += LATER(ends, 2), ends += LATER(ends, 4);
+    // Each lane moves to its place within its first byte, and hands what it has of its last byte to the next.
+    const quads start = (w->count - quad_lengths + ends) & 7, whole = (start + quad_lengths) & 56;
+    const quads bits = ((pairs & 0xFFFFFFFF) | pairs >> 32 << first_lengths) << start, rest = bits >> whole;
+    // Four codes may end in the byte in which they began, eight never do.
+    const quads handed = LATER(rest | (LATER(rest, 1) & (quads)(whole == 0)), 1);
+    const uint64_t filled = _mm512_movepi8_mask((__m512i) ~(~(quads){0} << whole));
+    const uint64_t last = ~0ull << ((count - 1) / 4 * 8);
+    const uint8_t before = *w->next;
+    _mm512_storeu_si512(w->next, _mm512_maskz_compress_epi8(filled | last, (__m512i)(bits | handed)));
+    *(volatile uint8_t *)w->next |= before;
+    w->count += (uint32_t)ends[7], w->next += w->count >> 3, w->count &= 7;
+}
+
+/// As `put_literals`, 64 at a time. Writes up to 64 bytes beyond them.
+ARB_AVX512 ARB_BODY void put_many_literals(const uint8_t *bytes, size_t count, const struct literals *codes,
+                                           struct arb_bit_writer *writer) {
+    // The order in which unpacking gives the first 32 bytes to one vector and the others to the second.
+    const __m512i order = _mm512_setr_epi64(0, 4, 1, 5, 2, 6, 3, 7), zero = _mm512_setzero_si512();
+    const __m512i numbers = (__m512i)((quads)order * 0x0808080808080808 + 0x0706050403020100);
+    struct arb_bit_writer w = *writer;
+    *w.next = (uint8_t)w.bits;
+    for (size_t i = 0; i < count; i += 64) {
+        const size_t taken = count - i < 64 ? count - i : 64;
+        const __m512i given = _mm512_maskz_loadu_epi8(_bzhi_u64(~0ull, (uint32_t)taken), bytes + i);
+        const __m512i literals = _mm512_permutexvar_epi64(order, given);
+        const __mmask64 kept = _mm512_cmplt_epu8_mask(numbers, _mm512_set1_epi8((char)taken));
+        const __m512i lengths = look_up(codes->lengths, literals, kept);
+        const __m512i low = look_up(codes->low, literals, kept), high = look_up(codes->high, literals, kept);
+        put_lanes((doubled)_mm512_unpacklo_epi8(low, high), (doubled)_mm512_unpacklo_epi8(lengths, zero),
+                  taken < 32 ? taken : 32, &w);
+        if (taken <= 32) break;
+        put_lanes((doubled)_mm512_unpackhi_epi8(low, high), (doubled)_mm512_unpackhi_epi8(lengths, zero),
+                  taken - 32, &w);
+    }
+    w.bits = *w.next;
+    *writer = w;
+}
+
+ARB_BODY void take_apart(const uint32_t *codes, struct literals *literals) {
+    for (int i = 0; i < 256; i++) {
+        literals->lengths[i] = (uint8_t)codes[i], literals->bits[i] = code_bits(codes[i]);
+        literals->low[i] = (uint8_t)(codes[i] >> 8), literals->high[i] = (uint8_t)(codes[i] >> 16);
+    }
+}
+
+ARB_BODY void put_run(uint32_t length, const uint32_t *codes, struct arb_bit_writer *writer) {
+    for (uint32_t left = length, piece; left > 0; left -= piece) {
+        piece = next_piece(left);
+        uint32_t code = codes[length_symbol(piece)], extra = extra_bits(piece);
+        uint64_t beyond = (piece - 3) & ((1u << extra) - 1);
+        arb_put(writer, code_bits(code) | beyond << (code & 63), (code & 63) + extra + 1);
+    }
+}
+
+#define EMIT_PARAMETERS                                                                \
+    (const uint8_t *bytes, size_t count, const struct arb_run *runs, size_t run_count, \
+     const uint32_t *codes, struct arb_bit_writer *writer)
+
+#define EMIT(NAME, PUT_LITERALS)                                                                       \
+    void NAME EMIT_PARAMETERS {                                                                        \
+        struct literals literals;                                                                      \
+        take_apart(codes, &literals);                                                                  \
+        struct arb_bit_writer w = *writer;                                                             \
+        for (size_t r = 0, done = 0;; r++) {                                                           \
+            PUT_LITERALS(bytes + done, (r < run_count ? runs[r].start : count) - done, &literals, &w); \
+            if (r == run_count) break;                                                                 \
+            put_run(runs[r].length, codes, &w);                                                        \
+            done = (size_t)runs[r].start + runs[r].length;                                             \
+        }                                                                                              \
+        *writer = w;                                                                                   \
+    }
+
+EMIT(arb_deflate_emit_base, put_literals)
+ARB_AVX2 EMIT(arb_deflate_emit_avx2, put_literals)
+ARB_AVX512 EMIT(arb_deflate_emit_avx512, put_many_literals)
+
+void arb_deflate_emit EMIT_PARAMETERS {
+    (arb_has_avx512() ? arb_deflate_emit_avx512
+     : arb_has_avx2() ? arb_deflate_emit_avx2
+                      : arb_deflate_emit_base)(bytes, count, runs, run_count, codes, writer);
+}

@@ -1,16 +1,15 @@
 #include "kernels.h"
 
-#include <stdatomic.h>
+static int has_avx2, has_avx512;
 
-int arb_has_avx2(void) {
-    static _Atomic int known;  // 0: not asked yet; 1: no; 2: yes
-    int answer = atomic_load_explicit(&known, memory_order_relaxed);
-    if (answer == 0) {
-        answer = __builtin_cpu_supports("avx2") && __builtin_cpu_supports("bmi") && __builtin_cpu_supports("bmi2") &&
-                         __builtin_cpu_supports("lzcnt")
-                     ? 2
-                     : 1;
-        atomic_store_explicit(&known, answer, memory_order_relaxed);
-    }
-    return answer == 2;
+__attribute__((constructor)) static void ask_processor(void) {
+    __builtin_cpu_init();
+    has_avx2 = __builtin_cpu_supports("avx2") && __builtin_cpu_supports("bmi") &&
+               __builtin_cpu_supports("bmi2") && __builtin_cpu_supports("lzcnt");
+    has_avx512 = has_avx2 && __builtin_cpu_supports("avx512bw") && __builtin_cpu_supports("avx512vbmi") &&
+                 __builtin_cpu_supports("avx512vbmi2");
 }
+
+int arb_has_avx2(void) { return has_avx2; }
+
+int arb_has_avx512(void) { return has_avx512; }

@@ -1,7 +1,7 @@
 // Inner loops of the deflate encoder (RFC 1951): where bytes repeat, how often each symbol comes, and the
 // symbols as bits. What a Huffman code is and what a block looks like is Swift's (`Deflater`).
 //
-// Each function `NAME` picks `NAME_avx2` or `NAME_base`, which give equal bytes; the two are exported only so
+// Each function `NAME` picks the widest of its versions, which give equal bytes; these are exported only so
 // that a test can prove it.
 #pragma once
 #include <stddef.h>
@@ -62,9 +62,12 @@ size_t arb_deflate_scan_base(const uint8_t *bytes, size_t count, size_t distance
 /// Appends `count` bytes, with `runs` as `arb_deflate_scan` found them, to `writer`.
 ///
 /// `codes` has ARB_DEFLATE_SYMBOLS entries: the number of a code's bits (at most ARB_LONGEST_CODE) in the low
-/// 8 bits, its bits above, the first lowest. The block's only distance has the code 0 of one bit.
+/// 8 bits, its bits above, the first lowest. The block's only distance has the code 0 of one bit. `writer` needs 64
+/// bytes of room beyond what is written.
 void arb_deflate_emit(const uint8_t *bytes, size_t count, const struct arb_run *runs, size_t run_count,
                       const uint32_t *codes, struct arb_bit_writer *writer);
+void arb_deflate_emit_avx512(const uint8_t *bytes, size_t count, const struct arb_run *runs, size_t run_count,
+                             const uint32_t *codes, struct arb_bit_writer *writer);
 void arb_deflate_emit_avx2(const uint8_t *bytes, size_t count, const struct arb_run *runs, size_t run_count,
                            const uint32_t *codes, struct arb_bit_writer *writer);
 void arb_deflate_emit_base(const uint8_t *bytes, size_t count, const struct arb_run *runs, size_t run_count,

@@ -83,20 +83,34 @@ struct KernelTests {
             let (others, same) = scan(arb_deflate_scan_avx2)
             #expect(runs.map(\.start) == others.map(\.start) && runs.map(\.length) == others.map(\.length))
             #expect(frequencies == same)
-            let codes = (0..<UInt32(ARB_DEFLATE_SYMBOLS)).map { $0 << 8 | 9 + $0 % 6 }
-            func emit(
-                _ kernel: (
-                    UnsafePointer<UInt8>?, Int, UnsafePointer<arb_run>?, Int, UnsafePointer<UInt32>?,
-                    UnsafeMutablePointer<arb_bit_writer>?
-                ) -> Void
-            ) -> [UInt8] {
-                filled(2 * count + 64) {
-                    var writer = arb_bit_writer(bits: 0, count: 0, next: $0)
-                    kernel(bytes, count, runs, runs.count, codes, &writer)
+            // Codes so short that eight fit in a byte, the longest, and all mixed.
+            for lengths: ClosedRange<UInt32> in [1...1, 1...2, 14...14, 1...14] {
+                let codes = (0..<ARB_DEFLATE_SYMBOLS).map { _ in
+                    let length = UInt32.random(in: lengths, using: &numbers)
+                    return UInt32.random(in: 0..<1 << length, using: &numbers) << 8 | length
                 }
+                checkEmitting(Array(bytes[..<count]), runs, codes)
+                checkEmitting(Array(bytes[..<count]), [], codes)
             }
-            #expect(emit(arb_deflate_emit_base) == emit(arb_deflate_emit_avx2))
         }
+    }
+
+    /// The version for AVX-512, too, where the processor has it.
+    private func checkEmitting(_ bytes: [UInt8], _ runs: [arb_run], _ codes: [UInt32]) {
+        let kernels =
+            [arb_deflate_emit_base, arb_deflate_emit_avx2]
+            + (arb_has_avx512() == 1 ? [arb_deflate_emit_avx512] : [])
+        let streams = kernels.map { kernel in
+            var length = 0
+            let stream = filled(2 * bytes.count + 80) { start in
+                var writer = arb_bit_writer(bits: 5, count: 3, next: start)
+                kernel(bytes, bytes.count, runs, runs.count, codes, &writer)
+                arb_put(&writer, 0xFF, 8)
+                length = writer.next - start + 1
+            }
+            return stream[..<length]
+        }
+        #expect(streams.allSatisfy { $0 == streams[0] })
     }
 
     @Test(arguments: sizes) func overview(columns: Int, rows: Int) {
