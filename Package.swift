@@ -37,7 +37,7 @@ let package = Package(
         .target(name: "Journals", dependencies: [.product(name: "GRDB", package: "GRDB.swift")]),
         .target(name: "Sodium", dependencies: ["CSodium"]),
         .target(name: "Cipher", dependencies: ["Sodium", "COpenSSL"]),
-        .target(name: "Blobs", dependencies: ["Sodium", "CKernels"]),
+        .target(name: "Blobs", dependencies: ["CKernels"]),
         .target(
             name: "Transport",
             dependencies: [
@@ -112,7 +112,7 @@ let package = Package(
         .testTarget(name: "RasterTests", dependencies: ["Raster", "Mosaic", "CKernels", "CGDAL"]),
         .testTarget(
             name: "JournalsTests", dependencies: ["Journals", .product(name: "GRDB", package: "GRDB.swift")]),
-        .testTarget(name: "BlobsTests", dependencies: ["Blobs", "CKernels"]),
+        .testTarget(name: "BlobsTests", dependencies: ["Blobs", "CKernels", "Sodium"]),
         .testTarget(
             name: "NodeRuntimeTests",
             dependencies: [

@@ -1,4 +1,4 @@
-import Sodium
+import CKernels
 
 /// BLAKE2b-256 (RFC 7693): what names tasks and proves blobs.
 public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
@@ -21,6 +21,11 @@ public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
     }
 
     public init(of data: [UInt8]) { self = data.withUnsafeBytes { ContentHash(of: $0) } }
+
+    /// The hash of a message whose last block is in.
+    init(ended message: arb_hash) {
+        self.init(bytes: withUnsafeBytes(of: message.words) { Array($0.prefix(Self.byteCount)) })
+    }
 
     /// A name that nothing has: for blobs that are kept for a while and never found by content.
     public static func random() -> ContentHash {
@@ -45,13 +50,29 @@ public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
 
 /// BLAKE2b-256 over pieces, as they pass by. One thread at a time.
 public final class ContentHasher {
-    private let hash = Blake2b(digestSize: ContentHash.byteCount)
+    private static let block = Int(ARB_HASH_BLOCK)
+    private var message = arb_hash_begin(UInt32(ContentHash.byteCount))
+    /// Up to a block that may be the last one, which is hashed in another way.
+    private var rest: [UInt8] = []
 
     public init() {}
 
     /// Takes the next piece.
-    public func update(_ data: UnsafeRawBufferPointer) { hash.update(data) }
+    public func update(_ data: UnsafeRawBufferPointer) {
+        let filling = data.prefix(Self.block - rest.count)
+        rest.append(contentsOf: UnsafeRawBufferPointer(rebasing: filling))
+        let more = UnsafeRawBufferPointer(rebasing: data[filling.count...])
+        guard let start = more.baseAddress, !more.isEmpty else { return }
+        arb_hash_one(&message, rest, 1)
+        let blocks = (more.count - 1) / Self.block
+        arb_hash_one(&message, start.assumingMemoryBound(to: UInt8.self), blocks)
+        rest.removeAll(keepingCapacity: true)
+        rest.append(contentsOf: UnsafeRawBufferPointer(rebasing: more[(blocks * Self.block)...]))
+    }
 
     /// The hash; the hasher is used up.
-    public func finish() -> ContentHash { ContentHash(bytes: hash.finish()) }
+    public func finish() -> ContentHash {
+        arb_hash_end(&message, rest, rest.count)
+        return ContentHash(ended: message)
+    }
 }

@@ -46,9 +46,7 @@ enum FileHashes {
                 guard rest <= block else { continue }
                 guard read(rest, of: lane) else { return nil }
                 arb_hash_end(&messages[lane], pieces[lane], rest)
-                let words = messages[lane].words
-                hashes[lane] = ContentHash(
-                    bytes: withUnsafeBytes(of: words) { Array($0.prefix(ContentHash.byteCount)) })
+                hashes[lane] = ContentHash(ended: messages[lane])
             }
             let open = parts.indices.filter { hashes[$0] == nil }
             // The last block of each is for `arb_hash_end`.

@@ -1,4 +1,4 @@
-// BLAKE2b. Each lane of a vector works on a message of its own, so that no word changes its lane.
+// BLAKE2b of one message, with a row of its state in each vector, and of four, with a message in each lane.
 #include "hashing.h"
 
 #include <string.h>
@@ -72,17 +72,20 @@ struct arb_hash arb_hash_begin(uint32_t digest_bytes) {
 }
 
 void arb_hash_end(struct arb_hash *message, const uint8_t *data, size_t count) {
-    for (; count > ARB_HASH_BLOCK; data += ARB_HASH_BLOCK, count -= ARB_HASH_BLOCK)
-        compress(message, data, ARB_HASH_BLOCK, 0);
+    const size_t blocks = count > 0 ? (count - 1) / ARB_HASH_BLOCK : 0;
+    arb_hash_one(message, data, blocks);
+    count -= blocks * ARB_HASH_BLOCK;
     uint8_t last[ARB_HASH_BLOCK] = {0};
-    if (count > 0) memcpy(last, data, count);
+    if (count > 0) memcpy(last, data + blocks * ARB_HASH_BLOCK, count);
     compress(message, last, count, 1);
 }
 
+void arb_hash_one_base(struct arb_hash *message, const uint8_t *data, size_t blocks) {
+    for (size_t i = 0; i < blocks; i++) compress(message, data + i * ARB_HASH_BLOCK, ARB_HASH_BLOCK, 0);
+}
+
 void arb_hash_four_base(struct arb_hash *messages, const uint8_t *const *data, size_t blocks) {
-    for (int lane = 0; lane < ARB_HASH_LANES; lane++)
-        for (size_t i = 0; i < blocks; i++)
-            compress(messages + lane, data[lane] + i * ARB_HASH_BLOCK, ARB_HASH_BLOCK, 0);
+    for (int lane = 0; lane < ARB_HASH_LANES; lane++) arb_hash_one_base(messages + lane, data[lane], blocks);
 }
 
 // Turns of whole bytes: in each word, byte i comes from byte i + n / 8.
@@ -97,9 +100,62 @@ void arb_hash_four_base(struct arb_hash *messages, const uint8_t *const *data, s
 #define TURN_63(x) ((x) >> 63 | (x) + (x))
 #define TURN_LANES(x, n) TURN_##n(x)
 
+/// Keeps the compiler from taking a value apart again.
+ARB_AVX2 ARB_BODY lanes whole(lanes x) {
+    __asm__("" : "+x"(x));
+    return x;
+}
+
+ARB_AVX2 ARB_BODY lanes word_everywhere(const uint8_t *block, int number) {
+    uint64_t word;
+    memcpy(&word, block + 8 * number, sizeof word);
+    return whole((lanes){word, word, word, word});
+}
+
+ARB_AVX2 ARB_BODY lanes four_words(const uint8_t *block, int a, int b, int c, int d) {
+    lanes low = __builtin_shufflevector(word_everywhere(block, a), word_everywhere(block, b), 0, 5, 2, 7);
+    lanes high = __builtin_shufflevector(word_everywhere(block, c), word_everywhere(block, d), 0, 5, 2, 7);
+    return __builtin_shufflevector(whole(low), whole(high), 0, 1, 6, 7);
+}
+
+// Each step waits for the one before it, so the longest chain is the time. It runs through `b`: the message is
+// added to `a` before `b` is there, and the other rows move for the diagonals.
+#define MIX_ROWS(x, y)                                                                             \
+    do {                                                                                           \
+        a = whole(a + (x)) + b, d = TURN_LANES(d ^ a, 32), c = c + d, b = TURN_LANES(b ^ c, 24);   \
+        a = whole(a + (y)) + b, d = TURN_LANES(d ^ a, 16), c = c + d, b = TURN_LANES(b ^ c, 63);   \
+    } while (0)
+#define MOVED(x, n) whole(__builtin_shufflevector(x, x, (n) % 4, (n + 1) % 4, (n + 2) % 4, (n + 3) % 4))
+
+ARB_AVX2 void arb_hash_one_avx2(struct arb_hash *message, const uint8_t *data, size_t blocks) {
+    lanes upper, lower, first, second;
+    memcpy(&upper, message->words, sizeof upper);
+    memcpy(&lower, message->words + 4, sizeof lower);
+    memcpy(&first, start, sizeof first);
+    memcpy(&second, start + 4, sizeof second);
+    uint64_t count = message->count;
+    for (; blocks > 0; blocks--, data += ARB_HASH_BLOCK) {
+        count += ARB_HASH_BLOCK;
+        lanes a = upper, b = lower, c = first, d = second ^ (lanes){count};
+#pragma clang loop unroll(full)
+        for (int r = 0; r < 12; r++) {
+            const uint8_t *s = schedule[r];
+            // Reading the words again is cheaper than keeping sixteen of them.
+            __asm__("" : "+r"(data));
+            MIX_ROWS(four_words(data, s[0], s[2], s[4], s[6]), four_words(data, s[1], s[3], s[5], s[7]));
+            a = MOVED(a, 3), c = MOVED(c, 1), d = MOVED(d, 2);
+            MIX_ROWS(four_words(data, s[14], s[8], s[10], s[12]), four_words(data, s[15], s[9], s[11], s[13]));
+            a = MOVED(a, 1), c = MOVED(c, 3), d = MOVED(d, 2);
+        }
+        upper ^= a ^ c, lower ^= b ^ d;
+    }
+    memcpy(message->words, &upper, sizeof upper);
+    memcpy(message->words + 4, &lower, sizeof lower);
+    message->count = count;
+}
+
 // The words of four blocks: `m[i]` has word i of each.
-__attribute__((target("avx2"))) static inline void gather(const uint8_t *const *data, size_t place,
-                                                          lanes *m) {
+ARB_AVX2 ARB_BODY void gather(const uint8_t *const *data, size_t place, lanes *m) {
     for (int i = 0; i < 16; i += 4) {
         lanes a, b, c, d;
         memcpy(&a, data[0] + place + 8 * i, sizeof a);
@@ -117,8 +173,7 @@ __attribute__((target("avx2"))) static inline void gather(const uint8_t *const *
     }
 }
 
-__attribute__((target("avx2"))) void arb_hash_four_avx2(struct arb_hash *messages, const uint8_t *const *data,
-                                                        size_t blocks) {
+ARB_AVX2 void arb_hash_four_avx2(struct arb_hash *messages, const uint8_t *const *data, size_t blocks) {
     lanes words[8], count = {0};
     for (int lane = 0; lane < ARB_HASH_LANES; lane++) {
         for (int i = 0; i < 8; i++) words[i][lane] = messages[lane].words[i];
@@ -140,6 +195,10 @@ __attribute__((target("avx2"))) void arb_hash_four_avx2(struct arb_hash *message
         for (int i = 0; i < 8; i++) messages[lane].words[i] = words[i][lane];
         messages[lane].count = count[lane];
     }
+}
+
+void arb_hash_one(struct arb_hash *message, const uint8_t *data, size_t blocks) {
+    (arb_has_avx2() ? arb_hash_one_avx2 : arb_hash_one_base)(message, data, blocks);
 }
 
 void arb_hash_four(struct arb_hash *messages, const uint8_t *const *data, size_t blocks) {

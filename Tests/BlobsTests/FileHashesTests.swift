@@ -1,5 +1,6 @@
 import CKernels
 import Foundation
+import Sodium
 import Testing
 
 @testable import Blobs
@@ -11,6 +12,24 @@ import Testing
         return (0..<count).map { _ in
             state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
             return UInt8(truncatingIfNeeded: state >> 56)
+        }
+    }
+
+    private func reference(_ message: [UInt8]) -> ContentHash {
+        ContentHash(bytes: Blake2b.digest(message, size: 32))
+    }
+
+    /// libsodium's digest, wherever the pieces end.
+    @Test(arguments: [0, 1, 127, 128, 129, 255, 256, 257, 1024, 70_001])
+    func aMessageInPiecesHasItsHash(count: Int) {
+        let whole = message(count, 9)
+        for size in [1, 100, 128, 129, 256, 1 << 20] {
+            let hasher = ContentHasher()
+            for start in stride(from: 0, to: count, by: size) {
+                whole[start..<min(count, start + size)].withUnsafeBytes { hasher.update($0) }
+                hasher.update(UnsafeRawBufferPointer(start: nil, count: 0))
+            }
+            #expect(hasher.finish() == reference(whole), "pieces of \(size)")
         }
     }
 
@@ -28,7 +47,7 @@ import Testing
             defer { start += message.count }
             return FileHashes.Part(file: file, start: start, length: message.count)
         }
-        #expect(FileHashes.side(by: parts) == messages.map { ContentHash(of: $0) })
+        #expect(FileHashes.side(by: parts) == messages.map(reference))
         let tooLong = FileHashes.Part(file: file, start: 1, length: start)
         #expect(FileHashes.side(by: parts.dropLast() + [tooLong]) == nil)
     }
@@ -44,6 +63,8 @@ import Testing
         var fast = base
         arb_hash_four_base(&base, data, 8)
         arb_hash_four_avx2(&fast, data, 8)
+        arb_hash_one_base(&base, buffer, 32)
+        arb_hash_one_avx2(&fast, buffer, 32)
         let size = 4 * MemoryLayout<arb_hash>.size
         #expect(memcmp(base, fast, size) == 0)
     }

@@ -1,5 +1,5 @@
-// BLAKE2b (RFC 7693) of four messages side by side: its steps wait for each other, so one message leaves most
-// of the processor idle.
+// BLAKE2b (RFC 7693) of one message, or of four side by side: its steps wait for each other, so one message
+// leaves most of the processor idle.
 //
 // `NAME` picks `NAME_avx2` or `NAME_base`, which give equal digests; the two are exported only so that a test
 // can prove it.
@@ -26,7 +26,12 @@ struct arb_hash {
 /// A message of which nothing is in yet, for a digest of `digest_bytes` (1 to 64) without a key.
 struct arb_hash arb_hash_begin(uint32_t digest_bytes);
 
-/// Takes the next `blocks` x ARB_HASH_BLOCK bytes of each of four messages. None of them ends it.
+/// Takes the next `blocks` x ARB_HASH_BLOCK bytes of a message. None of them ends it.
+void arb_hash_one(struct arb_hash *message, const uint8_t *data, size_t blocks);
+void arb_hash_one_avx2(struct arb_hash *message, const uint8_t *data, size_t blocks);
+void arb_hash_one_base(struct arb_hash *message, const uint8_t *data, size_t blocks);
+
+/// The same for each of four messages.
 void arb_hash_four(struct arb_hash *messages, const uint8_t *const *data, size_t blocks);
 void arb_hash_four_avx2(struct arb_hash *messages, const uint8_t *const *data, size_t blocks);
 void arb_hash_four_base(struct arb_hash *messages, const uint8_t *const *data, size_t blocks);
