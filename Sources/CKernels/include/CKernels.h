@@ -4,6 +4,7 @@
 #include "encoding.h"
 #include "fields.h"
 #include "hashing.h"
+#include "inflate.h"
 #include "jpeg2000.h"
 #include "kernels.h"
 #include "pixels.h"

@@ -63,9 +63,9 @@ final class RawBlocks {
                 at: pixel(column, row), outcome, "the file ends before byte \(offset + length)")
         }
         do {
-            try tools.inflater.inflate(
+            try tools.inflate(
                 UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer(compressed)[..<length]),
-                into: UnsafeMutableRawBufferPointer(rebasing: target[..<size]))
+                into: UnsafeMutableRawBufferPointer(rebasing: target[..<size]), sampleBytes: sampleBytes)
         } catch {
             // The last strip of a file without tiles holds only the rows that there are.
             guard case InflateError.wrongLength(_, found: bytes(inRowsOf: row)) = error else {

@@ -327,20 +327,3 @@ extension SampleType {
         }
     }
 }
-
-/// Buffers and states that a worker keeps for decoding.
-final class DecodingTools {
-    let inflater = Inflater()
-    private var buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 64)
-
-    deinit { buffer.deallocate() }
-
-    /// A buffer of at least `count` bytes; the same one each time.
-    func compressed(atLeast count: Int) -> UnsafeMutableRawBufferPointer {
-        if buffer.count < count {
-            buffer.deallocate()
-            buffer = .allocate(byteCount: count + count / 4, alignment: 64)
-        }
-        return buffer
-    }
-}

@@ -1,0 +1,36 @@
+import CISAL
+import CKernels
+
+/// Inflates the blocks of noisy bands with our own kernel, in two thirds of ISA-L's time (Reading.md,
+/// Inflating). Its memory is reused. One thread at a time.
+///
+/// Whatever else comes up, damage among it, is left to `Inflater`, which has the words for it.
+final class BandInflater {
+    /// The kernel's last round and its end cost as much as some thousand bytes.
+    private static let leastBytes = 1 << 16
+    private let space = UnsafeMutableRawPointer.allocate(byteCount: arb_inflate_space(), alignment: 64)
+
+    deinit { space.deallocate() }
+
+    /// Whether the kernel is the faster one. ISA-L is for long matches, and for the literals alone that
+    /// samples of other sizes leave.
+    static func suits(_ compressedBytes: Int, of bytes: Int, sampleBytes: Int) -> Bool {
+        sampleBytes == 2 && compressedBytes >= max(leastBytes, bytes / 6)
+    }
+
+    /// Fills `output` with exactly what the zlib stream `input` holds (RFC 1950).
+    ///
+    /// - Returns: false when it did not; what `output` then contains means nothing.
+    func inflate(_ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer) -> Bool {
+        // Deflate, no dictionary, and a header that checks.
+        guard input.count > 6, input[0] & 0x8F == 8, input[1] & 0x20 == 0,
+            (Int(input[0]) << 8 | Int(input[1])) % 31 == 0
+        else { return false }
+        let stream = input.assumingMemoryBound(to: UInt8.self).baseAddress! + 2
+        let target = output.assumingMemoryBound(to: UInt8.self).baseAddress
+        let used = arb_inflate(space, stream, input.count - 6, target, output.count)
+        guard used > 0 else { return false }
+        let checksum = UInt32(bigEndian: input.loadUnaligned(fromByteOffset: 2 + used, as: UInt32.self))
+        return isal_adler32(1, target, UInt64(output.count)) == checksum
+    }
+}

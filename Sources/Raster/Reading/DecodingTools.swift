@@ -1,0 +1,28 @@
+/// Buffers and states that a worker keeps for decoding.
+final class DecodingTools {
+    private let inflater = Inflater()
+    private let bandInflater = BandInflater()
+    private var buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 64)
+
+    deinit {
+        buffer.deallocate()
+    }
+
+    /// As `Inflater.inflate`, in the fastest way for samples of that size.
+    func inflate(
+        _ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, sampleBytes: Int
+    ) throws {
+        let suits = BandInflater.suits(input.count, of: output.count, sampleBytes: sampleBytes)
+        if suits, bandInflater.inflate(input, into: output) { return }
+        try inflater.inflate(input, into: output)
+    }
+
+    /// A buffer of at least `count` bytes; the same one each time.
+    func compressed(atLeast count: Int) -> UnsafeMutableRawBufferPointer {
+        if buffer.count < count {
+            buffer.deallocate()
+            buffer = .allocate(byteCount: count + count / 4, alignment: 64)
+        }
+        return buffer
+    }
+}

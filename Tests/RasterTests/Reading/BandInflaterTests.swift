@@ -1,0 +1,155 @@
+import CGDAL
+import CKernels
+import Testing
+
+@testable import Raster
+
+@Suite(.enabled(if: arb_has_avx2() == 1, "this processor has no AVX2"))
+struct BandInflaterTests {
+    private let inflater = BandInflater()
+
+    /// Differences of noisy samples, with stretches without data.
+    private func band(_ count: Int, noise: UInt64) -> [UInt8] {
+        var numbers = TestNumbers(state: noise)
+        let samples = (0..<(count + 1) / 2).map { place -> UInt16 in
+            let difference = numbers.next() % noise &- numbers.next() % noise
+            return place % 512 < place / 512 % 300 ? 0 : UInt16(truncatingIfNeeded: difference)
+        }
+        return samples.withUnsafeBytes { Array($0.prefix(count)) }
+    }
+
+    private func deflated(_ data: [UInt8]) throws -> [UInt8] {
+        var length = 0
+        let start = try #require(CPLZLibDeflate(data, data.count, 6, nil, 0, &length))
+        defer { VSIFree(start) }
+        return [UInt8](UnsafeRawBufferPointer(start: start, count: length))
+    }
+
+    /// nil when the stream is left to ISA-L. No byte around the output is touched either way.
+    private func inflated(_ stream: [UInt8], count: Int) -> [UInt8]? {
+        var output = [UInt8](repeating: 0xA5, count: count + 128)
+        let isDone = stream.withUnsafeBytes { input in
+            output.withUnsafeMutableBytes {
+                inflater.inflate(input, into: UnsafeMutableRawBufferPointer(rebasing: $0[64..<64 + count]))
+            }
+        }
+        #expect((output.prefix(64) + output.suffix(64)).allSatisfy { $0 == 0xA5 })
+        return isDone ? Array(output[64..<64 + count]) : nil
+    }
+
+    private func inflated(_ script: DeflateScript) -> [UInt8]? {
+        inflated(script.stream, count: script.plain.count)
+    }
+
+    @Test(arguments: [1, 17, 2735, 2737, 40_000, 1 << 19], [UInt64(3), 40, 900])
+    func blocksOfGDALComeBack(count: Int, noise: UInt64) throws {
+        let data = band(count, noise: noise)
+        let stream = try deflated(data)
+        #expect(inflated(stream, count: count) == data)
+        #expect(inflated(stream + [0, 0, 7], count: count) == data, "TIFF writers pad")
+        #expect(inflated(stream, count: count + 1) == nil)
+        #expect(inflated(stream, count: count - 1) == nil)
+    }
+
+    /// Matches that overlap themselves, too, after blocks without any code.
+    @Test func allLengthsAndDistancesComeBack() {
+        var script = DeflateScript()
+        script.stored([])
+        script.stored(band(33_000, noise: 5000))
+        script.beginFixed(isLast: false)
+        for length in 3...258 {
+            for distance in [1, 2, 3, 15, 16, 17, length - 1, length, 127 * length, 32_768] {
+                script.match(length, back: distance)
+                script.symbol(distance % 256)
+            }
+        }
+        script.symbol(256)
+        script.stored([], isLast: true)
+        #expect(inflated(script) == script.plain)
+    }
+
+    /// Codes that no table holds, and tokens of which two take more bits than one load has.
+    @Test(arguments: [(15, 15), (12, 10), (9, 11)]) func longCodesComeBack(literal: Int, distance: Int) {
+        var numbers = TestNumbers(state: 4)
+        var script = DeflateScript()
+        script.stored(band(32_768, noise: 5000))
+        script.begin(
+            literals: [Int](repeating: literal, count: 286), distances: [Int](repeating: distance, count: 30))
+        for _ in 0..<3000 {
+            if numbers.next() % 3 == 0 { script.symbol(Int(numbers.next() % 256)) }
+            let length = 3 + Int(numbers.next() % (numbers.next() % 4 == 0 ? 256 : 8))
+            script.match(length, back: 1 + Int(numbers.next() % 32_768))
+        }
+        script.symbol(256)
+        #expect(inflated(script) == script.plain)
+    }
+
+    /// Valid streams that other decoders have refused: no distance, one distance of one bit, and codes for
+    /// symbols that must not come.
+    @Test(arguments: [[0], [1], [Int](repeating: 5, count: 32)]) func oddCodesComeBack(distances: [Int]) {
+        var script = DeflateScript()
+        script.begin(literals: DeflateScript.fixedLengths, distances: distances)
+        for literal in 0..<200 { script.symbol(literal) }
+        if distances != [0] { script.match(40, back: 1) }
+        script.symbol(256)
+        #expect(inflated(script) == script.plain)
+    }
+
+    @Test func whatBreaksTheRulesIsLeftToISAL() {
+        let faults: [String: (inout DeflateScript) -> Void] = [
+            "length 286": { $0.symbol(286) }, "length 287": { $0.symbol(287) },
+            "distance 30": { $0.match(3, back: 32_769) }, "before the beginning": { $0.match(3, back: 5001) },
+        ]
+        for (name, fault) in faults {
+            var script = DeflateScript()
+            script.beginFixed()
+            for place in 0..<10_000 {
+                if place == 5000 { fault(&script) }
+                script.symbol(place % 200)
+            }
+            script.symbol(256)
+            #expect(inflated(script) == nil, "\(name)")
+        }
+        let codes = [
+            "too many": [Int](repeating: 8, count: 257), "no end": [Int](repeating: 8, count: 256) + [0],
+        ]
+        for (name, lengths) in codes {
+            var script = DeflateScript()
+            script.begin(literals: lengths, distances: [0])
+            for symbol in 0...256 { script.symbol(symbol) }
+            #expect(inflated(script) == nil, "\(name)")
+        }
+    }
+
+    @Test func damageIsNeverTakenForData() throws {
+        var numbers = TestNumbers(state: 5)
+        let data = band(120_000, noise: 40)
+        let stream = try deflated(data)
+        for missing in Array(1...9) + stride(from: 10, through: stream.count, by: 997) {
+            #expect(inflated(stream.dropLast(missing), count: data.count) == nil)
+        }
+        for number in 0..<400 {
+            var damaged = stream
+            let place = number < 100 ? number : Int.random(in: 0..<stream.count, using: &numbers)
+            damaged[place] ^= 1 << UInt8.random(in: 0..<8, using: &numbers)
+            #expect((inflated(damaged, count: data.count) ?? data) == data)
+        }
+    }
+
+    /// Each would cost a whole round of all cursors.
+    @Test func tinyBlocksAreReadByISAL() throws {
+        var script = DeflateScript()
+        for block in 0..<700 {
+            script.beginFixed(isLast: block == 699)
+            for place in 0..<100 { script.symbol((block + place) % 256) }
+            script.symbol(256)
+        }
+        #expect(inflated(script) == nil)
+        var output = [UInt8](repeating: 0, count: script.plain.count)
+        try script.stream.withUnsafeBytes { input in
+            #expect(BandInflater.suits(input.count, of: output.count, sampleBytes: 2))
+            try output.withUnsafeMutableBytes { try DecodingTools().inflate(input, into: $0, sampleBytes: 2) }
+        }
+        #expect(output == script.plain)
+    }
+}
