@@ -55,12 +55,21 @@ size_t arb_jp2_read_lengths(const uint8_t *bytes, const struct arb_jp2_header *h
 /// Reads the first 12 bytes of a tile-part. The next begins `length` bytes later.
 enum arb_jp2_result arb_jp2_read_part(const uint8_t *bytes, size_t size, struct arb_jp2_part *part);
 
+/// What tiles are decoded in, one after the other: fresh memory has to be cleared by the system first. It begins
+/// as zeros and grows as needed.
+struct arb_jp2_memory {
+    void *start;
+    size_t size;
+};
+
+void arb_jp2_release(struct arb_jp2_memory *memory);
+
 /// Decodes a tile from its parts, which stand behind each other in `bytes`, to `out`: rows of `stride`
 /// samples, as many rows and columns as the tile has within the image, halved as `left_out` says. A sample of
 /// up to 8 bits takes one byte, others two.
 #define ARB_DECLARE(NAME)                                                                                    \
     enum arb_jp2_result NAME(const struct arb_jp2_header *header, uint32_t tile, const uint8_t *bytes,       \
-                             size_t size, void *out, size_t stride)
+                             size_t size, void *out, size_t stride, struct arb_jp2_memory *memory)
 
 ARB_DECLARE(arb_jp2_decode_tile);
 ARB_DECLARE(arb_jp2_decode_tile_avx2);

@@ -187,15 +187,7 @@ ARB_BODY void assemble(const struct arb_jp2_block *block, const struct arb_jp2_c
                 uint32_t minus = -(uint32_t)(negative[x] >> bit & 1);
                 row[x] = (int32_t)(((values[x] * 2 + half) << plane ^ minus) - minus);
             }
-            for (int x = 0; x < BLOCK_SIDE; x++) {
-                if (coded->step == 0) {
-                    row[x] /= 2;
-                } else {
-                    float value = (float)row[x] * (coded->step * 0.5f);
-                    memcpy(row + x, &value, 4);
-                }
-            }
-            memcpy(coded->out + (size_t)y * coded->stride, row, (size_t)coded->width * 4);
+            write_row(coded, y, row);
         }
     }
 }

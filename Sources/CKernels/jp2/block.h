@@ -28,6 +28,17 @@ struct arb_jp2_coded {
     size_t stride;
 };
 
+/// Writes a row of a code block from its coefficients in halves.
+ARB_BODY void write_row(const struct arb_jp2_coded *coded, int y, const int32_t *restrict halves) {
+    int32_t *restrict out = coded->out + (size_t)y * coded->stride;
+    const float step = coded->step * 0.5f;
+    for (int x = 0, width = coded->width; x < width; x++) {
+        const float value = (float)halves[x] * step;
+        if (coded->step == 0) out[x] = halves[x] / 2;
+        else memcpy(out + x, &value, 4);
+    }
+}
+
 /// Fills in the tables of contexts, once for each `arb_jp2_block`.
 void arb_jp2_block_begin(struct arb_jp2_block *block);
 

@@ -1,11 +1,15 @@
+import CKernels
+
 /// Buffers and states that a worker keeps for decoding.
 final class DecodingTools {
+    var tileMemory = arb_jp2_memory()
     private let inflater = Inflater()
     private let bandInflater = BandInflater()
     private var buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 64)
 
     deinit {
         buffer.deallocate()
+        arb_jp2_release(&tileMemory)
     }
 
     /// As `Inflater.inflate`, in the fastest way for samples of that size.

@@ -3,7 +3,7 @@ import CKernels
 import Mosaic
 
 /// The blocks of a JPEG 2000 file of one band, as Sentinel-2 has them, decoded by our own kernels: the same
-/// samples as GDAL's in half the time.
+/// samples as GDAL's in a fraction of its time.
 ///
 /// Only for what `jpeg2000.h` names, and where the file's tiles are GDAL's blocks. Whatever else comes up,
 /// damage among it, is left to GDAL, which has the words for it.
@@ -128,7 +128,7 @@ final class Jpeg2000Tiles {
         }
         let result = arb_jp2_decode_tile(
             &header, tile, compressed.baseAddress, length, target.baseAddress,
-            (width - 1) >> Int(header.left_out) + 1)
+            (width - 1) >> Int(header.left_out) + 1, &tools.tileMemory)
         return result == ARB_JP2_DONE ? length : nil
     }
 }

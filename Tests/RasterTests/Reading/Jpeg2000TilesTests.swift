@@ -123,23 +123,31 @@ import Testing
         #expect(read == nil)
     }
 
-    /// Whatever a damaged file holds, both versions of the kernels make the same of it.
-    @Test(.enabled(if: arb_has_avx2() == 1, "this processor has no AVX2"), arguments: ["YES", "NO"])
-    func bothVersionsGiveTheSameBits(reversible: String) throws {
+    /// Whatever a damaged file holds, both versions of the kernels make the same of it. Only the one for
+    /// AVX2 decodes code blocks in flocks: here of unequal sizes, with all passes and cut off after any.
+    @Test(
+        .enabled(if: arb_has_avx2() == 1, "this processor has no AVX2"),
+        arguments: [
+            "QUALITY=30 REVERSIBLE=YES", "QUALITY=30 REVERSIBLE=NO", "QUALITY=10 REVERSIBLE=YES", lossless,
+            "QUALITY=20 REVERSIBLE=NO CODEBLOCK_WIDTH=8 CODEBLOCK_HEIGHT=4",
+        ])
+    func bothVersionsGiveTheSameBits(options: String) throws {
         defer { remove() }
-        try write(GDT_UInt16, "QUALITY=30 REVERSIBLE=\(reversible)")
+        try write(GDT_UInt16, options)
         var bytes = try VirtualFile.read(path, limit: 1 << 24)
         var header = arb_jp2_header()
         let known = arb_jp2_read_header(bytes, bytes.count, &header)
         try #require(known == ARB_JP2_DONE)
         let start = Int(header.first_part)
         var numbers = TestNumbers(state: 11)
+        var memory = arb_jp2_memory()
+        defer { arb_jp2_release(&memory) }
         for _ in 0..<20 {
             let tile = Array(bytes[start...])
             var plain = [UInt16](repeating: 0, count: columns * rows)
             var fast = plain
-            let one = arb_jp2_decode_tile_base(&header, 0, tile, tile.count, &plain, columns)
-            let other = arb_jp2_decode_tile_avx2(&header, 0, tile, tile.count, &fast, columns)
+            let one = arb_jp2_decode_tile_base(&header, 0, tile, tile.count, &plain, columns, &memory)
+            let other = arb_jp2_decode_tile_avx2(&header, 0, tile, tile.count, &fast, columns, &memory)
             #expect(one == other)
             #expect(plain == fast)
             bytes[start + 200 + Int(numbers.next() % UInt64(bytes.count - start - 200))] ^= 0x55
