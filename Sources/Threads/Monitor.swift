@@ -41,6 +41,13 @@ public final class Monitor<State>: @unchecked Sendable {
         return try body(&state.pointee)
     }
 
+    /// As `change`, but only one of those who wait looks again: for a change that any of them can take up,
+    /// and that leaves nothing for a second one.
+    public func offer<Result>(_ body: (inout sending State) -> sending Result) -> sending Result {
+        defer { condition.signal() }
+        return withLock(body)
+    }
+
     /// Waits until `body` gives something; it is called at once, and again after each change.
     public func wait<Result, Failure: Error>(
         for body: (inout sending State) throws(Failure) -> sending Result?

@@ -41,7 +41,7 @@ public final class WorkThreads<Order: Sendable>: Sendable {
     /// - Returns: false when the threads have been told to end.
     @discardableResult
     public func add(_ order: Order) -> Bool {
-        state.change { state in
+        state.offer { state in
             guard !state.isClosed else { return false }
             state.waiting.append(order)
             return true

@@ -122,12 +122,10 @@ final class BulkServer: BulkReceiver, Sendable {
     private func send(
         _ kind: FrameKind, _ stream: UInt32, _ bytes: [UInt8], then next: (@Sendable () -> Void)?
     ) {
-        Task { [link, threads, ended] in
-            do {
-                try await link.send(kind, stream: stream, bytes)
-                if let next { threads.add(next) }
-            } catch {
-                ended.set()
+        link.send(kind, stream: stream, bytes) { [threads, ended] outcome in
+            switch outcome {
+            case .success: if let next { threads.add(next) }
+            case .failure: ended.set()
             }
         }
     }

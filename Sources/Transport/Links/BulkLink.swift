@@ -26,6 +26,9 @@ public struct LinkEnded: Error, Equatable, Sendable, CustomStringConvertible {
 
 /// A link for bulk bytes, usable from any thread.
 public final class BulkLink: Sendable {
+    /// Told on the link's event loop when its next frame may come; it must not block.
+    public typealias Sender = @Sendable (Result<Void, LinkEnded>) -> Void
+
     /// Who is at the other end.
     public let peer: LinkPeer
     /// Where we see the peer.
@@ -34,7 +37,7 @@ public final class BulkLink: Sendable {
     public let dial: UInt64?
     private let connection: Connection
     /// Senders that pause.
-    private let waiting = Mutex<[CheckedContinuation<Void, any Error>]>([])
+    private let waiting = Mutex<[Sender]>([])
 
     init(_ connection: Connection, _ session: LinkSession, seenAt: Address, dial: UInt64?) {
         self.connection = connection
@@ -51,29 +54,32 @@ public final class BulkLink: Sendable {
     ///   - stream: what the frame belongs to; chosen by whoever opens the stream.
     /// - Throws: `LinkEnded`.
     public func send(_ kind: FrameKind, stream: UInt32, _ payload: [UInt8]) async throws {
-        precondition(payload.count <= kind.payloadLimit, "a \(kind) frame of \(payload.count) bytes")
         try await withCheckedThrowingContinuation { continuation in
-            connection.loop.execute { self.send(kind, stream, payload, continuation) }
+            send(kind, stream: stream, payload) { continuation.resume(with: $0) }
         }
     }
 
-    private func send(
-        _ kind: FrameKind, _ stream: UInt32, _ payload: [UInt8],
-        _ continuation: CheckedContinuation<Void, any Error>
-    ) {
+    /// The same for threads: each task between them and the event loop would wake one more.
+    public func send(_ kind: FrameKind, stream: UInt32, _ payload: [UInt8], then sender: @escaping Sender) {
+        precondition(payload.count <= kind.payloadLimit, "a \(kind) frame of \(payload.count) bytes")
+        connection.loop.execute { self.sendNow(kind, stream, payload, sender) }
+    }
+
+    private func sendNow(_ kind: FrameKind, _ stream: UInt32, _ payload: [UInt8], _ sender: @escaping Sender)
+    {
         guard connection.send(kind, stream: stream, payload, whenSent: { self.release() }) else {
-            return continuation.resume(throwing: LinkEnded())
+            return sender(.failure(LinkEnded()))
         }
         if connection.waitingBytes < connection.limits.highWatermark {
-            continuation.resume()
+            sender(.success(()))
         } else {
-            waiting.withLock { $0.append(continuation) }
+            waiting.withLock { $0.append(sender) }
         }
     }
 
     private func release() {
         guard connection.waitingBytes <= connection.limits.lowWatermark else { return }
-        for continuation in takeWaiting() { continuation.resume() }
+        for sender in takeWaiting() { sender(.success(())) }
     }
 
     /// Seconds, since the link began, while bytes for the peer were on their way or waited for the network,
@@ -104,10 +110,10 @@ public final class BulkLink: Sendable {
 
     /// On the connection's event loop.
     func ended() {
-        for continuation in takeWaiting() { continuation.resume(throwing: LinkEnded()) }
+        for sender in takeWaiting() { sender(.failure(LinkEnded())) }
     }
 
-    private func takeWaiting() -> [CheckedContinuation<Void, any Error>] {
+    private func takeWaiting() -> [Sender] {
         waiting.withLock { waiting in
             defer { waiting = [] }
             return waiting
