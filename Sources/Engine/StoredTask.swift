@@ -37,7 +37,12 @@ extension StoredTask {
     private static func directory(of entry: BlobStore.Entry, in store: BlobStore) throws -> Blob? {
         let file = try store.open(entry)
         defer { close(file) }
-        let wanted = min(entry.length, 1 << 20)
+        // The directory of a usual task has about a kilobyte for each index.
+        return directory(of: entry, file, within: 1 << 14) ?? directory(of: entry, file, within: 1 << 20)
+    }
+
+    private static func directory(of entry: BlobStore.Entry, _ file: Int32, within bytes: Int) -> Blob? {
+        let wanted = min(entry.length, bytes)
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: wanted, alignment: 16)
         defer { buffer.deallocate() }
         guard pread(file, buffer.baseAddress!, wanted, off_t(BlobStore.Entry.headBytes)) == wanted else {

@@ -28,7 +28,9 @@ public final class OpenJob: Sendable {
         self.job = job
         self.sources = RememberedAccesses(sources ?? job.sources)
         openTasks = OpenTasks(job.plan)
-        cache = BlockCache(limit: cacheBytes) { [openTasks] in openTasks.touch($1) }
+        cache = BlockCache(limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache) { [openTasks] in
+            openTasks.touch($1)
+        }
         ahead = ReadAhead([job.plan], cache: cache, sources: self.sources)
     }
 

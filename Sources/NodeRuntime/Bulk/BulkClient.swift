@@ -13,6 +13,7 @@ final class BulkClient: PeerFiles, Sendable {
     let dial: @Sendable (NodeID) -> Void
     private let tally: NodeTally
     private let linkPatience: Duration
+    private let frames = SpareFrames()
     private let state = Mutex(State())
 
     private struct State {
@@ -110,6 +111,7 @@ final class BulkClient: PeerFiles, Sendable {
                     let new = try copy.received(bytes, from: node)
                     if !new.isEmpty { try take(new) }
                 }
+                frames.give(bytes)
             }
         } while !copy.isWhole
         meter.answered(
@@ -180,7 +182,7 @@ final class BulkClient: PeerFiles, Sendable {
     /// A link that we dialled stands; the result takes its frames. A second link to the same node is closed:
     /// each node takes only a few of one peer.
     func linkStands(_ link: BulkLink) -> BulkConversation {
-        let conversation = BulkConversation(link)
+        let conversation = BulkConversation(link, frames: frames)
         let (kept, awaited) = state.withLock { state in
             let standing = state.links[link.peer.id]
             let kept = if let standing, !standing.isOver { standing } else { conversation }

@@ -16,6 +16,7 @@ final class BulkConversation: BulkReceiver, Sendable {
     }
 
     private let link: BulkLink
+    private let frames: SpareFrames
     private let state = Monitor(State())
 
     private struct State {
@@ -39,7 +40,7 @@ final class BulkConversation: BulkReceiver, Sendable {
     /// Bytes that wait to be taken before the peer is held back.
     private static let mostWaiting = 16 << 20
 
-    init(_ link: BulkLink) { self.link = link }
+    init(_ link: BulkLink, frames: SpareFrames) { (self.link, self.frames) = (link, frames) }
 
     var isOver: Bool { state.withLock { $0.hasEnded } }
 
@@ -104,7 +105,7 @@ final class BulkConversation: BulkReceiver, Sendable {
     func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer) {
         let part: Part
         switch kind {
-        case .data: part = .data([UInt8](payload))
+        case .data: part = .data(frames.copy(payload))
         case .control:
             guard case .success(let reply) = Result(catching: { try WireBulk.reply([UInt8](payload)) }) else {
                 return link.close()
