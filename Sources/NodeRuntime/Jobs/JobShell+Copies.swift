@@ -163,7 +163,7 @@ extension JobShell {
         guard let hash = ContentHash(hexadecimal: file.digest) else {
             throw RuntimeError("output \(file.name) has no digest")
         }
-        let part = try PartialFile(path)
+        let part = try PartialFile(path, bypassingCache: true)
         if part.length < file.bytes {
             let output = BulkRequest.output(Digest(hash))
             try parts.peers.copy(

@@ -3,10 +3,10 @@ import Foundation
 import Synchronization
 
 /// A file's way to its disk, past the system's cache of files where the file system can.
-final class OutputDisk: Sendable {
+package final class OutputDisk: Sendable {
     /// What places, lengths and memory are a multiple of when a write goes past the system's cache (open(2),
     /// O_DIRECT): no disk has larger blocks.
-    static let blockBytes = 4096
+    package static let blockBytes = 4096
     /// A disk may keep what went past the system's cache in one of its own. Told to bring much of it to
     /// safety (fsync(2)) it takes a second and more, in which whoever reads from it waits: so it is told each
     /// time that this much has gathered.
@@ -21,7 +21,7 @@ final class OutputDisk: Sendable {
     private let file: OutputFile
     private let state: Mutex<State>
 
-    init(_ file: OutputFile, bypassingCache: Bool) {
+    package init(_ file: OutputFile, bypassingCache: Bool) {
         self.file = file
         state = Mutex(State(bypassesCache: bypassingCache && arb_bypass_cache(file.descriptor, 1) == 0))
     }
@@ -29,7 +29,7 @@ final class OutputDisk: Sendable {
     /// Writes the piece that comes next.
     ///
     /// - Returns: 0, or the system's reason.
-    func write(_ bytes: UnsafeRawBufferPointer, at place: Int) -> Int32 {
+    package func write(_ bytes: UnsafeRawBufferPointer, at place: Int) -> Int32 {
         state.withLock { state in
             if bytes.count % Self.blockBytes != 0 { useCache(&state) }
             var code = file.put(bytes, at: place)
