@@ -32,6 +32,22 @@ import Testing
         #expect(world.runs[TaskID(3)] == 3)
     }
 
+    /// The coordinator makes more results than it offers to its keeper at a time.
+    @Test func aJobOfManyShortTasksIsPublishedAtOnceAndSafely() {
+        let count = 6 * PlanResults.holdLimit
+        var world = world(3, testPlan(count) { _ in 0.1 })
+        world.secondsPerTask = 0.1
+        world.run(until: 60) { $0.runs.count < count }
+        let lastBegan = world.now
+        world.run(until: 60) { !isOver($0) }
+        #expect(world.trouble == [])
+        #expect(world.now - lastBegan < .seconds(3))
+        let single = (0..<count).filter { task in
+            world.disks.values.count { $0.blobs[job(1)]?[TaskID(task)] != nil } < Holders.durable
+        }
+        #expect(single == [])
+    }
+
     @Test func twoNodesAgreeOnPoison() {
         var world = world(2)
         world.failing[TaskID(3)] = .error(reason: "bad")

@@ -21,7 +21,7 @@ struct PlanResults: Sendable {
     private(set) var pulling: [TaskID: Instant] = [:]
     /// Results that are held elsewhere, not here, and not on their way.
     private var absent = TaskSet()
-    /// Blobs that a keeper was offered.
+    /// Blobs that a keeper was offered, until it has them.
     private(set) var pushed: [TaskID: Instant] = [:]
 
     /// The results of `plan`, of which `log` is known if it is of this plan: facts stay facts.
@@ -107,7 +107,7 @@ struct PlanResults: Sendable {
     /// Copies what is not here, and what is not durable.
     mutating func copy(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         pulling = pulling.filter { now - $0.value < Self.pullTime }
-        pushed = pushed.filter { now - $0.value < Self.pullTime }
+        pushed = pushed.filter { now - $0.value < Self.pullTime && !isDurable($0.key) }
         absent = holders.held.intersection(done.done).subtracting(holders.held(by: record.me))
             .subtracting(TaskSet(pulling.keys))
         return pullNext(record, now: now) + push(record, view, now: now)
@@ -116,7 +116,9 @@ struct PlanResults: Sendable {
     /// Copies one result where it is needed.
     mutating func copy(_ task: TaskID, _ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         if holders.held(by: record.me).contains(task) {
-            return holders.holders(of: task).count < Holders.durable ? push(record, view, now: now) : []
+            // An offer that was taken makes room for the next.
+            guard !isDurable(task) || pushed.removeValue(forKey: task) != nil else { return [] }
+            return push(record, view, now: now)
         }
         guard pulling[task] == nil else { return [] }
         absent.insert(task)
@@ -147,15 +149,17 @@ struct PlanResults: Sendable {
     /// Whether nobody has to compute a task again when this node dies now: another one has its result, too.
     func outlive(_ record: KeptRecord, _ view: PeerView) -> Bool {
         guard record.keepers.ids.contains(where: view.isAlive) else { return true }
-        return done.done.tasks.allSatisfy { holders.holders(of: $0).count >= Holders.durable }
+        return done.done.tasks.allSatisfy(isDurable)
     }
+
+    private func isDurable(_ task: TaskID) -> Bool { holders.holders(of: task).count >= Holders.durable }
 
     /// Our own results go to the first keeper.
     private mutating func push(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         guard let keeper = record.keepers.ids.first(where: view.isAlive) else { return [] }
         let single = holders.held(by: record.me).subtracting(holders.held(by: keeper))
             .intersection(done.done).subtracting(TaskSet(pushed.keys)).tasks
-            .filter { holders.holders(of: $0).count < Holders.durable }
+            .filter { !isDurable($0) }
             .prefix(max(0, Self.holdLimit - pushed.count))
         guard !single.isEmpty else { return [] }
         for task in single { pushed[task] = now }
