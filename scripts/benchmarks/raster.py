@@ -113,7 +113,8 @@ class Bench:
         scenes = sorted(data.glob("*.SAFE"))
         ours = self.ours("arbutus", scenes)
         both = self.ours("arbutus ndvi+ndsi", scenes, index=("ndvi", "ndsi"))
-        contenders = [ours, both]
+        alike = self.ours("arbutus ndvi+savi", scenes, index=("ndvi", "savi"))
+        contenders = [ours, both, alike]
         if self.has_peers:
             whole = self.peer("rasterio, whole bands", pathlib.Path(__file__).with_name("whole_bands.py"), data)
             windows = self.peer("rasterio, windows", "peer_rasterio.py", data)
@@ -122,6 +123,7 @@ class Bench:
         self.table("W-full-jp2, NDVI: the same from JPEG 2000", contenders)
         self.verdicts.most("NDVI and NDSI / NDVI alone, wall", both.wall / ours.wall, 1.8)
         self.verdicts.most("NDVI and NDSI / NDVI alone, CPU", both.cpu / ours.cpu, 1.6)
+        self.verdicts.most("NDVI and SAVI, of the same bands / NDVI alone, CPU", alike.cpu / ours.cpu, 1.2)
         if self.has_peers:
             self.verdicts.most("CPU / rasterio, whole bands", ours.cpu / whole.cpu, 0.65)
             self.verdicts.most("CPU / rasterio, windows", ours.cpu / windows.cpu, 0.30)
