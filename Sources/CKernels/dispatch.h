@@ -12,7 +12,7 @@
 
 /// For functions that run only after `arb_has_avx2` or `arb_has_avx512` said yes.
 #define ARB_AVX2 __attribute__((target("avx2,bmi,bmi2,lzcnt")))
-#define ARB_AVX512 __attribute__((target("avx2,bmi,bmi2,lzcnt,avx512bw,avx512vbmi,avx512vbmi2")))
+#define ARB_AVX512 __attribute__((target("avx2,bmi,bmi2,lzcnt,avx512vl,avx512bw,avx512vbmi,avx512vbmi2")))
 
 #define ARB_KERNEL(RESULT, NAME, PARAMETERS, ARGUMENTS)                                \
     RESULT NAME##_base PARAMETERS { return NAME##_body ARGUMENTS; }                    \

@@ -99,6 +99,8 @@ void arb_hash_four_base(struct arb_hash *messages, const uint8_t *const *data, s
 #define TURN_16(x) BYTES(x, 2, 3, 4, 5, 6, 7, 0, 1)
 #define TURN_63(x) ((x) >> 63 | (x) + (x))
 #define TURN_LANES(x, n) TURN_##n(x)
+// AVX-512 turns by any number of bits in one step, and has registers for all words.
+#define TURN_WIDEST(x, n) (has_avx512 ? TURN_WORD(x, n) : TURN_LANES(x, n))
 
 /// Keeps the compiler from taking a value apart again.
 ARB_AVX2 ARB_BODY lanes whole(lanes x) {
@@ -173,7 +175,8 @@ ARB_AVX2 ARB_BODY void gather(const uint8_t *const *data, size_t place, lanes *m
     }
 }
 
-ARB_AVX2 void arb_hash_four_avx2(struct arb_hash *messages, const uint8_t *const *data, size_t blocks) {
+ARB_AVX2 ARB_BODY void hash_four(struct arb_hash *messages, const uint8_t *const *data, size_t blocks,
+                                 int has_avx512) {
     lanes words[8], count = {0};
     for (int lane = 0; lane < ARB_HASH_LANES; lane++) {
         for (int i = 0; i < 8; i++) words[i][lane] = messages[lane].words[i];
@@ -188,7 +191,7 @@ ARB_AVX2 void arb_hash_four_avx2(struct arb_hash *messages, const uint8_t *const
         }
         count += ARB_HASH_BLOCK;
         v[12] ^= count;
-        ROUNDS(TURN_LANES, v, m)
+        ROUNDS(TURN_WIDEST, v, m)
         for (int i = 0; i < 8; i++) words[i] ^= v[i] ^ v[i + 8];
     }
     for (int lane = 0; lane < ARB_HASH_LANES; lane++) {
@@ -197,10 +200,19 @@ ARB_AVX2 void arb_hash_four_avx2(struct arb_hash *messages, const uint8_t *const
     }
 }
 
+ARB_AVX2 void arb_hash_four_avx2(struct arb_hash *messages, const uint8_t *const *data, size_t blocks) {
+    hash_four(messages, data, blocks, 0);
+}
+
+ARB_AVX512 void arb_hash_four_avx512(struct arb_hash *messages, const uint8_t *const *data, size_t blocks) {
+    hash_four(messages, data, blocks, 1);
+}
+
 void arb_hash_one(struct arb_hash *message, const uint8_t *data, size_t blocks) {
     (arb_has_avx2() ? arb_hash_one_avx2 : arb_hash_one_base)(message, data, blocks);
 }
 
 void arb_hash_four(struct arb_hash *messages, const uint8_t *const *data, size_t blocks) {
+    if (arb_has_avx512()) return arb_hash_four_avx512(messages, data, blocks);
     (arb_has_avx2() ? arb_hash_four_avx2 : arb_hash_four_base)(messages, data, blocks);
 }

@@ -52,7 +52,7 @@ import Testing
         #expect(FileHashes.side(by: parts.dropLast() + [tooLong]) == nil)
     }
 
-    @Test func bothKernelsGiveTheSameWords() {
+    @Test func allKernelsGiveTheSameWords() {
         guard arb_has_avx2() != 0 else { return }
         let messages = (0..<4).map { message(1024, $0) }
         let buffer = UnsafeMutablePointer<UInt8>.allocate(capacity: 4096)
@@ -63,6 +63,8 @@ import Testing
         var fast = base
         arb_hash_four_base(&base, data, 8)
         arb_hash_four_avx2(&fast, data, 8)
+        (arb_has_avx512() != 0 ? arb_hash_four_avx512 : arb_hash_four_avx2)(&fast, data, 5)
+        arb_hash_four_base(&base, data, 5)
         arb_hash_one_base(&base, buffer, 32)
         arb_hash_one_avx2(&fast, buffer, 32)
         let size = 4 * MemoryLayout<arb_hash>.size

@@ -1,7 +1,7 @@
 // BLAKE2b (RFC 7693) of one message, or of four side by side: its steps wait for each other, so one message
 // leaves most of the processor idle.
 //
-// `NAME` picks `NAME_avx2` or `NAME_base`, which give equal digests; the two are exported only so that a test
+// `NAME` picks the widest of its versions, which give equal digests; these are exported only so that a test
 // can prove it.
 #pragma once
 #include <stddef.h>
@@ -33,6 +33,7 @@ void arb_hash_one_base(struct arb_hash *message, const uint8_t *data, size_t blo
 
 /// The same for each of four messages.
 void arb_hash_four(struct arb_hash *messages, const uint8_t *const *data, size_t blocks);
+void arb_hash_four_avx512(struct arb_hash *messages, const uint8_t *const *data, size_t blocks);
 void arb_hash_four_avx2(struct arb_hash *messages, const uint8_t *const *data, size_t blocks);
 void arb_hash_four_base(struct arb_hash *messages, const uint8_t *const *data, size_t blocks);
 

@@ -13,7 +13,7 @@ extern "C" {
 /// Whether the AVX2 versions run on this processor: it has AVX2, BMI, BMI2 and LZCNT.
 int arb_has_avx2(void);
 
-/// Whether it also has AVX-512 with BW, VBMI and VBMI2, as from Ice Lake and Zen 4 on.
+/// Whether it also has AVX-512 with VL, BW, VBMI and VBMI2, as from Ice Lake and Zen 4 on.
 int arb_has_avx512(void);
 
 #ifdef __cplusplus
