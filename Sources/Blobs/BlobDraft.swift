@@ -1,3 +1,4 @@
+import CKernels
 import Foundation
 
 /// A blob's file that has neither digest nor name yet. A process killed now leaves no blob, but a temporary
@@ -68,6 +69,7 @@ extension BlobStore {
     /// - Throws: `StoreError` as `put`.
     public func draft(_ key: ContentHash, _ blob: UnsafeRawBufferPointer) throws -> BlobDraft {
         var draft = try begin(key)
+        arb_set_aside(draft.descriptor, 0, Int64(Entry.headBytes + blob.count))
         do { try take(blob, into: &draft) } catch {
             drop(draft)
             throw error

@@ -3,7 +3,9 @@
 
 #include <fcntl.h>
 #include <malloc.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,6 +17,17 @@ int arb_bypass_cache(int file, int bypass) {
 
 void arb_start_write_back(int file, int64_t offset, int64_t length) {
     (void)sync_file_range(file, offset, length, SYNC_FILE_RANGE_WRITE);
+}
+
+void arb_set_aside(int file, int64_t offset, int64_t length) {
+    (void)fallocate(file, FALLOC_FL_KEEP_SIZE, offset, length);
+}
+
+void *arb_allocate_large(size_t bytes) {
+    void *memory;
+    if (posix_memalign(&memory, bytes < ARB_LARGE_PAGE ? 4096 : ARB_LARGE_PAGE, bytes) != 0) return NULL;
+    if (bytes >= ARB_LARGE_PAGE) (void)madvise(memory, bytes, MADV_HUGEPAGE);
+    return memory;
 }
 
 void arb_return_buffers_from(size_t bytes) {

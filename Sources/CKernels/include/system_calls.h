@@ -14,6 +14,16 @@ int arb_bypass_cache(int file, int bypass);
 /// Begins writing a range of a file to its disk without waiting: sync_file_range(2). A hint, it cannot fail.
 void arb_start_write_back(int file, int64_t offset, int64_t length);
 
+/// Finds the blocks for a part of a file at once, where the file system can (fallocate(2)). Otherwise a write
+/// books them one by one.
+void arb_set_aside(int file, int64_t offset, int64_t length);
+
+#define ARB_LARGE_PAGE (2 << 20)
+
+/// Memory that begins with a page, in large ones where it fills one and the system has them (madvise(2)); for
+/// free(3). NULL when there is none.
+void *arb_allocate_large(size_t bytes);
+
 /// Buffers of at least so many bytes go back to the system when they are freed: mallopt(3), M_MMAP_THRESHOLD.
 void arb_return_buffers_from(size_t bytes);
 

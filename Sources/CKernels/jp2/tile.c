@@ -2,9 +2,9 @@
 #include "tile.h"
 
 #include <stdlib.h>
-#include <sys/mman.h>
 
 #include "flock.h"
+#include "system_calls.h"
 #include "wavelet.h"
 
 /// The loops for one kind of processor.
@@ -167,17 +167,14 @@ static void join_resolutions(const struct tile *tile, const struct workshop *sho
     }
 }
 
-/// Sees to it that there are so many bytes, in pages of 2 MiB where they fill one and the system has them
-/// (madvise(2)).
+/// Sees to it that there are so many bytes.
 static int reserve(struct arb_jp2_memory *memory, size_t bytes) {
-    enum { PAGE = 2 << 20 };
     if (bytes <= memory->size) return 1;
     arb_jp2_release(memory);
     // The next tile may need a little more.
     bytes += bytes / 16;
-    void *start;
-    if (posix_memalign(&start, bytes < PAGE ? 64 : PAGE, bytes) != 0) return 0;
-    if (bytes >= PAGE) (void)madvise(start, bytes, MADV_HUGEPAGE);
+    void *start = arb_allocate_large(bytes);
+    if (start == NULL) return 0;
     *memory = (struct arb_jp2_memory){start, bytes};
     return 1;
 }

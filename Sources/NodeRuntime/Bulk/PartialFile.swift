@@ -9,7 +9,8 @@ package final class PartialFile {
     private let hasher = ContentHasher()
     private let disk: OutputDisk
     /// Pieces are gathered here: only whole blocks go past the system's cache.
-    private let buffer: UnsafeMutableRawBufferPointer
+    private let memory: DiskBuffer
+    private var buffer: UnsafeMutableRawBufferPointer { memory.bytes }
     private var gathered = 0
     /// Bytes that have come.
     private(set) var length = 0
@@ -25,7 +26,7 @@ package final class PartialFile {
         let isEmpty = lseek(descriptor, 0, SEEK_END) == 0
         disk = OutputDisk(
             OutputFile(descriptor: descriptor, path: path), bypassingCache: bypassingCache && isEmpty)
-        buffer = .allocate(byteCount: 1 << 20, alignment: OutputDisk.blockBytes)
+        memory = DiskBuffer(bytes: bypassingCache ? DiskBuffer.largeBytes : 1 << 18)
         while !isEmpty {
             let count = pread(descriptor, buffer.baseAddress!, buffer.count, off_t(length))
             if count < 0, errno == EINTR { continue }
@@ -40,7 +41,6 @@ package final class PartialFile {
         // What cannot be written is asked for again by whoever goes on.
         _ = writeGathered()
         close(descriptor)
-        buffer.deallocate()
     }
 
     /// Adds the next bytes.

@@ -6,7 +6,7 @@ import Synchronization
 package final class OutputDisk: Sendable {
     /// What places, lengths and memory are a multiple of when a write goes past the system's cache (open(2),
     /// O_DIRECT): no disk has larger blocks.
-    package static let blockBytes = 4096
+    static let blockBytes = 4096
     /// A disk may keep what went past the system's cache in one of its own. Told to bring much of it to
     /// safety (fsync(2)) it takes a second and more, in which whoever reads from it waits: so it is told each
     /// time that this much has gathered.

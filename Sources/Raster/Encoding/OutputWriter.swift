@@ -7,17 +7,25 @@ import Synchronization
 /// Owns the file's descriptor and closes it at its own end. Appends come from one thread at a time; others
 /// wait.
 public final class OutputWriter: Sendable {
-    private static let bufferBytes = 1 << 19
+    /// Bytes that are shown to the observer at a time, while they are in the processor's cache. A small file
+    /// has buffers of this size: a series has hundreds of outputs open.
+    private static let pieceBytes = 1 << 18
 
     /// The buffer at hand, and how far it is filled.
     private struct Filling {
-        var current = 0
+        var current = DiskBuffer(bytes: OutputWriter.pieceBytes)
+        /// The one before, perhaps on its way to the disk.
+        var other: DiskBuffer?
         var filled = 0
         var byteCount = 0
+
+        /// Where the next piece goes.
+        var room: UnsafeMutableRawBufferPointer {
+            UnsafeMutableRawBufferPointer(rebasing: current.bytes[filled...].prefix(OutputWriter.pieceBytes))
+        }
     }
 
     private let observe: @Sendable (UnsafeRawBufferPointer) -> Void
-    private let buffers: [BufferPool.Buffer]
     private let filling = Mutex(Filling())
     private let queue = DispatchQueue(label: "arbutus.output")
     /// Free while no buffer is on its way to the disk.
@@ -41,17 +49,10 @@ public final class OutputWriter: Sendable {
     ) {
         self.file = file
         self.observe = observe
-        buffers = (0..<2).map { _ in
-            BufferPool.Buffer(
-                bytes: .allocate(byteCount: Self.bufferBytes, alignment: OutputDisk.blockBytes))
-        }
         disk = OutputDisk(file, bypassingCache: bypassingCache)
     }
 
-    deinit {
-        close(file.descriptor)
-        for buffer in buffers { buffer.bytes.deallocate() }
-    }
+    deinit { close(file.descriptor) }
 
     /// Appends `bytes`.
     ///
@@ -60,8 +61,8 @@ public final class OutputWriter: Sendable {
         var rest = bytes
         try filling.withLock { filling in
             while !rest.isEmpty {
-                let piece = rest.prefix(Self.bufferBytes - filling.filled)
-                buffers[filling.current].bytes[filling.filled...].copyBytes(from: piece)
+                let piece = rest.prefix(filling.room.count)
+                filling.room.copyBytes(from: piece)
                 try advance(&filling, by: piece.count)
                 rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(piece.count))
             }
@@ -75,9 +76,8 @@ public final class OutputWriter: Sendable {
         var done = 0
         try filling.withLock { filling in
             while done < length {
-                let wanted = min(Self.bufferBytes - filling.filled, length - done)
-                let target = buffers[filling.current].bytes.baseAddress! + filling.filled
-                let found = pread(source, target, wanted, off_t(offset + done))
+                let wanted = min(filling.room.count, length - done)
+                let found = pread(source, filling.room.baseAddress!, wanted, off_t(offset + done))
                 if found < 0 && errno == EINTR { continue }
                 guard found > 0 else {
                     let reason =
@@ -96,7 +96,11 @@ public final class OutputWriter: Sendable {
     ///
     /// - Throws: `RasterError`.
     public func finish() throws {
-        try filling.withLock { if $0.filled > 0 { try send(&$0) } }
+        try filling.withLock { filling in
+            if filling.filled > 0 { try send(&filling) }
+            // The writer may be kept until the last output of a series is done.
+            filling = Filling(byteCount: filling.byteCount)
+        }
         way.wait()
         defer { way.signal() }
         try check()
@@ -104,16 +108,16 @@ public final class OutputWriter: Sendable {
     }
 
     private func advance(_ filling: inout Filling, by count: Int) throws {
+        observe(UnsafeRawBufferPointer(rebasing: filling.room[..<count]))
         filling.filled += count
         filling.byteCount += count
-        if filling.filled == Self.bufferBytes { try send(&filling) }
+        if filling.filled == filling.current.bytes.count { try send(&filling) }
     }
 
     /// Sends the buffer at hand on its way as soon as the one before it has arrived, and takes up the other.
     private func send(_ filling: inout Filling) throws {
-        let (buffer, length) = (buffers[filling.current], filling.filled)
+        let (buffer, length) = (filling.current, filling.filled)
         let place = filling.byteCount - length
-        observe(UnsafeRawBufferPointer(rebasing: buffer.bytes[..<length]))
         way.wait()
         do { try check() } catch {
             way.signal()
@@ -124,7 +128,10 @@ public final class OutputWriter: Sendable {
             if code != 0 { failure.withLock { $0 = code } }
             way.signal()
         }
-        filling.current = 1 - filling.current
+        let size = filling.byteCount < 4 * DiskBuffer.largeBytes ? Self.pieceBytes : DiskBuffer.largeBytes
+        filling.current =
+            filling.other.flatMap { $0.bytes.count == size ? $0 : nil } ?? DiskBuffer(bytes: size)
+        filling.other = buffer
         filling.filled = 0
     }
 

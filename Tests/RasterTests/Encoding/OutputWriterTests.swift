@@ -31,6 +31,8 @@ import Testing
         defer { unlink(path) }
         for count in [
             0, 1, 4095, 4096, 4097, buffer - 1, buffer, buffer + 1, 3 * buffer + 4096, 5 * buffer + 7,
+            // From 8 MiB on the buffers are large.
+            8 << 20, 14 << 20 + 7,
         ] {
             let bytes = content(count)
             let seen = Mutex<[UInt8]>([])
