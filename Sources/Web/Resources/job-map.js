@@ -149,7 +149,9 @@ export class JobMap {
    * @param {number[][]} outlines longitude, latitude, … of their corners
    */
   mark(outlines) {
-    this.#outlines?.clearLayers();
+    // A job that makes tables has no map.
+    if (!this.#outlines) return;
+    this.#outlines.clearLayers();
     for (const outline of outlines) {
       const corners = [];
       for (let at = 0; at < outline.length; at += 2) corners.push([outline[at + 1], outline[at]]);
