@@ -32,6 +32,7 @@ public final class Dataset {
     private static func open(_ path: String, _ access: SourceAccess) throws -> GDALDatasetH {
         let address = access.address
         let flags = UInt32(GDAL_OF_RASTER) | UInt32(GDAL_OF_READONLY) | UInt32(GDAL_OF_VERBOSE_ERROR)
+        HDF5Messages.silence(for: path)
         let opened = withSideCars(of: path) {
             GDALRuntime.capturing {
                 ServerFile.opening(path) { () -> GDALDatasetH? in

@@ -163,6 +163,8 @@ def main():
             see_own_scenes(page, address, shots)
             assert not problems, f"the browser complains: {problems[:5]}"
             browser.close()
+        urllib.request.urlopen(f"{address}/basemap/coast-fine.bin").read()
+        assert "HDF5" not in (work / "places" / "log").read_text(), "reading the coasts fills the node's log"
     finally:
         node.kill()
     print(f"places: all held; screenshots in {shots}")

@@ -124,6 +124,7 @@ private final class BinnedFile {
 
     init(_ path: String) throws {
         self.path = path
+        HDF5Messages.silence(for: path)
         let opened = GDALRuntime.capturing {
             GDALOpenEx(path, UInt32(GDAL_OF_MULTIDIM_RASTER) | UInt32(GDAL_OF_READONLY), nil, nil, nil)
         }
