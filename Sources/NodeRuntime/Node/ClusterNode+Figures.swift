@@ -71,14 +71,19 @@ extension ClusterNode {
     /// Whether the node has tried each seed, so that it answers for the cluster, and takes work.
     public var isReady: Bool { readiness.withLock({ $0 }) && !isLeaving.withLock { $0 } }
 
+    /// Logs who advertises the address of another node.
+    func warnOfAddresses(_ loop: NodeLoop) {
+        loop.ask { [diary] node in
+            for warning in ClusterWarning.addresses(node.membership) { diary.warn(warning) }
+        }
+    }
+
     /// A member's row changed: a line in the log, on the protocol's thread.
     func published(_ change: MemberChange, _ loop: NodeLoop) {
+        if change.standing == .alive { warnOfAddresses(loop) }
         loop.ask { [diary] node in
             let member = node.membership.table[change.id]
             let record = member?.record
-            if change.standing == .alive {
-                for warning in ClusterWarning.addresses(node.membership) { diary.warn(warning) }
-            }
             diary.member(
                 change, at: record?.claim.address,
                 hasShutDown: change.standing == .dead && member?.hasShutDown == true)

@@ -309,6 +309,8 @@ public final class ClusterNode: Sendable {
         case .sign(let claim):
             doors.web.withLock { $0.clusterAddress = claim.address.text }
             loop.post(.signed(wires.sign(claim)))
+            // We may have given up an address that is another node's, after the last member came.
+            warnOfAddresses(loop)
         case .persist(let fact, let ticket): disk.async { self.write(fact, ticket, loop) }
         case .publish(let change):
             knownMembers.withLock { _ = $0.insert(change.id) }
