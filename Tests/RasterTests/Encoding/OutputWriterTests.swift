@@ -10,7 +10,10 @@ import Testing
     /// Bytes that tell their place.
     private func content(_ count: Int) -> [UInt8] {
         var numbers = TestNumbers(state: UInt64(count))
-        return (0..<count).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
+        // They repeat, for a debug build's sake, after a prime number of bytes.
+        var bytes = (0..<min(count, 65_521)).map { _ in UInt8(truncatingIfNeeded: numbers.next()) }
+        while bytes.count < count { bytes += bytes }
+        return Array(bytes[..<count])
     }
 
     private func writer(
@@ -49,8 +52,8 @@ import Testing
             }
             #expect(output.byteCount == count)
             try output.finish()
-            #expect(seen.withLock { $0 } == bytes)
-            #expect(try Array(Data(contentsOf: URL(fileURLWithPath: path))) == bytes)
+            #expect(seen.withLock { Data($0) } == Data(bytes))
+            #expect(try Data(contentsOf: URL(fileURLWithPath: path)) == Data(bytes))
         }
     }
 
