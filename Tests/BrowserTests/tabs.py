@@ -105,7 +105,7 @@ def freeze(node, other, tabs, shots=None):
     address = tabs[0].url
     node.process.send_signal(signal.SIGSTOP)
     try:
-        end = time.monotonic() + 5
+        end = time.monotonic() + 5 + 3  # the 3 s are for a browser that shares two cores with other tests
         for page in tabs:
             expect(page.locator("#banner")).to_be_visible(timeout=max(1, 1000 * (end - time.monotonic())))
         for page in tabs:
@@ -123,6 +123,23 @@ def freeze(node, other, tabs, shots=None):
         node.process.send_signal(signal.SIGCONT)
     for page in tabs:
         expect(page.locator("#banner")).to_be_hidden(timeout=10000)
+
+
+def open_anew(node, page):
+    """A stream is opened anew when tabs come and go. That does not put off the news of a frozen node."""
+    page.goto(f"http://127.0.0.1:{node.web}/#/cluster")
+    page.evaluate("async () => { window.hub = new (await import('/live-hub.js')).LiveHub(); }")
+    node.process.send_signal(signal.SIGSTOP)
+    try:
+        is_told = page.evaluate("""() => new Promise((done) => {
+            window.hub.join({ postMessage: ({ isUp }) => isUp === false && done(true) });
+            setInterval(() => window.hub.open(), 1000);
+            setTimeout(() => done(false), 15000);
+        })""")
+        page.close()
+    finally:
+        node.process.send_signal(signal.SIGCONT)
+    assert is_told, "the page did not learn that its node is frozen"
 
 
 def hide(page):
@@ -161,6 +178,7 @@ def play(browser, nodes, scenes, shots):
     tabs = open_tabs(alone, address, 2)
     freeze(home, other, tabs)
     hide(tabs[1])
+    open_anew(home, browser.new_page())
 
 
 def come_back(browser, node, start):

@@ -27,6 +27,8 @@ export class LiveHub {
   #jobs = new Map();
   #names = new Set();
   #timer;
+  /** The node is being asked how it is, or will be unless it speaks. */
+  #isWatched = false;
   #change;
   #tidying;
   #tries = 0;
@@ -78,7 +80,11 @@ export class LiveHub {
   /** Opens the stream, anew if there is one. */
   open() {
     this.#close();
-    if (this.isPaused) return;
+    if (this.isPaused) {
+      clearTimeout(this.#timer);
+      this.#isWatched = false;
+      return;
+    }
     const url = new URL('/events', location.href);
     this.#names = new Set(['alive', 'members']);
     this.#jobs = new Map();
@@ -97,11 +103,11 @@ export class LiveHub {
       if (source === this.#source) this.#ask();
     };
     this.#source = source;
-    this.#timer = setTimeout(() => this.#ask(), silence);
+    // The silence is the node's, and does not begin again with each stream.
+    if (!this.#isWatched) this.#askIn(silence);
   }
 
   #close() {
-    clearTimeout(this.#timer);
     clearTimeout(this.#change);
     this.#source?.close();
     this.#source = undefined;
@@ -118,8 +124,7 @@ export class LiveHub {
   #hear(name, event) {
     this.#heard = Date.now();
     this.#tries = 0;
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#ask(), silence);
+    this.#askIn(silence);
     this.#reach(true);
     if (name === 'alive') return;
     const data = JSON.parse(event.data);
@@ -151,23 +156,29 @@ export class LiveHub {
     this.#tell({ isUp });
   }
 
+  #askIn(milliseconds) {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#ask(), milliseconds);
+    this.#isWatched = true;
+  }
+
   /** The stream is silent or broken: finds out whether the node answers at all, as behind a proxy that holds
    * streams back. */
   async #ask() {
     clearTimeout(this.#timer);
-    const [source, asked] = [this.#source, Date.now()];
+    const asked = Date.now();
     let isWell;
     try {
       isWell = (await fetch('/healthz', { cache: 'no-store', signal: AbortSignal.timeout(patience) })).ok;
     } catch {
       isWell = false;
     }
-    // The stream spoke, or is another one.
-    if (source !== this.#source || this.#heard > asked) return;
+    if (this.isPaused || this.#heard > asked) return;
     this.#reach(isWell);
     this.#tries += 1;
-    const next = isWell ? () => this.open() : () => this.#ask();
+    if (!isWell) return this.#askIn(pause);
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(next, isWell ? Math.min(8000, 300 * this.#tries) : pause);
+    this.#timer = setTimeout(() => this.open(), Math.min(8000, 300 * this.#tries));
+    this.#isWatched = false;
   }
 }
