@@ -1,6 +1,8 @@
 """Real nodes on loopback for the browser's tests, and what all of these need."""
+import contextlib
 import json
 import os
+import random
 import signal
 import socket
 import subprocess
@@ -33,10 +35,16 @@ class Node:
         self.log.close()
 
 
+PORTS = iter(random.sample(range(20_000, 32_000), 1000))
+
+
 def free_port():
-    with socket.socket() as found:
-        found.bind(("127.0.0.1", 0))
-        return found.getsockname()[1]
+    """None twice, and none that the system may hand to another test before a node takes it."""
+    for port in PORTS:
+        with socket.socket() as probe, contextlib.suppress(OSError):
+            probe.bind(("127.0.0.1", port))
+            return port
+    raise OSError("no port is free")
 
 
 def until(what, seconds, condition):

@@ -1,6 +1,8 @@
 """Real nodes on loopback for the tests in Python."""
 
+import contextlib
 import os
+import random
 import socket
 import subprocess
 import sys
@@ -19,10 +21,16 @@ def install(folder):
     sys.path.insert(0, str(folder))
 
 
+PORTS = iter(random.sample(range(20_000, 32_000), 1000))
+
+
 def free_port():
-    with socket.socket() as found:
-        found.bind(("127.0.0.1", 0))
-        return found.getsockname()[1]
+    """None twice, and none that the system may hand to another test before a node takes it."""
+    for port in PORTS:
+        with socket.socket() as probe, contextlib.suppress(OSError):
+            probe.bind(("127.0.0.1", port))
+            return port
+    raise OSError("no port is free")
 
 
 def until(what, condition, seconds=60):
