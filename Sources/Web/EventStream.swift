@@ -82,6 +82,8 @@ final class EventFan: Sendable {
     private static let gathering = Duration.milliseconds(500)
 
     private let state = Mutex(State())
+    /// Held until all clients have a write, so that the next one does not overtake it.
+    private let turn = Mutex(())
 
     var count: Int { state.withLock { $0.clients.count } }
 
@@ -114,7 +116,7 @@ final class EventFan: Sendable {
             state.gathered = bytes
             return true
         }
-        guard let isFirst else { return send(bytes) }
+        guard let isFirst else { return turn.withLock { _ in send(bytes) } }
         guard isFirst else { return }
         Task {
             try await Task.sleep(for: Self.gathering)
@@ -123,11 +125,13 @@ final class EventFan: Sendable {
     }
 
     private func sendGathered() {
-        let bytes = state.withLock { state in
-            defer { state.gathered = nil }
-            return state.gathered
+        turn.withLock { _ in
+            let bytes = state.withLock { state in
+                defer { state.gathered = nil }
+                return state.gathered
+            }
+            if let bytes { send(bytes) }
         }
-        if let bytes { send(bytes) }
     }
 
     private func send(_ bytes: ByteBuffer) {
