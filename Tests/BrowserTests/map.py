@@ -262,6 +262,8 @@ def ask_for_all(page, program, address, scenes):
     expect(page.locator(".new")).to_contain_text("Polygons: 1 on the map")
     page.get_by_text("As a command, Python or JSON").click()
     text = page.locator("pre.copied")
+    # The browser tells the page a moment later that the part is open.
+    expect(text).to_contain_text("arbutus submit")
     command = text.text_content().replace("arbutus submit", f"{program} run --print-request", 1)
     page.get_by_label("As", exact=True).select_option("Python")
     compile(text.text_content(), "request", "exec")
