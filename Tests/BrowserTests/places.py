@@ -126,6 +126,21 @@ def see_own_scenes(page, address, shots):
     expect(page.locator("input[name=to]")).to_have_value("2024-07-10")
 
 
+def estimate_early(page, address, folder):
+    """The estimate of typed paths stays, though the node's own scenes come after it."""
+    held = []
+    page.route("**/scenes", lambda route: held.append(route))
+    page.goto(f"{address}/#/new")
+    page.get_by_label("Type paths").check()
+    page.locator("textarea[name=scenes]").fill(str(next(path for path in folder.iterdir() if path.is_dir())))
+    page.get_by_role("button", name="Estimate").click()
+    expect(page.locator(".estimate")).to_contain_text("to read", timeout=60000)
+    # Routes are called only while Playwright is asked something, such as the title.
+    until("the page asks for the node's scenes", 20, lambda: page.title() and held)[0].continue_()
+    expect(page.locator(".own-scenes")).to_have_count(2)
+    expect(page.locator(".estimate")).to_contain_text("to read")
+
+
 def main():
     if len(sys.argv) < 4:
         sys.exit(__doc__)
@@ -161,6 +176,7 @@ def main():
             shoot(page, shots, "map-graz")
             press_streets(page, asked)
             see_own_scenes(page, address, shots)
+            estimate_early(browser.new_page(), address, folder)
             assert not problems, f"the browser complains: {problems[:5]}"
             browser.close()
         urllib.request.urlopen(f"{address}/basemap/coast-fine.bin").read()

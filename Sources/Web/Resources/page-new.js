@@ -166,11 +166,14 @@ class NewMosaic {
   /** Lists the services, and goes on with the last visit's search. */
   async begin() {
     const draft = JSON.parse(sessionStorage.getItem('arbutus.new') ?? '{}');
+    // Typed paths wait for no answer of the node, and a late one leaves their estimate alone.
+    if (!this.request.isSearch) this.#changed();
     await this.search.begin(draft.service?.[0]);
     await this.dates.load(!this.draft.isRestored);
     if (!this.parts.page.isConnected) return;
     if (!this.area.box && this.isFresh) this.dates.own.look();
-    this.#changed();
+    if (this.request.isSearch) this.#changed();
+    else this.dates.show(this.area.box, []);
   }
 
   // MARK: Scenes
