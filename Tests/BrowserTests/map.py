@@ -21,7 +21,7 @@ import urllib.request
 from playwright.sync_api import expect, sync_playwright
 
 import catalogue
-from nodes import Node, free_port, shoot, until
+from nodes import Node, at_rest, free_port, shoot, until
 
 
 def submit(node, scenes, title, indices, end="complete", **rules):
@@ -110,8 +110,7 @@ def stay_clear(page, *others):
     """The values of a pixel lie wholly on the map, beside what else lies there."""
     popup = page.locator(".leaflet-popup-content-wrapper")
     expect(page.locator(".popup .time table").first).to_be_visible(timeout=30000)
-    page.wait_for_timeout(500)
-    box = popup.bounding_box()
+    box = at_rest(popup)
     area = page.locator(".leaflet-container").bounding_box()
     assert box["y"] >= area["y"] and box["y"] + box["height"] <= area["y"] + area["height"], f"{box} is not in {area}"
     for name in others:
@@ -269,7 +268,7 @@ def ask_for_all(page, program, address, scenes):
     compile(text.text_content(), "request", "exec")
     page.get_by_label("As", exact=True).select_option("JSON")
     request = json.loads(text.text_content())
-    assert not page.locator(".rule .error", has_text=re.compile(".")).count()
+    expect(page.locator(".rule .error", has_text=re.compile("."))).to_have_count(0)
     known = json.loads(subprocess.run(["bash", "-c", command], check=True, capture_output=True).stdout)
     assert request.keys() >= {*texts, *choices, "png", "overlay", "provenance", "mask", "clip", "range", "expressions"}
     assert request["select"] == "max:sr" and request["mask"] == [0, 1, 3, 8, 9, 10, 11]
@@ -327,7 +326,7 @@ def colour_by_hand(page, address, job):
     page.mouse.click(area["x"] + area["width"] * 0.45, area["y"] + area["height"] * 0.5)
     popup = page.locator(".leaflet-popup-content-wrapper")
     expect(popup).to_be_visible()
-    page.wait_for_timeout(500)
+    at_rest(popup)
     # The line between the pictures goes through the values, and below them.
     assert popup.evaluate("""(popup) => {
       const line = document.querySelector('.swipe-line').getBoundingClientRect();

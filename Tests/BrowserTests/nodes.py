@@ -10,6 +10,11 @@ import sys
 import time
 import urllib.request
 
+from playwright.sync_api import expect
+
+# The browser shares two cores with nodes and other tests. What must be quick names its own limit.
+expect.set_options(timeout=20_000)
+
 
 class Node:
     """One `arbutus node`."""
@@ -59,6 +64,17 @@ def until(what, seconds, condition):
             pass
         time.sleep(0.1)
     sys.exit(f"browser: not within {seconds} s: {what}")
+
+
+def at_rest(element):
+    """The box of an element, once the map below it has stood still for half a second."""
+    def still():
+        box = element.bounding_box()
+        element.page.wait_for_timeout(500)
+        is_moving = element.page.locator(".leaflet-pan-anim, .leaflet-zoom-anim").count()
+        return not is_moving and element.bounding_box() == box and box
+
+    return until("the map stands still", 20, still)
 
 
 def shoot(page, shots, name):

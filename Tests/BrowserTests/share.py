@@ -186,7 +186,7 @@ def play(browser, nodes, raster, work):
     place_photo(first, nodes[0], work / "walk.jpg")
     open_overlay(first, raster)
     shoot(first, shots, "share")
-    assert nodes[1].get("/entries")["numberMatched"] == 5, "the other node has other entries"
+    until("the other node has the same entries", 30, lambda: nodes[1].get("/entries")["numberMatched"] == 5)
     take_back(first, nodes[0], work)
     take_shapefile(first, nodes[0], work)
     problems = first.problems + second.problems
