@@ -267,7 +267,7 @@ def play(page, nodes, scenes, work):
     hurry(page, job)
     download(page, work)
     page.get_by_role("link", name="Open on the map").click()
-    page.locator(".leaflet-tile-loaded").first.wait_for(timeout=30000)
+    page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for(timeout=30000)
     page.wait_for_timeout(1500)
     shoot(page, shots, "map")
     compare_pixel(page, home, job, work)

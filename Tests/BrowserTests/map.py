@@ -418,7 +418,7 @@ def use_phone(page, address, shots):
     expect(page.locator(".card .ramp")).to_be_visible()
     expect(page.get_by_label("Opacity")).to_be_visible()
     expect(page.locator(".mosaics a").first).to_be_hidden()
-    page.locator(".leaflet-tile-loaded").first.wait_for()
+    page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
     page.screenshot(path=str(shots / "map-phone.png"))
     page.touchscreen.tap(150, 250)
     stay_clear(page, ".leaflet-control-zoom", ".aside .mosaics")
