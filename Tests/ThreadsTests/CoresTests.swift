@@ -1,0 +1,49 @@
+import Glibc
+import Testing
+import Threads
+
+@Suite struct CoresTests {
+    private func always(_ begun: Int) -> Bool { true }
+
+    /// No step ends before all have begun, which takes a thread each.
+    @Test func spareCoresWorkOnOneTask() {
+        let (cores, begun) = (Cores(3), Monitor(0))
+        let isWhole = cores.working {
+            cores.share(3, while: always) { _ in
+                begun.change { $0 += 1 }
+                begun.wait { $0 == 3 ? () : nil }
+            }
+        }
+        #expect(isWhole && begun.withLock { $0 } == 3)
+    }
+
+    @Test func busyCoresAreNotLent() {
+        let (cores, order) = (Cores(2), Monitor<[Int]>([]))
+        let own = Monitor(pthread_self())
+        _ = cores.working {
+            cores.working {
+                cores.share(50, while: always) { step in
+                    #expect(own.withLock { $0 } == pthread_self())
+                    order.change { $0.append(step) }
+                }
+            }
+        }
+        #expect(order.withLock { $0 } == Array(0..<50))
+    }
+
+    @Test func aStepMayWaitForTheOneBefore() {
+        let order = Monitor<[Int]>([])
+        Cores(4).share(200, while: always) { step in
+            order.wait { $0.count == step ? () : nil }
+            order.change { $0.append(step) }
+        }
+        #expect(order.withLock { $0 } == Array(0..<200))
+    }
+
+    @Test func noStepBeginsAfterTheEnd() {
+        let done = Monitor(0)
+        func four(_ begun: Int) -> Bool { begun < 4 }
+        #expect(!Cores(1).share(10, while: four) { _ in done.change { $0 += 1 } })
+        #expect(done.withLock { $0 } == 4)
+    }
+}
