@@ -138,7 +138,8 @@ public final class CoordinateSystem {
             return text[..<bracket].allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
         }
         // PROJ would read the number in front of "4326x" and take it.
-        return text.wholeMatch(of: /(?i:EPSG):[0-9]{1,9}|(?!(?i:EPSG):)[A-Za-z0-9]+:[A-Za-z0-9]+/) != nil
+        return text.wholeMatch(of: compiled(/(?i:EPSG):[0-9]{1,9}|(?!(?i:EPSG):)[A-Za-z0-9]+:[A-Za-z0-9]+/))
+            != nil
     }
 }
 

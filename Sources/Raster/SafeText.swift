@@ -5,7 +5,9 @@ extension String {
     /// signatures stand.
     public var withoutSecrets: String {
         guard contains("://") else { return self }
-        return replacing(/([A-Za-z][A-Za-z0-9+.\-]*:\/\/)(?:[^\/\s@?#]*@)?([^\s?#'"]*)(?:[?#][^\s'"]*)?/) {
+        return replacing(
+            compiled(/([A-Za-z][A-Za-z0-9+.\-]*:\/\/)(?:[^\/\s@?#]*@)?([^\s?#'"]*)(?:[?#][^\s'"]*)?/)
+        ) {
             "\($0.1)\($0.2)"
         }
     }
@@ -30,7 +32,7 @@ extension String {
 
     /// Whether GDAL says that it knows no format for a file; 3.10 has other words for it than 3.6.
     var saysUnknownFormat: Bool {
-        firstMatch(of: /not recognized as (?:being in )?a supported (?:file )?format/) != nil
+        firstMatch(of: compiled(/not recognized as (?:being in )?a supported (?:file )?format/)) != nil
     }
 
     /// GDAL's message as a reason in a sentence that names `address` already: without the address in front,

@@ -19,7 +19,8 @@ enum CodedExpressions {
                             + "\(meant) in scene \(draft.address.onOneLine) (\(satellite.title)); use the "
                             + "common name \(meant)")
                 }
-                guard let match = code.wholeMatch(of: /[Bb]([1-9][0-9]?)/), let number = Int(match.1),
+                guard let match = code.wholeMatch(of: compiled(/[Bb]([1-9][0-9]?)/)),
+                    let number = Int(match.1),
                     let other = try draft.band(number, insteadOf: read, called: code)
                 else { continue }
                 throw SceneError(

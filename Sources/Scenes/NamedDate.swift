@@ -8,7 +8,8 @@ enum NamedDate {
     /// A name with several dates speaks of a period, or of when the file was made: it tells none.
     static func ofFile(_ names: [String]) -> Double? {
         for name in names.prefix(2) {
-            let days = Set(name.matches(of: /[0-9]+(?:[-_][0-9]{2}(?![0-9]))*/).compactMap { day($0.output) })
+            let days = Set(
+                name.matches(of: compiled(/[0-9]+(?:[-_][0-9]{2}(?![0-9]))*/)).compactMap { day($0.output) })
             if !days.isEmpty { return days.count == 1 ? days.first : nil }
         }
         return nil
@@ -16,7 +17,7 @@ enum NamedDate {
 
     /// `20240703`, `2024-07-03` or `2024_07_03`, perhaps with more behind it.
     private static func day(_ digits: Substring) -> Double? {
-        let form = /((?:19|20)[0-9]{2})([-_]?)([0-9]{2})([-_]?)([0-9]{2})(?:[-_].*)?/
+        let form = compiled(/((?:19|20)[0-9]{2})([-_]?)([0-9]{2})([-_]?)([0-9]{2})(?:[-_].*)?/)
         guard let match = digits.wholeMatch(of: form), match.2 == match.4 else { return nil }
         return valid(year: match.1, month: match.3, day: match.5)
     }
@@ -30,10 +31,10 @@ enum NamedDate {
     /// The day of a Landsat product in any of its namings:
     /// `LC08_L2SP_033032_20231008_20231017_02_T1_SR_B4.TIF`, `LC08_033032_20231008`, `LC80330322023281LGN00`.
     static func ofLandsat(_ name: String) -> Double? {
-        if let match = name.firstMatch(of: /_[0-9]{6}_([0-9]{8})(?:[_.]|$)/) {
+        if let match = name.firstMatch(of: compiled(/_[0-9]{6}_([0-9]{8})(?:[_.]|$)/)) {
             return Timestamp.seconds(String(match.1))
         }
-        return name.firstMatch(of: /L[COTEM][4-9][0-9]{6}([0-9]{7})[A-Z]{3}[0-9]{2}/)
+        return name.firstMatch(of: compiled(/L[COTEM][4-9][0-9]{6}([0-9]{7})[A-Z]{3}[0-9]{2}/))
             .flatMap { calendar($0.1) }.flatMap(Timestamp.seconds)
     }
 

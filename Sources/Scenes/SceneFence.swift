@@ -1,4 +1,5 @@
 import Foundation
+import Mosaic
 import Raster
 
 /// The folders of this machine's disk from which jobs may read. What counts is where an address leads,
@@ -72,11 +73,11 @@ public struct SceneFence: Equatable, Sendable {
         let stores = ["/vsis3/", "/vsigs/", "/vsiaz/", "/vsiadls/", "/vsioss/", "/vsiswift/"]
         if stores.contains(where: path.hasPrefix) { return true }
         if path.hasPrefix("/vsicurl/") {
-            return path.dropFirst("/vsicurl/".count).firstMatch(of: /^(?i:https?):\/\//) != nil
+            return path.dropFirst("/vsicurl/".count).firstMatch(of: compiled(/^(?i:https?):\/\//)) != nil
         }
         guard path.hasPrefix("/vsicurl?") else { return false }
         let fields = path.split(whereSeparator: { "?&".contains($0) }).filter { $0.hasPrefix("url=") }
         return fields.count == 1
-            && fields[0].removingPercentEncoding?.firstMatch(of: /^url=(?i:https?):\/\//) != nil
+            && fields[0].removingPercentEncoding?.firstMatch(of: compiled(/^url=(?i:https?):\/\//)) != nil
     }
 }

@@ -73,7 +73,8 @@ public struct DateRange: Codable, Hashable, Sendable {
 
     /// The seconds of a year, a month, a day or an instant.
     private static func period(_ text: Substring) -> ClosedRange<Double>? {
-        guard let match = text.wholeMatch(of: /([0-9]{4})(?:-([0-9]{2})(?:-([0-9]{2})([Tt ].+)?)?)?/),
+        guard
+            let match = text.wholeMatch(of: compiled(/([0-9]{4})(?:-([0-9]{2})(?:-([0-9]{2})([Tt ].+)?)?)?/)),
             let year = Int(match.1)
         else { return nil }
         let month = match.2.flatMap { Int($0) }

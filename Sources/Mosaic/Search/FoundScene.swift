@@ -63,7 +63,9 @@ public struct FoundScene: Codable, Hashable, Sendable {
     /// around the footprint.
     public var place: String {
         if let tile { return tile }
-        if let match = id.firstMatch(of: /(?:^|[_.])(T[0-9]{2}[A-Z]{3}|[0-9]{6}(?=_[0-9]{8}))(?:[_.]|$)/) {
+        if let match = id.firstMatch(
+            of: compiled(/(?:^|[_.])(T[0-9]{2}[A-Z]{3}|[0-9]{6}(?=_[0-9]{8}))(?:[_.]|$)/))
+        {
             return String(match.1)
         }
         let corners = (footprint?.rings ?? []).flatMap(\.self)

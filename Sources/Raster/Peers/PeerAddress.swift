@@ -1,4 +1,5 @@
 import Foundation
+import Mosaic
 
 // A path on some node's disk has two forms: as the user wrote it, which is what keys and outputs are made of,
 // and the one by which another node reaches it. Here one becomes the other.
@@ -58,7 +59,9 @@ public enum PeerAddress {
         let (zip, rest) = unzipped(address)
         guard !zip.isEmpty else { return nil }
         if zip.hasSuffix("{") { return String(rest.prefix { $0 != "}" }) }
-        return rest.firstMatch(of: /^.*?\.(?i:zip|tar|tar\.gz|tgz)(?=\/|$)/).map { String($0.output) }
+        return rest.firstMatch(of: compiled(/^.*?\.(?i:zip|tar|tar\.gz|tgz)(?=\/|$)/)).map {
+            String($0.output)
+        }
     }
 
     private static func unzipped(_ address: String) -> (zip: String, rest: Substring) {

@@ -19,7 +19,8 @@ struct BandCodes {
     init(_ names: [String], context: [String]? = nil, in places: [String]) {
         let words = (context ?? names).map(Self.words)
         let codes = Set(
-            names.flatMap(Self.words).filter { $0.wholeMatch(of: /(SR_)?B[0-9]{1,2}A?|SCL/) != nil })
+            names.flatMap(Self.words).filter { $0.wholeMatch(of: compiled(/(SR_)?B[0-9]{1,2}A?|SCL/)) != nil }
+        )
         guard !codes.isEmpty else { return }
         let isReflectance = codes.contains { $0.hasPrefix("SR_") }
         satellites = isReflectance ? [.landsat7, .landsat8] : Set(Satellite.allCases)
@@ -57,10 +58,10 @@ struct BandCodes {
     static func words(_ name: String) -> [String] {
         var words: [String] = []
         for token in name.uppercased().split(whereSeparator: { !$0.isLetter && !$0.isNumber }) {
-            if let match = token.wholeMatch(of: /SRB([0-9])/) {
+            if let match = token.wholeMatch(of: compiled(/SRB([0-9])/)) {
                 words.append("SR_B\(match.1)")
             } else if let last = words.last, last == "SR" || last == "ST",
-                let match = token.wholeMatch(of: /B(?:AND)?([0-9]{1,2})/)
+                let match = token.wholeMatch(of: compiled(/B(?:AND)?([0-9]{1,2})/))
             {
                 words[words.count - 1] = "\(last)_B\(match.1)"
             } else {
@@ -72,7 +73,8 @@ struct BandCodes {
 
     /// The satellites that have a band of such a name; nil when it says nothing.
     private static func owners(_ words: [String]) -> Set<Satellite>? {
-        if words.contains(where: { $0.wholeMatch(of: /B0[0-9]|B8A|B12|SCL|QA[126]0|CLDPRB/) != nil }) {
+        if words.contains(where: { $0.wholeMatch(of: compiled(/B0[0-9]|B8A|B12|SCL|QA[126]0|CLDPRB/)) != nil }
+        ) {
             return [.sentinel2]
         }
         if words.contains("SR_B6") || words.contains("ST_B10") { return [.landsat8] }
@@ -87,8 +89,10 @@ struct BandCodes {
     /// The years in a name: `2005`, `20050715`.
     private static func years(_ name: String) -> [Int] {
         name.split(whereSeparator: { !$0.isLetter && !$0.isNumber }).compactMap { token in
-            token.wholeMatch(of: /((?:19|20)[0-9]{2})(?:(?:0[1-9]|1[0-2])[0-3][0-9](?:T[0-9]{6})?)?/)
-                .flatMap { Int($0.1) }
+            token.wholeMatch(
+                of: compiled(/((?:19|20)[0-9]{2})(?:(?:0[1-9]|1[0-2])[0-3][0-9](?:T[0-9]{6})?)?/)
+            )
+            .flatMap { Int($0.1) }
         }
     }
 }

@@ -23,7 +23,7 @@ struct BandFileName: Equatable {
     /// Tile and times as the name has them; nil for a name without. Files of one scene have the same.
     var stamp: String? {
         let marks = prefix.split(separator: "_").filter {
-            $0.wholeMatch(of: /T[0-9]{2}[A-Z]{3}|[0-9]{8}(T[0-9]{6})?/) != nil
+            $0.wholeMatch(of: compiled(/T[0-9]{2}[A-Z]{3}|[0-9]{8}(T[0-9]{6})?/)) != nil
         }
         return marks.isEmpty ? nil : marks.joined(separator: "_")
     }
@@ -33,7 +33,7 @@ struct BandFileName: Equatable {
     /// - Parameter satellite: which Landsat counts the bands, where the file's own name does not say it.
     init?(_ fileName: String, sensor: Scene.Sensor, satellite: Satellite? = nil) {
         var stem = Self.stem(fileName)
-        if let mark = stem.firstMatch(of: /(?: - Copy| copy)?(?: ?\([0-9]+\))?$/), !mark.0.isEmpty {
+        if let mark = stem.firstMatch(of: compiled(/(?: - Copy| copy)?(?: ?\([0-9]+\))?$/)), !mark.0.isEmpty {
             isCopy = true
             stem.removeSubrange(mark.range)
         }
@@ -49,7 +49,9 @@ struct BandFileName: Equatable {
             ["MSK", "MASK", "QA", "DETFOO", "QUALIT", "ST"].contains($0.uppercased())
         }
         guard !isMask else { return nil }
-        if let last = tokens.last, let match = last.wholeMatch(of: /([0-9]{2})m/), let metres = Int(match.1) {
+        if let last = tokens.last, let match = last.wholeMatch(of: compiled(/([0-9]{2})m/)),
+            let metres = Int(match.1)
+        {
             resolution = metres
             tokens.removeLast()
         }
@@ -75,7 +77,7 @@ struct BandFileName: Equatable {
 
     /// 20 for `R20m`; nil for other names.
     static func resolution(ofFolder name: some StringProtocol) -> Int? {
-        String(name).wholeMatch(of: /R([0-9]{2})m/).flatMap { Int($0.1) }
+        String(name).wholeMatch(of: compiled(/R([0-9]{2})m/)).flatMap { Int($0.1) }
     }
 
     private static func find(
@@ -98,7 +100,8 @@ struct BandFileName: Equatable {
 
     /// NASA's HLS counts Landsat's bands as Landsat does, and writes them as Sentinel-2's.
     private static func findHarmonised(in tokens: [String]) -> (String, Int)? {
-        guard let last = tokens.indices.last, let code = tokens[last].wholeMatch(of: /B0([1-7])/) else {
+        guard let last = tokens.indices.last, let code = tokens[last].wholeMatch(of: compiled(/B0([1-7])/))
+        else {
             return nil
         }
         return Satellite.landsat8.band("B\(code.1)").map { ($0, last) }

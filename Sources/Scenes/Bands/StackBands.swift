@@ -100,13 +100,13 @@ struct StackBands {
 
     /// A description without what Earth Engine's reducers add, where the result is still a reflectance.
     private static func unreduced(_ label: String) -> String {
-        let reducer = /_(?:median|mean|min|max|mode|first|last|mosaic|p[0-9]{1,2})$/
+        let reducer = compiled(/_(?:median|mean|min|max|mode|first|last|mosaic|p[0-9]{1,2})$/)
         return label.replacing(reducer.ignoresCase(), with: "")
     }
 
     /// The code that a description begins with: `SR_B4`, `B8_median`, `B4, central wavelength 665 nm`.
     private static func code(_ label: String) -> String? {
-        unreduced(label).uppercased().wholeMatch(of: /((?:SR_)?B[0-9]{1,2}A?)(?:[ ,(:].*)?/)
+        unreduced(label).uppercased().wholeMatch(of: compiled(/((?:SR_)?B[0-9]{1,2}A?)(?:[ ,(:].*)?/))
             .map { String($0.1) }
     }
 

@@ -24,7 +24,7 @@ enum HarmonizedItem {
     /// Sentinel-2's.
     func band(_ code: String) -> String? {
         guard self == .landsat else { return BandName.common(code, sensor: .sentinel2) }
-        let number = code.uppercased().wholeMatch(of: /B0?([1-7])/)
+        let number = code.uppercased().wholeMatch(of: compiled(/B0?([1-7])/))
         return number.map { "B\($0.1)" }.flatMap(Satellite.landsat8.band)
             ?? BandName.common(code, sensor: .plain)
     }

@@ -1,3 +1,4 @@
+import Mosaic
 import Raster
 
 /// What the numbers in a Landsat file are.
@@ -25,19 +26,20 @@ enum LandsatProduct {
         }
         for name in names {
             let upper = name.uppercased()
-            if upper.firstMatch(of: /(?:^|_)SR_?B(?:AND)?[0-9]/) != nil {
-                self = upper.firstMatch(of: /(?:^|_)SR_B[0-9]/) != nil ? .collection2 : .collection1
+            if upper.firstMatch(of: compiled(/(?:^|_)SR_?B(?:AND)?[0-9]/)) != nil {
+                self = upper.firstMatch(of: compiled(/(?:^|_)SR_B[0-9]/)) != nil ? .collection2 : .collection1
                 return
             }
-            if upper.firstMatch(of: /(?:^|_)L2S[PR](?:_|$)/) != nil {
+            if upper.firstMatch(of: compiled(/(?:^|_)L2S[PR](?:_|$)/)) != nil {
                 self = .collection2
                 return
             }
-            if upper.firstMatch(of: /^L[COTEM]0[0-9]_L1[A-Z]{1,2}_|^L[COTEM][0-9]{14}[A-Z]{3}[0-9]{2}/) != nil
+            if upper.firstMatch(
+                of: compiled(/^L[COTEM]0[0-9]_L1[A-Z]{1,2}_|^L[COTEM][0-9]{14}[A-Z]{3}[0-9]{2}/)) != nil
             {
                 // Reflectance of Collection 1 and before has the name of the level 1 scene it was made of.
-                let isOld = upper.firstMatch(of: /_01_(?:T[12]|RT)|^L[COTEM][0-9]{14}/) != nil
-                let isBand = upper.firstMatch(of: /_B[0-9]{1,2}(?:[_.]|$)/) != nil
+                let isOld = upper.firstMatch(of: compiled(/_01_(?:T[12]|RT)|^L[COTEM][0-9]{14}/)) != nil
+                let isBand = upper.firstMatch(of: compiled(/_B[0-9]{1,2}(?:[_.]|$)/)) != nil
                 let isReflectance = upper.split(whereSeparator: { "_.".contains($0) }).contains("SR")
                 self = !isOld || isBand ? .level1 : isReflectance ? .collection1 : .unknown
                 return

@@ -67,14 +67,17 @@ struct SafeProduct {
     static func archives(among names: [String], unpacked folders: [String]) -> [String] {
         let unpacked = Set(folders.map { $0.dropLast(".SAFE".count) })
         return names.filter { name in
-            guard let match = name.wholeMatch(of: /(S2[A-Z]_.*?)(?i:\.safe)?(?i:\.zip)/) else { return false }
+            guard let match = name.wholeMatch(of: compiled(/(S2[A-Z]_.*?)(?i:\.safe)?(?i:\.zip)/)) else {
+                return false
+            }
             return !unpacked.contains(match.1)
         }
     }
 
     /// Whether a file name is that of a product's own XML, in the new or the old naming.
     static func isProductXML(_ name: String) -> Bool {
-        name.wholeMatch(of: /MTD_MSI(L1C|L2A)\.xml|S2[A-Z]_[A-Z]{4}_MTD_SAF(L1C|L2A)_.*\.xml/) != nil
+        name.wholeMatch(of: compiled(/MTD_MSI(L1C|L2A)\.xml|S2[A-Z]_[A-Z]{4}_MTD_SAF(L1C|L2A)_.*\.xml/))
+            != nil
     }
 
     private static func holdsImages(_ folder: String, _ files: SceneFiles) throws -> Bool {
@@ -185,7 +188,8 @@ struct SafeProduct {
 
     private func esaName(_ image: String) -> String {
         let tokens = SourceAddress.name(of: image).split(whereSeparator: { "_.".contains($0) })
-        return tokens.last { $0.wholeMatch(of: /B[0-9]{2}|B8A|SCL/) != nil }.map { String($0) } ?? ""
+        return tokens.last { $0.wholeMatch(of: compiled(/B[0-9]{2}|B8A|SCL/)) != nil }.map { String($0) }
+            ?? ""
     }
 
     /// Where an image of the XML lies: relative to the product, or, in old products, by its name in
@@ -224,7 +228,9 @@ struct SafeProduct {
         // Not every server lists its folders in a way that GDAL understands.
         let usual = "MTD_TL.xml"
         guard
-            let xml = names.first(where: { $0.wholeMatch(of: /MTD_TL\.xml|S2.*_MTD_.*_TL_.*\.xml/) != nil })
+            let xml = names.first(where: {
+                $0.wholeMatch(of: compiled(/MTD_TL\.xml|S2.*_MTD_.*_TL_.*\.xml/)) != nil
+            })
                 ?? (files.status(SourceAddress.join(place, usual)) == nil ? nil : usual)
         else {
             warnings.append("the granule's own XML (MTD_TL.xml) is missing")

@@ -45,13 +45,15 @@ enum Satellite: String, CaseIterable {
         for token in name.lowercased().split(whereSeparator: { !$0.isLetter && !$0.isNumber }) {
             let word = ["sentinel", "landsat"].contains(last) ? last + token : String(token)
             last = String(token)
-            if word.wholeMatch(of: /s2[a-d]|sentinel2[a-d]?|t[0-9]{2}[a-z]{3}/) != nil {
+            if word.wholeMatch(of: compiled(/s2[a-d]|sentinel2[a-d]?|t[0-9]{2}[a-z]{3}/)) != nil {
                 found.insert(.sentinel2)
-            } else if word.wholeMatch(of: /l[cot]0[89]|l[cot][89][0-9]{13}[a-z]{3}[0-9]{2}|landsat[89]/)
+            } else if word.wholeMatch(
+                of: compiled(/l[cot]0[89]|l[cot][89][0-9]{13}[a-z]{3}[0-9]{2}|landsat[89]/))
                 != nil
             {
                 found.insert(.landsat8)
-            } else if word.wholeMatch(of: /l[et]0[457]|l[et][457][0-9]{13}[a-z]{3}[0-9]{2}|landsat[457]/)
+            } else if word.wholeMatch(
+                of: compiled(/l[et]0[457]|l[et][457][0-9]{13}[a-z]{3}[0-9]{2}|landsat[457]/))
                 != nil
             {
                 found.insert(.landsat7)
@@ -65,7 +67,7 @@ enum Satellite: String, CaseIterable {
 
     /// The satellite of the product of reflectance whose name one of these is; nil when none is.
     static func ofProduct(_ names: [String]) -> Satellite? {
-        names.first { $0.firstMatch(of: /^(?:S2[A-D]_MSIL(?:1C|2A)|L[CET]0[4-9]_L2S[PR])_/) != nil }
+        names.first { $0.firstMatch(of: compiled(/^(?:S2[A-D]_MSIL(?:1C|2A)|L[CET]0[4-9]_L2S[PR])_/)) != nil }
             .flatMap { named(in: $0).first }
     }
 
