@@ -29,7 +29,7 @@ let package = Package(
         .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
         .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
         .target(name: "CKernels", cSettings: [.unsafeFlags(["-O3", "-ffp-contract=off"])]),
-        .target(name: "Mosaic"),
+        .target(name: "Mosaic", dependencies: ["CKernels"]),
         .target(name: "Threads"),
         .target(name: "Cluster", swiftSettings: optimized),
         .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: optimized),
@@ -49,7 +49,7 @@ let package = Package(
             name: "Wire",
             dependencies: ["Cluster", .product(name: "SwiftProtobuf", package: "swift-protobuf")],
             exclude: ["Protos"]),
-        .target(name: "Scenes", dependencies: ["Mosaic", "Raster", "Cipher"]),
+        .target(name: "Scenes", dependencies: ["Mosaic", "Raster", "Cipher", "Threads"]),
         .target(
             name: "Sample", dependencies: ["Mosaic", "Raster", "Scenes", "CGDAL"], swiftSettings: optimized),
         .target(name: "Engine", dependencies: ["Mosaic", "Raster", "Blobs", "Scenes", "Threads"]),

@@ -1,119 +1,191 @@
-// Selections that look at the values of all scenes at a pixel together.
-#include "pixels.h"
-
+// Reducers that look at the values of all scenes at a pixel together. They take sixteen pixels at a time, one cache
+// line of each plane, and leave out the planes without a value there: clouds are larger than that.
 #include <math.h>
 #include <string.h>
 
 #include "dispatch.h"
+#include "reducers.h"
 
-#define LANES 16
-typedef float f32x16 __attribute__((ext_vector_type(LANES)));
+enum { LANES = 16 };
+typedef float floats __attribute__((ext_vector_type(LANES), aligned(4)));
+typedef int32_t keys __attribute__((ext_vector_type(LANES), aligned(4), may_alias));
+typedef int16_t digits __attribute__((ext_vector_type(LANES), aligned(4), may_alias));
+typedef uint16_t counts __attribute__((ext_vector_type(LANES)));
 
-// Sorts each of sixteen pixels over the planes with an odd-even transposition network, NaN last as +infinity, and
-// counts its values.
-ARB_BODY void sort_lanes(const float *const *planes, size_t count, size_t base, size_t lanes, int *valid, float *s) {
-  memset(valid, 0, LANES * sizeof *valid);
-  for (size_t p = 0; p < count; p++)
-    for (size_t l = 0; l < LANES; l++) {
-      float v = l < lanes ? planes[p][base + l] : NAN;
-      int ok = v == v;
-      valid[l] += ok;
-      s[p * LANES + l] = ok ? v : INFINITY;
-    }
-  for (size_t round = 0; round < count; round++)
-    for (size_t p = round & 1; p + 1 < count; p += 2) {
-      float *a = s + p * LANES, *b = a + LANES;
-      for (size_t l = 0; l < LANES; l++) {
-        float x = a[l], y = b[l];
-        a[l] = x < y ? x : y;
-        b[l] = x < y ? y : x;
-      }
-    }
+// Loads sixteen pixels, or the last few and NaN. No processor foresees hundreds of planes that are read in turn.
+ARB_BODY void load(floats *values, const float *plane, size_t base, size_t n) {
+  if (n - base >= LANES) {
+    __builtin_prefetch(plane + base + 2 * LANES, 0, 2);
+    memcpy(values, plane + base, sizeof *values);
+  } else {
+    *values = NAN;
+    memcpy(values, plane + base, (n - base) * sizeof *plane);
+  }
 }
 
-ARB_BODY void arb_median_body(const float *const *planes, size_t count, float *out, uint16_t *used, size_t n, float *s) {
-  for (size_t base = 0; base < n; base += LANES) {
-    size_t lanes = n - base < LANES ? n - base : LANES;
-    int valid[LANES];
-    sort_lanes(planes, count, base, lanes, valid, s);
-    for (size_t l = 0; l < lanes; l++) {
-      int k = valid[l];
-      used[base + l] = (uint16_t)k;
-      if (k == 0) {
-        out[base + l] = NAN;
-        continue;
-      }
-      float low = s[(size_t)((k - 1) / 2) * LANES + l], high = s[(size_t)(k / 2) * LANES + l];
-      out[base + l] = k & 1 ? low : (low + high) * 0.5f;
+// The bits of floats as whole numbers of the same order, and back. No two of them are equal and differ in a bit, as -0
+// and 0 do, so a result does not depend on the order of the planes.
+#define ORDERED(BITS) ((BITS) ^ (((BITS) >> 31) & INT32_MAX))
+
+// The values of sixteen pixels: a row of keys for each plane that has any, and NaN above all others.
+struct series {
+  keys valid;
+  keys *rows;
+  digits *work;
+  size_t count;
+};
+
+// So many rows are sorted, in count^2 / 2 steps. Among more, a value is found in 32 steps a row.
+enum { FEW = 14 };
+
+ARB_BODY void gather(struct series *s, const float *const *planes, size_t count, size_t base, size_t n, void *scratch) {
+  keys valid = 0, *rows = (keys *)scratch;
+  size_t kept = 0;
+  for (size_t p = 0; p < count; p++) {
+    floats values;
+    load(&values, planes[p], base, n);
+    keys has = values == values;
+    rows[kept] = ORDERED((keys)values);
+    valid -= has;
+    kept += (size_t)(__builtin_reduce_min(has) < 0);
+  }
+  *s = (struct series){.valid = valid, .rows = rows, .work = (digits *)(rows + count), .count = kept};
+  for (size_t p = 1; p < kept && kept <= FEW; p++) {
+    keys carried = rows[p];
+    for (size_t q = 0; q < p; q++) {
+      keys row = rows[q];
+      rows[q] = __builtin_elementwise_min(row, carried);
+      carried = __builtin_elementwise_max(row, carried);
     }
+    rows[p] = carried;
+  }
+}
+
+// Of each lane the highest number that has at most `rank` digits below it, bit by bit.
+ARB_BODY void find_digit(const digits *work, size_t count, const keys *rank, keys *found) {
+  const counts most = __builtin_convertvector(*rank, counts);
+  digits best = INT16_MIN;
+  for (int bit = 15; bit >= 0; bit--) {
+    digits trial = best ^ (int16_t)(1 << bit);
+    counts below = 0;
+#pragma clang loop unroll_count(8)
+    for (size_t p = 0; p < count; p++) below -= (counts)(work[p] < trial);
+    best = below <= most ? trial : best;
+  }
+  *found = __builtin_convertvector(best, keys);
+}
+
+// The key of each pixel at a place in ascending order; anything for a pixel with fewer values. It is found by counting,
+// first its upper 16 bits and then the lower, so the time is in proportion to the rows.
+ARB_BODY void select_key(const struct series *s, const keys *rank, keys *key) {
+  if (s->count <= FEW) {
+    *key = INT32_MAX;
+    for (size_t p = 0; p < s->count; p++) *key = *rank == (int32_t)p ? s->rows[p] : *key;
+    return;
+  }
+  keys upper, lower;
+  for (size_t p = 0; p < s->count; p++) s->work[p] = __builtin_convertvector(s->rows[p] >> 16, digits);
+  find_digit(s->work, s->count, rank, &upper);
+  const keys least = upper * 65536, middle = least + 32768, most = least + 65535;
+  for (size_t p = 0; p < s->count; p++) {
+    keys near = __builtin_elementwise_min(__builtin_elementwise_max(s->rows[p], least), most);
+    s->work[p] = __builtin_convertvector(near - middle, digits);
+  }
+  find_digit(s->work, s->count, rank, &lower);
+  *key = middle + lower;
+}
+
+// The key one place after `key`, which is the one at `rank`.
+ARB_BODY void next_key(const struct series *s, const keys *rank, const keys *key, keys *next) {
+  keys higher = 0, least = INT32_MAX;
+  for (size_t p = 0; p < s->count; p++) {
+    keys is_higher = s->rows[p] > *key;
+    higher -= is_higher;
+    least = __builtin_elementwise_min(least, is_higher ? s->rows[p] : INT32_MAX);
+  }
+  *next = (int32_t)s->count - higher > *rank + 1 ? *key : least;
+}
+
+ARB_BODY void store(const struct series *s, const floats *values, float *out, size_t base, size_t n) {
+  floats known = s->valid > 0 ? *values : NAN;
+  memcpy(out + base, &known, (n - base < LANES ? n - base : LANES) * sizeof *out);
+}
+
+ARB_BODY void arb_median_body(const float *const *planes, size_t count, float *out, size_t n, void *scratch) {
+  for (size_t base = 0; base < n; base += LANES) {
+    struct series s;
+    gather(&s, planes, count, base, n, scratch);
+    keys rank = (s.valid - 1) / 2, key, next;
+    select_key(&s, &rank, &key);
+    next_key(&s, &rank, &key, &next);
+    floats low = (floats)ORDERED(key), middle = (s.valid & 1) == 1 ? low : (low + (floats)ORDERED(next)) * 0.5f;
+    store(&s, &middle, out, base, n);
   }
 }
 ARB_KERNEL(void, arb_median,
-      (const float *const *planes, size_t count, float *out, uint16_t *used, size_t n, float *scratch),
-      (planes, count, out, used, n, scratch))
+      (const float *const *planes, size_t count, float *out, size_t n, void *scratch),
+      (planes, count, out, n, scratch))
 
-ARB_BODY void arb_quartile_body(const float *const *planes, size_t count, float *out, uint16_t *used, size_t n,
-                                float *s) {
+ARB_BODY void arb_quartile_body(const float *const *planes, size_t count, float *out, size_t n, void *scratch) {
   for (size_t base = 0; base < n; base += LANES) {
-    size_t lanes = n - base < LANES ? n - base : LANES;
-    int valid[LANES];
-    sort_lanes(planes, count, base, lanes, valid, s);
-    for (size_t l = 0; l < lanes; l++) {
-      int k = valid[l];
-      used[base + l] = (uint16_t)k;
-      out[base + l] = k == 0 ? NAN : s[(size_t)(k / 4) * LANES + l];
-    }
+    struct series s;
+    gather(&s, planes, count, base, n, scratch);
+    keys rank = s.valid / 4, key;
+    select_key(&s, &rank, &key);
+    floats value = (floats)ORDERED(key);
+    store(&s, &value, out, base, n);
   }
 }
 ARB_KERNEL(void, arb_quartile,
-      (const float *const *planes, size_t count, float *out, uint16_t *used, size_t n, float *scratch),
-      (planes, count, out, used, n, scratch))
+      (const float *const *planes, size_t count, float *out, size_t n, void *scratch),
+      (planes, count, out, n, scratch))
 
 // Added and taken away again, it leaves the nearest whole number of 0 ... 2^22; larger ones stay about as they are.
 #define WHOLE 12582912.0f
 
 // Distances are whole numbers, so their sums are exact below 2^24, and equal ones are equal whatever the order of scenes.
 ARB_BODY void arb_medoid_body(const float *const *planes, const float *const *bands, size_t count, size_t depth,
-                              float *out, uint16_t *chosen, size_t n, float *scratch) {
-  f32x16 *sums = (f32x16 *)scratch, *samples = sums + count;
+                              float steps, float *out, uint16_t *chosen, size_t n, void *scratch) {
+  floats *sums = (floats *)scratch, *samples = sums + count;
+  uint32_t *numbers = (uint32_t *)(samples + count * depth);
   for (size_t base = 0; base < n; base += LANES) {
-    size_t lanes = n - base < LANES ? n - base : LANES;
+    size_t kept = 0;
     for (size_t p = 0; p < count; p++) {
-      sums[p] = 0.0f;
-      float *own = (float *)(samples + p * depth);
-      for (size_t l = 0; l < LANES; l++) {
-        int ok = l < lanes && planes[p][base + l] == planes[p][base + l];
-        for (size_t b = 0; b < depth; b++) own[b * LANES + l] = ok ? bands[p * depth + b][base + l] : NAN;
+      floats values, band;
+      load(&values, planes[p], base, n);
+      keys has = values == values;
+      if (!__builtin_reduce_or(has)) continue;
+      for (size_t b = 0; b < depth; b++) {
+        load(&band, bands[p * depth + b], base, n);
+        samples[kept * depth + b] = has ? __builtin_elementwise_roundeven(band * steps) : NAN;
       }
+      sums[kept] = 0.0f;
+      numbers[kept++] = (uint32_t)p;
     }
-    for (size_t p = 0; p < count; p++)
-      for (size_t q = p + 1; q < count; q++) {
-        f32x16 square = 0.0f;
+    for (size_t p = 0; p < kept; p++)
+      for (size_t q = p + 1; q < kept; q++) {
+        floats square = 0.0f;
         for (size_t b = 0; b < depth; b++) {
-          f32x16 gap = samples[p * depth + b] - samples[q * depth + b];
+          floats gap = samples[p * depth + b] - samples[q * depth + b];
           square += gap * gap;
         }
-        f32x16 distance = (__builtin_elementwise_sqrt(square) + WHOLE) - WHOLE;
-        distance = distance == distance ? distance : (f32x16)0.0f;
+        floats distance = (__builtin_elementwise_sqrt(square) + WHOLE) - WHOLE;
+        distance = distance == distance ? distance : 0.0f;
         sums[p] += distance;
         sums[q] += distance;
       }
-    for (size_t l = 0; l < lanes; l++) {
-      float least = INFINITY;
-      size_t best = count;
-      for (size_t p = 0; p < count; p++) {
-        float v = planes[p][base + l], sum = ((const float *)(sums + p))[l];
-        if (v == v && (best == count || sum < least)) {
-          least = sum;
-          best = p;
-        }
+    for (size_t l = 0; l < LANES && base + l < n; l++) {
+      size_t best = kept;
+      for (size_t p = 0; p < kept; p++) {
+        float value = planes[numbers[p]][base + l];
+        if (value == value && (best == kept || sums[p][l] < sums[best][l])) best = p;
       }
-      out[base + l] = best < count ? planes[best][base + l] : NAN;
-      chosen[base + l] = (uint16_t)(best < count ? best + 1 : 0);
+      out[base + l] = best < kept ? planes[numbers[best]][base + l] : NAN;
+      chosen[base + l] = (uint16_t)(best < kept ? numbers[best] + 1 : 0);
     }
   }
 }
 ARB_KERNEL(void, arb_medoid,
-      (const float *const *planes, const float *const *bands, size_t count, size_t depth, float *out, uint16_t *chosen,
-       size_t n, float *scratch),
-      (planes, bands, count, depth, out, chosen, n, scratch))
+      (const float *const *planes, const float *const *bands, size_t count, size_t depth, float steps, float *out,
+       uint16_t *chosen, size_t n, void *scratch),
+      (planes, bands, count, depth, steps, out, chosen, n, scratch))

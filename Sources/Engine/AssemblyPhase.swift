@@ -5,6 +5,8 @@ import Synchronization
 
 /// The second phase of a job: blobs become COGs and PNGs. Blocks are copied as they are; PNG strips are
 /// compressed by all threads and written in order.
+///
+/// The outputs of a series are written in rounds, so that open files and buffers do not grow with the dates.
 final class AssemblyPhase: Sendable {
     private let stop: @Sendable () -> Bool
     private let written = Atomic<Int>(0)
@@ -15,10 +17,15 @@ final class AssemblyPhase: Sendable {
 
     private struct State {
         var drafts: [Draft] = []
-        /// Drafts whose COG is begun.
+        /// The drafts of the round at hand, with their files.
+        var round: [(draft: Draft, files: DraftFiles)] = []
+        /// Drafts before this one are in the round or through.
+        var opened = 0
+        /// Those of the round whose COG is begun.
         var begun = 0
         /// By the name of their output.
         var cogs: [String: WrittenFile] = [:]
+        var pngs: [String: WrittenFile] = [:]
         /// Of the clip, where a mosaic has parts without a task.
         var clip: ClippedPixels?
         /// Of a job that makes tables; then there are no drafts.
@@ -34,8 +41,10 @@ final class AssemblyPhase: Sendable {
         /// The index's number in the part.
         let number: Int
         let totals: (counts: ReasonCounts, statistics: PixelStatistics)
-        /// nil where a period has no valid pixel.
-        let files: DraftFiles?
+
+        /// Among the mosaics of many periods an empty one would pass for data; the only one of a job says by
+        /// its pixels that there is nothing.
+        var isLeftOut: Bool { part.job.plan.periods != nil && totals.counts[.valid] == 0 }
 
         /// The index's own name, whatever the period.
         var band: SpectralIndex { part.job.plan.indices[number] }
@@ -46,7 +55,11 @@ final class AssemblyPhase: Sendable {
         let png: HashedOutput?
         let spool: SpoolFile
         let strips: StripWriter?
+        let blobs: TaskBlobs.Files
     }
+
+    /// Files that a round keeps open, unless a few mosaics need more.
+    private static let maxOpen = 400
 
     /// - Parameter stop: asked often; true ends the phase with `JobCancelled`.
     init(stop: @escaping @Sendable () -> Bool) { self.stop = stop }
@@ -56,7 +69,7 @@ final class AssemblyPhase: Sendable {
         (written.load(ordering: .relaxed), expected.load(ordering: .relaxed))
     }
 
-    /// Begins the files of a part's indices in `folder`, unpublished.
+    /// Takes a part's indices, and begins their files in `folder`, unpublished, if the first round has room.
     ///
     /// - Throws: a sentence when the disk has no room for them.
     func add(_ part: RenderedPart, into folder: OutputFolder) throws {
@@ -68,14 +81,31 @@ final class AssemblyPhase: Sendable {
         let rest = try pixelsWithoutTask(in: part.blobs)
         for (number, index) in part.job.plan.outputs.enumerated() {
             let totals = part.blobs.totals(of: number, rest: rest)
-            // Among the mosaics of many periods an empty one would pass for data; the only one of a job says
-            // by its pixels that there is nothing.
-            let isLeftOut = part.job.plan.periods != nil && totals.counts[.valid] == 0
-            let draft = Draft(
-                index: index, part: part, number: number, totals: totals,
-                files: isLeftOut ? nil : try files(of: index, number, part, folder))
-            state.withLock { $0.drafts.append(draft) }
+            state.withLock {
+                $0.drafts.append(Draft(index: index, part: part, number: number, totals: totals))
+            }
         }
+        try fillRound(in: folder)
+    }
+
+    /// Begins the files of the drafts that wait, as far as the round has room.
+    private func fillRound(in folder: OutputFolder) throws {
+        while let draft = state.withLock({ Self.next(&$0) }) {
+            guard !draft.isLeftOut else { continue }
+            let files = try files(of: draft.index, draft.number, draft.part, folder)
+            state.withLock { $0.round.append((draft, files)) }
+        }
+    }
+
+    private static func next(_ state: inout State) -> Draft? {
+        guard state.opened < state.drafts.count else { return nil }
+        let draft = state.drafts[state.opened]
+        let open = state.round.reduce(0) { $0 + 3 + $1.draft.part.results.count }
+        // Each thread needs a COG to write, also where mosaics are large.
+        let hasRoom = open + 3 + draft.part.results.count <= maxOpen || state.round.count < 8
+        guard hasRoom || state.round.last?.draft.part.blobs === draft.part.blobs else { return nil }
+        state.opened += 1
+        return draft
     }
 
     /// Begins the tables of a job that has fields; does nothing for another one.
@@ -101,6 +131,7 @@ final class AssemblyPhase: Sendable {
     private func files(
         of index: SpectralIndex, _ number: Int, _ part: RenderedPart, _ folder: OutputFolder
     ) throws -> DraftFiles {
+        let blobs = try part.blobs.opened()
         let cog = try folder.stream("\(index.name).tif")
         let png = try part.job.request.png ? folder.stream("\(index.name).png") : nil
         let strips = try png.map { png in
@@ -108,7 +139,8 @@ final class AssemblyPhase: Sendable {
                 blobs: part.blobs, index: number, file: png.writer,
                 palette: index.isTrueColour ? nil : index.colormap.palette)
         }
-        return DraftFiles(cog: cog, png: png, spool: try SpoolFile(in: folder.path), strips: strips)
+        return DraftFiles(
+            cog: cog, png: png, spool: try SpoolFile(in: folder.path), strips: strips, blobs: blobs)
     }
 
     /// Bytes that the outputs take at most: the blocks and, uncompressed, the palette planes.
@@ -131,9 +163,8 @@ final class AssemblyPhase: Sendable {
 
     /// Writes COGs until none is left.
     private func writeCogs() {
-        while let draft = takeCog() {
+        while let (draft, files) = takeCog() {
             do {
-                guard let files = draft.files else { continue }
                 let cog = try writeCog(draft, files)
                 state.withLock { $0.cogs[draft.index.name] = cog }
             } catch {
@@ -157,29 +188,46 @@ final class AssemblyPhase: Sendable {
     /// Whether the phase ended before its time.
     var hasFailed: Bool { state.withLock { $0.failed != nil } }
 
-    private func takeCog() -> Draft? {
+    private func takeCog() -> (draft: Draft, files: DraftFiles)? {
         state.withLock { state in
-            guard state.failed == nil, state.begun < state.drafts.count else { return nil }
+            guard state.failed == nil, state.begun < state.round.count else { return nil }
             defer { state.begun += 1 }
-            return state.drafts[state.begun]
+            return state.round[state.begun]
         }
     }
 
     /// Writes what is left on `threads` threads.
     ///
     /// - Throws: a sentence when the disk is full or a blob is gone; `JobCancelled`.
-    func finish(threads: Int) throws -> [IndexProduct] {
+    func finish(in folder: OutputFolder, threads: Int) throws -> [IndexProduct] {
         if let tables = state.withLock({ $0.tables }) {
             return try tables.finish(threads: threads, goOn: goOn)
         }
-        let drafts = state.withLock { $0.drafts }
+        repeat {
+            try fillRound(in: folder)
+            try finishRound(threads: threads)
+        } while state.withLock({ $0.opened < $0.drafts.count })
+        return state.withLock { state in
+            state.drafts.map { draft in
+                let cog = state.cogs[draft.index.name]
+                precondition((cog == nil) == draft.isLeftOut, "\(draft.index.name) has no COG")
+                return IndexProduct(
+                    index: draft.index, band: draft.band.name, period: draft.part.job.plan.period,
+                    scenes: draft.part.job.plan.scenes, counts: draft.totals.counts,
+                    statistics: draft.totals.statistics, cog: cog, png: state.pngs[draft.index.name])
+            }
+        }
+    }
+
+    private func finishRound(threads: Int) throws {
+        let round = state.withLock { $0.round }
         // A COG is one thread's work, so all of them come first; whoever finds none left makes strips.
         try Workers.run(max(1, threads)) { [self] _ in
             writeCogs()
             do {
-                for draft in drafts {
+                for (_, files) in round {
                     try goOn()
-                    try draft.files?.strips?.work { [self] in try advance($0) }
+                    try files.strips?.work { [self] in try advance($0) }
                 }
             } catch {
                 give(up: error)
@@ -187,14 +235,11 @@ final class AssemblyPhase: Sendable {
         }
         waitForCogs()
         try goOn()
-        return try drafts.map { draft in
-            let cog = state.withLock { $0.cogs[draft.index.name] }
-            precondition((cog == nil) == (draft.files == nil), "\(draft.index.name) has no COG")
-            return IndexProduct(
-                index: draft.index, band: draft.band.name, period: draft.part.job.plan.period,
-                scenes: draft.part.job.plan.scenes, counts: draft.totals.counts,
-                statistics: draft.totals.statistics, cog: cog, png: try draft.files?.png?.seal())
+        for (draft, files) in round {
+            let png = try files.png?.seal()
+            state.withLock { $0.pngs[draft.index.name] = png }
         }
+        state.withLock { ($0.round, $0.begun) = ([], 0) }
     }
 
     /// - Throws: `JobCancelled` when the job is to stop; what went wrong on another thread.

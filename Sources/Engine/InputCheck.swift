@@ -42,11 +42,11 @@ public struct InputCheck: Sendable {
 
     /// Addresses of the bands and classifications that the plan reads, each once, in plan order.
     private static func files(of plan: MosaicPlan) -> [String] {
-        var files: [String] = []
+        var (files, known) = ([String](), Set<String>())
         for scene in plan.scenes {
             let bands =
                 plan.usedBands.compactMap { scene.bands[$0] } + (scene.classification.map { [$0] } ?? [])
-            for file in bands.flatMap(\.files) where !files.contains(file.address) {
+            for file in bands.flatMap(\.files) where known.insert(file.address).inserted {
                 files.append(file.address)
             }
         }

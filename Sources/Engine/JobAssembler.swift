@@ -64,7 +64,7 @@ public final class JobAssembler: Sendable {
         let results = try results(givenUp) { key in holes.withLock { $0.append(key) } }
         let assembly = AssemblyPhase(stop: stop)
         phase.withLock { $0 = assembly }
-        let parts = try RenderedPart.all(of: job, results, in: store)
+        let parts = RenderedPart.all(of: job, results, in: store)
         try assembly.beginTables(of: job.plan, in: folder)
         for part in parts { try assembly.add(part, into: folder) }
         let made = try outputs.make(parts, by: assembly, into: folder, threads: threads)

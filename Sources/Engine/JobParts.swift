@@ -35,17 +35,6 @@ extension RenderPlan {
 }
 
 extension MosaicPlan {
-    /// Addresses of the files that hold these bands of any scene.
-    fileprivate func files(of bands: some Sequence<String>) -> Set<String> {
-        Set(scenes.flatMap { scene in bands.flatMap { scene.bands[$0]?.files ?? [] } }.map(\.address))
-    }
-
-    /// Addresses of all files that the tasks read.
-    var files: Set<String> {
-        let masks = rules.mask == .none ? [] : scenes.compactMap(\.classification?.file.address)
-        return files(of: usedBands).union(masks)
-    }
-
     /// Bytes of the scenes' classifications when decoded; 0 when the job masks nothing.
     fileprivate var classificationBytes: Int {
         guard rules.mask != .none else { return 0 }
@@ -53,7 +42,7 @@ extension MosaicPlan {
     }
 }
 
-/// One mosaic of a part of a job whose tasks are done, with their blobs open.
+/// One mosaic of a part of a job whose tasks are done.
 struct RenderedPart: Sendable {
     let job: RenderPlan
     /// The number that the first task has in the whole part.
@@ -65,16 +54,13 @@ struct RenderedPart: Sendable {
     /// The mosaics of a part: one for each period, or one.
     ///
     /// - Parameter results: of all its tasks.
-    /// - Throws: a sentence when a blob is gone or too many files are open.
-    static func all(of part: RenderPlan, _ results: [StoredTask], in store: BlobStore) throws
-        -> [RenderedPart]
-    {
-        try (0..<part.plan.mosaicCount).map { number in
+    static func all(of part: RenderPlan, _ results: [StoredTask], in store: BlobStore) -> [RenderedPart] {
+        (0..<part.plan.mosaicCount).map { number in
             let (job, first) = part.mosaic(number)
             let own = Array(results[first..<first + job.plan.tasks.count])
             return RenderedPart(
                 job: job, firstTask: first, results: own,
-                blobs: try TaskBlobs(plan: job.plan, results: own, store: store))
+                blobs: TaskBlobs(plan: job.plan, results: own, store: store))
         }
     }
 }

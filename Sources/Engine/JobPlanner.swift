@@ -84,14 +84,19 @@ public struct JobPlanner {
 
     /// Makes the plan. Reads headers and a coarse sample of the scenes, no more.
     ///
-    /// - Parameter checkRadiometry: compare metadata with pixels (Radiometry.md, Guard).
+    /// - Parameters:
+    ///   - checkRadiometry: compare metadata with pixels (Radiometry.md, Guard).
+    ///   - work: how many scenes are looked at side by side, and who is told.
     /// - Returns: the plan, and the ways to its files.
     /// - Throws: a sentence about the request, a scene or the area.
-    public func planned(checkRadiometry: Bool = true) throws -> (plan: MosaicPlan, sources: PlanSources) {
+    public func planned(
+        checkRadiometry: Bool = true, work: PlanningWork = PlanningWork(threads: MachineSize.cores)
+    ) throws -> (plan: MosaicPlan, sources: PlanSources) {
         try CoordinateSystem.checkRegister()
         let wanted = try wantedCRS()
         let bands = try request.neededBands()
-        let resolver = SceneResolver(request: request, needed: bands, owners: owners, found: found)
+        let resolver = SceneResolver(
+            request: request, needed: bands, owners: owners, found: found, work: work)
         let found = try resolver.resolve(checkingRadiometry: checkRadiometry)
         for scene in found { try check(scene, has: bands) }
         var scenes = try request.select.order(found).map { found[$0] }
@@ -99,11 +104,11 @@ public struct JobPlanner {
         let request = fields?.request ?? request
         let area = try JobArea(request, scenes, bands, clip: owners.clip(of: request))
         let crs = try wanted ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
-        if request.select.composite.countsPasses {
+        if request.select.reducer.countsPasses {
             scenes = Overpasses(scenes).order(scenes, in: crs).map { scenes[$0] }
         }
         try CoordinateSystem.checkOutputs(in: crs)
-        var placements = try scenes.map { try ScenePlacement.placement(of: $0, bands, in: crs) }
+        var placements = try ScenePlacement.placements(of: scenes, bands, in: crs)
         try ScenePlacement.checkSeam(of: crs, area.degrees, scenes, bands)
         if try CoordinateSystem(crs).isGeographic {
             try ScenePlacement.turn(&placements, &scenes, to: area.degrees?.bounds(in: crs), in: crs)
@@ -123,7 +128,7 @@ public struct JobPlanner {
             periods: try request.each.map {
                 try MosaicPeriod.all(of: scenes, each: $0, indices: indices.count)
             }, fields: try fields?.outlines(on: grid))
-        return (plan, sources)
+        return (plan.fittedToDepth, sources)
     }
 
     /// The indices with the ranges of their colours: those that the request leaves open come from a sample

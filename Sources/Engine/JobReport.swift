@@ -16,6 +16,8 @@ public struct RenderProgress: Sendable, Hashable {
     public var pixelsDone = 0
     /// Compressed bytes read from sources.
     public var bytesRead = 0
+    /// How often a source file was opened for its pixels.
+    var filesOpened = 0
     /// Output bytes written, and how many there will be about; only while assembling.
     public var bytesWritten = 0
     public var bytesExpected = 0
@@ -31,6 +33,7 @@ public struct RenderProgress: Sendable, Hashable {
         sum.pixelsTotal += part.pixelsTotal
         sum.pixelsDone += part.pixelsDone
         sum.bytesRead += part.bytesRead
+        sum.filesOpened += part.filesOpened
     }
 }
 

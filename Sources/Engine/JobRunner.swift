@@ -78,7 +78,10 @@ public final class JobRunner: Sendable {
             renders.contains { $0.reads(file, in: window) }
         }
         try assembly.beginTables(of: job.plan, in: folder)
-        let parts = try render(renders, cache, threads: threads, assembly, folder)
+        let seriesBytes = need.seriesBytes(within: limits, threads: threads)
+        let parts = try render(renders, assembly, folder) {
+            try $0.run(threads: threads, cache: cache, seriesBytes: seriesBytes)
+        }
         let rendered = ContinuousClock.now
         phases.withLock { $0?.isRendered = true }
         let made = try outputs.make(parts, by: assembly, into: folder, threads: threads)
@@ -92,15 +95,13 @@ public final class JobRunner: Sendable {
 
     /// Renders pass after pass; meanwhile the COGs of the parts that are done are written.
     private func render(
-        _ renders: [RenderPhase], _ cache: BlockCache, threads: Int, _ assembly: AssemblyPhase,
-        _ folder: OutputFolder
+        _ renders: [RenderPhase], _ assembly: AssemblyPhase, _ folder: OutputFolder,
+        by run: (RenderPhase) throws -> [[StoredTask]]
     ) throws -> [RenderedPart] {
         do {
             return try renders.flatMap { render in
-                let results = try render.run(threads: threads, cache: cache)
-                let parts = try zip(render.parts, results).flatMap {
-                    try RenderedPart.all(of: $0, $1, in: store)
-                }
+                let results = try run(render)
+                let parts = zip(render.parts, results).flatMap { RenderedPart.all(of: $0, $1, in: store) }
                 for part in parts { try assembly.add(part, into: folder) }
                 if render !== renders.last { assembly.beginCogs() }
                 return parts
@@ -114,10 +115,8 @@ public final class JobRunner: Sendable {
         _ output: String, _ parts: [RenderedPart], _ made: Outputs.Made
     ) -> JobSummary {
         let progress = progress
-        var failures: [String] = []
-        for failure in parts.flatMap(\.results).flatMap(\.failures) where !failures.contains(failure) {
-            failures.append(failure)
-        }
+        var known: Set<String> = []
+        let failures = parts.flatMap(\.results).flatMap(\.failures).filter { known.insert($0).inserted }
         return JobSummary(
             state: failures.isEmpty ? .done : .partial, output: output,
             files: made.files.map(\.name), columns: job.plan.grid.columns,

@@ -5,6 +5,10 @@ import Raster
 public struct MemoryNeed: Sendable {
     /// Bytes that a worker holds besides the shared cache.
     public let worker: Int
+    /// Bytes beyond these with which the deepest task decodes no band twice; 0 without long series.
+    let series: Int
+    /// Source blocks that a thread has at work while it takes a scene for all blocks of a deep task.
+    private let scene: Int
     /// Bytes of servers' files that are fetched before they are read.
     private let ahead: Int
     /// What asks for less of it.
@@ -24,16 +28,19 @@ public struct MemoryNeed: Sendable {
     public init(_ plan: MosaicPlan, png: Bool) {
         let block = MosaicPlan.blockEdge * MosaicPlan.blockEdge
         let task = plan.taskEdge * plan.taskEdge
-        let choices = plan.choices
+        let sweeps = SweepPlanner(plan)
         // A pixel of true colour takes hardly more than one float in a blob, but three at work.
-        let indices = max(plan.indices.count, choices.planeCount)
-        let scenes = plan.tasks.map(\.scenes.count).max() ?? 1
-        let stack = plan.stackedPlanes(of: scenes) * block * 4 * choices.all.count
+        let indices = max(plan.indices.count, plan.choices.planeCount)
+        let stack = sweeps.leastBytes(scenes: plan.tasks.map(\.scenes.count).max() ?? 1)
         let perBlock = block * (4 * plan.usedBands.count + 32 + 20 * indices) + stack
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
         let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * MosaicPlan.blockEdge)
         let strip = png && plan.fields == nil ? plan.grid.columns * MosaicPlan.blockEdge * 2 + (8 << 20) : 0
         worker = max(perBlock + perTask, strip) + (8 << 20)
+        let deep = plan.reducer.pick == .first ? [] : plan.tasks.filter { SweepPlanner.isDeep($0.scenes) }
+        series = deep.map { sweeps.wantedBytes(of: plan.blocks(of: $0), scenes: $0.scenes) }.max() ?? 0
+        // Four blocks of 1024 × 1024 samples of each band.
+        scene = deep.isEmpty ? 0 : plan.usedBands.count * (8 << 20)
         ahead = plan.files.contains(where: ServerPart.isAtServer) ? ServerReads.mostBytes : 0
         remedy =
             strip > perBlock + perTask
@@ -61,19 +68,35 @@ public struct MemoryNeed: Sendable {
         return min(limits.threads, fit)
     }
 
-    /// Bytes that the program holds with so many workers and their shared cache, at most.
+    /// Bytes that the program holds with so many workers, their series and their shared cache, at most.
     public func bytes(within limits: MachineLimits, threads: Int) -> Int {
-        Self.program + ahead + threads * worker + mostCacheBytes(within: limits, threads: threads)
+        Self.program + ahead + threads * worker + seriesBytes(within: limits, threads: threads)
+            + mostCacheBytes(within: limits, threads: threads)
+    }
+
+    /// Bytes that deep tasks borrow, all together. One gets what it wants if that can be had, since several
+    /// cores can work on it. Further ones are for further cores, and leave half of the room to the cache.
+    public func seriesBytes(within limits: MachineLimits, threads: Int) -> Int {
+        guard series > 0 else { return 0 }
+        let spare = spare(within: limits, threads: threads)
+        let room = max(0, spare - max(Self.leastCache, min(threads * scene, spare / 4)))
+        let tasks = min(threads, max(threads / 4, Self.tidyCache / series))
+        return min(room, series * max(1, min(tasks, room / 2 / series)))
     }
 
     /// Bytes for the cache of decoded blocks on a node, which has other jobs too.
     public func cacheBytes(within limits: MachineLimits, threads: Int) -> Int {
-        min(Self.usualCache, mostCacheBytes(within: limits, threads: threads))
+        min(max(Self.usualCache, threads * scene), mostCacheBytes(within: limits, threads: threads))
     }
 
     /// Bytes for the cache of decoded blocks where the job has the machine for itself: the larger a mosaic
     /// is, the more blocks wait for tasks that come much later. A quarter of what is left stays in reserve.
     func mostCacheBytes(within limits: MachineLimits, threads: Int) -> Int {
-        max(Self.leastCache, (limits.memory - Self.program - ahead - threads * worker) / 4 * 3)
+        let left = spare(within: limits, threads: threads) - seriesBytes(within: limits, threads: threads)
+        return max(Self.leastCache, left / 4 * 3)
+    }
+
+    private func spare(within limits: MachineLimits, threads: Int) -> Int {
+        limits.memory - Self.program - ahead - threads * worker
     }
 }

@@ -1,40 +1,51 @@
 import Mosaic
 import Synchronization
 
-/// Which tasks are unfinished, by where they lie: what the cache of source blocks had better keep.
+/// Which tasks are unfinished, by their mosaic and where they lie: what the cache of source blocks had better
+/// keep.
 final class OpenTasks: Sendable {
+    private let grid: PixelWindow
     private let edge: Int
     private let columns: Int
     private let rows: Int
+    /// Of each task: its cell, counted through the grids of all mosaics.
     private let cells: [Int]
-    /// How many unfinished tasks lie in each cell: one for each period, at most.
-    private let open: Mutex<[Int: Int]>
+    /// The mosaics that read each file, by its address; nil: the plan has one.
+    private let mosaics: [String: Set<Int>]?
+    private let open: Mutex<Set<Int>>
 
     init(_ plan: MosaicPlan) {
         let edge = plan.taskEdge
-        let columns = (plan.grid.columns + edge - 1) / edge
-        (self.edge, self.columns, rows) = (edge, columns, (plan.grid.rows + edge - 1) / edge)
-        let cells = plan.tasks.map { $0.window.y / edge * columns + $0.window.x / edge }
-        self.cells = cells
-        open = Mutex(Dictionary(cells.map { ($0, 1) }, uniquingKeysWith: +))
-    }
-
-    func finished(_ number: Int) {
-        open.withLock { open in
-            let left = open[cells[number], default: 1] - 1
-            open[cells[number]] = left > 0 ? left : nil
+        let (columns, rows) = ((plan.grid.columns + edge - 1) / edge, (plan.grid.rows + edge - 1) / edge)
+        (grid, self.edge, self.columns, self.rows) = (plan.grid.window, edge, columns, rows)
+        let owners = plan.periods?.enumerated().flatMap { repeatElement($0, count: $1.taskCount) }
+        cells = plan.tasks.map {
+            ((owners?[$0.number] ?? 0) * rows + $0.window.y / edge) * columns + $0.window.x / edge
+        }
+        open = Mutex(Set(cells))
+        mosaics = plan.periods?.enumerated().reduce(into: [:]) { mosaics, period in
+            for scene in period.element.scenes.map({ plan.scenes[$0] }) {
+                for band in Array(scene.bands.values) + [scene.classification].compactMap(\.self) {
+                    mosaics[band.file.address, default: []].insert(period.offset)
+                }
+            }
         }
     }
 
-    /// Whether an unfinished task touches a window of the job grid.
-    func touch(_ window: PixelWindow) -> Bool {
-        let left = max(0, window.x) / edge
-        let top = max(0, window.y) / edge
-        let right = min(columns - 1, (window.endX - 1) / edge)
-        let bottom = min(rows - 1, (window.endY - 1) / edge)
-        guard window.endX > 0, window.endY > 0, left <= right, top <= bottom else { return false }
+    func finished(_ number: Int) { open.withLock { _ = $0.remove(cells[number]) } }
+
+    /// Whether an unfinished task that may read a file touches a window of the job grid.
+    func read(_ file: String, in window: PixelWindow) -> Bool {
+        let window = window.intersection(grid)
+        guard !window.isEmpty else { return false }
+        let (left, top) = (window.x / edge, window.y / edge)
+        let (right, bottom) = ((window.endX - 1) / edge, (window.endY - 1) / edge)
         return open.withLock { open in
-            (top...bottom).contains { row in (left...right).contains { open[row * columns + $0] != nil } }
+            (mosaics.map { $0[file] ?? [] } ?? [0]).contains { mosaic in
+                (top...bottom).contains { row in
+                    (left...right).contains { open.contains((mosaic * rows + row) * columns + $0) }
+                }
+            }
         }
     }
 }

@@ -39,7 +39,7 @@ struct Outputs {
     func make(
         _ parts: [RenderedPart], by assembly: AssemblyPhase, into folder: OutputFolder, threads: Int
     ) throws -> Made {
-        let made = try assembly.finish(threads: threads)
+        let made = try assembly.finish(in: folder, threads: threads)
         let byName = Dictionary(uniqueKeysWithValues: made.map { ($0.index.name, $0) })
         let order = job.plan.fields == nil ? job.plan.outputs : job.plan.indices
         let products = order.compactMap { byName[$0.name] }

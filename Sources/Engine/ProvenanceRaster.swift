@@ -14,6 +14,8 @@ struct ProvenanceRaster {
     func write(_ blobs: TaskBlobs, into folder: OutputFolder, goOn: () throws -> Void) throws -> WrittenFile {
         let plan = job.plan
         let name = Self.name(plan.period)
+        let open = try blobs.opened()
+        defer { withExtendedLifetime(open) {} }
         let file = try folder.create(name)
         defer { close(file.descriptor) }
         let writer = try ProvenanceWriter(
@@ -65,7 +67,7 @@ struct ProvenanceRaster {
 
     /// Task-local scene numbers as the plan's, and their dates; counts of scenes stay as they are.
     private func numbers(_ local: [UInt16], _ task: MosaicTask) -> (scenes: [UInt16], dates: [UInt16]) {
-        guard job.plan.rules.select.composite.isOneScene else {
+        guard job.plan.reducer.isOneScene else {
             return (local, [UInt16](repeating: 0, count: local.count))
         }
         let scenes = [0] + task.scenes.map { UInt16(clamping: $0 + 1) }

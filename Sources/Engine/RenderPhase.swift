@@ -3,6 +3,7 @@ import Foundation
 import Mosaic
 import Raster
 import Synchronization
+import Threads
 
 /// The first phase of a job, or of some parts of it: each task's blobs, one a part, are found in the store or
 /// rendered and put there.
@@ -21,6 +22,8 @@ final class RenderPhase: Sendable {
         /// Of each part, in task order.
         var results: [[StoredTask?]]
         var progress: RenderProgress
+        /// Pixels that are done of deep tasks at work, by the task's number.
+        var pixelsAtWork: [Int: Int] = [:]
         var failed: (any Error)?
         /// Keys of blobs with holes.
         var holes: [ContentHash] = []
@@ -64,31 +67,43 @@ final class RenderPhase: Sendable {
         state = Mutex(State(results: none, progress: progress))
     }
 
-    var progress: RenderProgress { state.withLock { $0.progress } }
+    var progress: RenderProgress {
+        state.withLock { state in
+            var progress = state.progress
+            progress.pixelsDone += state.pixelsAtWork.values.reduce(0, +)
+            return progress
+        }
+    }
 
     /// Whether an unfinished task reads a file in a window of the job grid.
     func reads(_ file: String, in window: PixelWindow) -> Bool {
-        files.contains(file) && openTasks.touch(window)
+        files.contains(file) && openTasks.read(file, in: window)
     }
 
     /// Runs on `threads` workers.
     ///
-    /// - Parameter cache: of source blocks, which other parts of the job may use.
+    /// - Parameters:
+    ///   - cache: of source blocks, which other parts of the job may use.
+    ///   - seriesBytes: that deep tasks may borrow.
     /// - Returns: the results of each part, in task order.
     /// - Throws: `JobCancelled`; the first failure when the job asked to fail on errors; a full disk.
-    func run(threads: Int, cache: BlockCache) throws -> [[StoredTask]] {
+    func run(threads: Int, cache: BlockCache, seriesBytes: Int = 0) throws -> [[StoredTask]] {
         let count = max(1, min(threads, parts[0].plan.tasks.count))
-        let ahead = ReadAhead(parts.map(\.plan), cache: cache, sources: sources) { [parts, store] number in
+        let resources = RenderResources(cores: Cores(threads), seriesBytes: seriesBytes)
+        let contexts = parts.map {
+            RenderContext(plan: $0.plan, cache: cache, sources: sources, resources: resources)
+        }
+        let ahead = ReadAhead(contexts) { [parts, store] number in
             parts.allSatisfy { store.find($0.keys[number], verify: false) != nil }
         }
         ahead?.add(0..<parts[0].plan.tasks.count)
         let work = { @Sendable [self] (_: Int) in
-            let renderers = try parts.map {
-                try TaskRenderer(plan: $0.plan, cache: cache, sources: sources)
-            }
+            let renderers = try contexts.map { try TaskRenderer($0, ahead: ahead) }
             while let number = takeTask() {
                 do {
-                    for part in parts.indices { try finish(number, of: part, renderers[part]) }
+                    try resources.cores.working {
+                        for part in parts.indices { try finish(number, of: part, renderers[part]) }
+                    }
                     openTasks.finished(number)
                     ahead?.finished(number)
                     ahead?.learn(scenesPerBlock: renderers.map(\.scenesPerBlock).max() ?? 1)
@@ -127,10 +142,15 @@ final class RenderPhase: Sendable {
             state.withLock { $0.results[part][number] = stored }
             return advance(number, of: part)
         }
-        let before = renderer.bytesRead
-        guard let rendered = renderer.render(job.plan.tasks[number], isCancelled: stop) else {
-            throw JobCancelled()
-        }
+        let (task, before, opened) = (job.plan.tasks[number], renderer.bytesRead, renderer.filesOpened)
+        let rendered = renderer.render(
+            task,
+            progress: { share in
+                state.withLock { $0.pixelsAtWork[number] = Int(share * Double(task.window.count)) }
+            },
+            isCancelled: stop)
+        guard let rendered else { throw JobCancelled() }
+        state.withLock { $0.progress.filesOpened += renderer.filesOpened - opened }
         if let failure = rendered.failures.first, job.request.onError == .fail { throw failure }
         // A blob with holes is no result: it is kept for this run only, under a key of its own.
         let isWhole = rendered.failures.isEmpty
@@ -173,6 +193,7 @@ final class RenderPhase: Sendable {
     /// - Parameter draft: nil for a result that the store had.
     private func advance(_ number: Int, of part: Int, _ draft: Draft? = nil) {
         state.withLock { state in
+            state.pixelsAtWork[number] = nil
             state.progress.tasksDone += 1
             state.progress.tasksReused += draft == nil ? 1 : 0
             state.progress.tasksFailed += draft?.failures.isEmpty ?? true ? 0 : 1

@@ -19,8 +19,9 @@ enum ScenePlacement {
     /// The area of all scenes together, on the side of the globe where the first one lies.
     static func area(of scenes: [Scene], _ bands: Set<String>) throws -> Area {
         var union: (west: Double, south: Double, east: Double, north: Double)?
+        var grids: Set<Grid> = []
         for scene in scenes {
-            guard let grid = finest(scene, bands) else { continue }
+            guard let grid = finest(scene, bands), grids.insert(grid).inserted else { continue }
             let area = try Area(covering: grid.bounds, in: grid.crs)
             guard let known = union else {
                 union = (area.west, area.south, area.unwrappedEast, area.north)
@@ -42,8 +43,18 @@ enum ScenePlacement {
         bands.sorted().compactMap { scene.bands[$0]?.grid }.min { $0.pixelWidth < $1.pixelWidth }
     }
 
-    /// Where a scene lies in `crs`, and how large its finest pixels are there.
-    static func placement(of scene: Scene, _ bands: Set<String>, in crs: CRS) throws -> Placement {
+    /// Where each scene lies in `crs`, and how large its finest pixels are there.
+    static func placements(of scenes: [Scene], _ bands: Set<String>, in crs: CRS) throws -> [Placement] {
+        var known: [[Grid?]: Placement] = [:]
+        return try scenes.map { scene in
+            let grids = bands.map { scene.bands[$0]?.grid }
+            let placement = try known[grids] ?? placement(of: scene, bands, in: crs)
+            known[grids] = placement
+            return placement
+        }
+    }
+
+    private static func placement(of scene: Scene, _ bands: Set<String>, in crs: CRS) throws -> Placement {
         guard let finest = finest(scene, bands) else { throw EngineError("scene \(scene.id) has no bands") }
         guard finest.crs != crs else {
             let extent = bands.compactMap { scene.bands[$0]?.grid.bounds }.reduce(finest.bounds) {

@@ -47,7 +47,8 @@ struct SideFiles {
         }
         files += pictures
         let extra = pictures.filter { $0.name.hasSuffix(".png") || $0.name.hasSuffix(".tif") }
-        let beside = files.filter { file in !extra.contains { $0.name == file.name } }
+        let names = Set(extra.map(\.name))
+        let beside = files.filter { !names.contains($0.name) }
         let item = StacItemWriter(job: job, products: products, extra: extra, sideFiles: beside)
         files.append(try folder.write("mosaic.json", item.json()))
         files.append(try folder.write("provenance.json", provenance()))

@@ -2,22 +2,41 @@ import Blobs
 import Foundation
 import Mosaic
 import Raster
+import Synchronization
 
-/// The blobs of a job's tasks, open for reading, found by where they lie in the mosaic.
+/// The blobs of a mosaic's tasks, found by where they lie in it. Their bytes can be read while somebody has
+/// them `opened`: a series has more than a process may keep open.
 final class TaskBlobs: Sendable {
     let plan: MosaicPlan
     private let results: [StoredTask]
-    private let files: [Int32]
+    private let store: BlobStore
+    private let open = Mutex(Shared())
     /// Task number by cell (row × columns + column).
     private let cells: [Int: Int]
     private let cellColumns: Int
 
-    /// Opens every blob.
-    ///
-    /// - Throws: a sentence when one is gone or too many files are open.
-    init(plan: MosaicPlan, results: [StoredTask], store: BlobStore) throws {
-        self.plan = plan
-        self.results = results
+    /// Keeps the blobs open.
+    final class Files: Sendable {
+        fileprivate let descriptors: [Int32]
+
+        fileprivate init(_ results: [StoredTask], _ store: BlobStore) throws {
+            var files: [Int32] = []
+            do {
+                for result in results { files.append(try store.open(result.entry)) }
+            } catch {
+                for file in files { close(file) }
+                throw error
+            }
+            descriptors = files
+        }
+
+        deinit { for file in descriptors { close(file) } }
+    }
+
+    private struct Shared { weak var files: Files? }
+
+    init(plan: MosaicPlan, results: [StoredTask], store: BlobStore) {
+        (self.plan, self.results, self.store) = (plan, results, store)
         let edge = plan.taskEdge
         let columns = (plan.grid.columns + edge - 1) / edge
         cellColumns = columns
@@ -25,18 +44,25 @@ final class TaskBlobs: Sendable {
             uniqueKeysWithValues: plan.tasks.map {
                 ($0.window.y / edge * columns + $0.window.x / edge, $0.number)
             })
-        var files: [Int32] = []
-        do {
-            for result in results { files.append(try store.open(result.entry)) }
-        } catch {
-            for file in files { close(file) }
-            self.files = []
-            throw error
-        }
-        self.files = files
     }
 
-    deinit { for file in files { close(file) } }
+    /// Opens every blob, unless they are open.
+    ///
+    /// - Throws: a sentence when one is gone or too many files are open.
+    func opened() throws -> Files {
+        try open.withLock { open in
+            let files = try open.files ?? Files(results, store)
+            open.files = files
+            return files
+        }
+    }
+
+    private func descriptor(_ number: Int) -> Int32 {
+        guard let files = open.withLock({ $0.files }) else {
+            preconditionFailure("blob \(number) is not open")
+        }
+        return files.descriptors[number]
+    }
 
     /// Levels that tasks hold whole.
     var levelCount: Int { Blob.levelCount(taskEdge: plan.taskEdge) }
@@ -84,7 +110,7 @@ final class TaskBlobs: Sendable {
         let part = blob.layers[index].levels[level][(row & mask) * across + (column & mask)]
         guard part.length > 0 else { return nil }
         return BlockPlace(
-            fileDescriptor: files[number], offset: BlobStore.Entry.headBytes + part.offset,
+            fileDescriptor: descriptor(number), offset: BlobStore.Entry.headBytes + part.offset,
             length: part.length)
     }
 
@@ -162,7 +188,7 @@ final class TaskBlobs: Sendable {
 
     private func read(_ part: Blob.Part, of number: Int, into target: UnsafeMutableRawBufferPointer) throws {
         let start = BlobStore.Entry.headBytes + part.offset
-        guard pread(files[number], target.baseAddress!, part.length, off_t(start)) == part.length else {
+        guard pread(descriptor(number), target.baseAddress!, part.length, off_t(start)) == part.length else {
             throw damaged(number)
         }
     }

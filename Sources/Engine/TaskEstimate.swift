@@ -26,7 +26,7 @@ public struct TaskEstimate: Hashable, Sendable {
         let plan = job.plan
         let memory = MemoryNeed(plan, png: job.request.png).worker
         let scenes = plan.scenes.map { sceneCost($0, plan) }
-        let takesFirst = plan.rules.select.composite == .first
+        let takesFirst = plan.reducer.pick == .first
         return plan.tasks.map { task in
             let area = plan.grid.bounds(of: task.window)
             let whole = (area.right - area.left) * (area.top - area.bottom)

@@ -10,28 +10,33 @@ public final class OpenJob: Sendable {
     public let job: RenderPlan
     /// Says how the plan's files are read here. It is asked on workers' threads.
     public let sources: any SourceOpener
-    let cache: BlockCache
+    let context: RenderContext
     /// Those that this node has not finished.
     let openTasks: OpenTasks
     /// nil when the plan reads no servers.
     let ahead: ReadAhead?
     private let idle = Mutex(Idle())
 
-    /// Renderers with their open files, that no worker uses now. `@unchecked` stands for what `withRenderer`
+    /// Renderers with their buffers, that no worker uses now. `@unchecked` stands for what `withRenderer`
     /// does: one worker at a time has a renderer, which the compiler cannot see through a list.
     private struct Idle: @unchecked Sendable { var renderers: [TaskRenderer] = [] }
 
     /// - Parameters:
     ///   - cacheBytes: of decoded samples to keep.
     ///   - sources: says how files are read here; nil: where planning found them.
-    public init(_ job: RenderPlan, cacheBytes: Int, sources: (any SourceOpener)? = nil) {
+    ///   - resources: for deep tasks, those of the pool that renders them.
+    public init(
+        _ job: RenderPlan, cacheBytes: Int, sources: (any SourceOpener)? = nil,
+        resources: RenderResources = RenderResources()
+    ) {
         self.job = job
         self.sources = RememberedAccesses(sources ?? job.sources)
         openTasks = OpenTasks(job.plan)
-        cache = BlockCache(limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache) { [openTasks] in
-            openTasks.touch($1)
+        let cache = BlockCache(limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache) { [openTasks] in
+            openTasks.read($0, in: $1)
         }
-        ahead = ReadAhead([job.plan], cache: cache, sources: self.sources)
+        context = RenderContext(plan: job.plan, cache: cache, sources: self.sources, resources: resources)
+        ahead = ReadAhead([context])
     }
 
     /// Hands `body` a renderer that nobody else uses meanwhile.
@@ -39,10 +44,7 @@ public final class OpenJob: Sendable {
     /// - Throws: `RasterError` when the plan's clip cannot be read; what `body` throws.
     func withRenderer<T>(_ body: (TaskRenderer) throws -> T) throws -> T {
         let waiting = idle.withLock { Idle(renderers: $0.renderers.popLast().map { [$0] } ?? []) }
-        let renderer =
-            try waiting.renderers.first
-            ?? TaskRenderer(
-                plan: job.plan, cache: cache, sources: sources)
+        let renderer = try waiting.renderers.first ?? TaskRenderer(context, ahead: ahead)
         let used = Idle(renderers: [renderer])
         defer { idle.withLock { $0.renderers += used.renderers } }
         return try body(renderer)
@@ -90,24 +92,33 @@ public final class TaskPool: Sendable {
     /// Orders that wait or run.
     private let known = Mutex<[Order]>([])
     private let threads: WorkThreads<Order>
+    private let cores: Cores
+    private let series = SeriesMemory()
 
     /// - Parameter threads: tasks that run at a time, at least 1.
     public init(threads: Int, store: BlobStore) {
         self.store = store
+        let cores = Cores(threads, givesWay: true)
+        self.cores = cores
         self.threads = WorkThreads("worker", count: threads, givesWay: true) { next in
             while let order = next() {
-                let outcome = Self.outcome(order, store)
+                let outcome = cores.working { Self.outcome(order, store) }
                 order.ended()
                 order.report(outcome)
             }
         }
     }
 
+    /// Its spare cores and its memory for series, for an `OpenJob` whose deep tasks may borrow so many bytes.
+    public func resources(seriesBytes: Int) -> RenderResources {
+        RenderResources(cores: cores, series: series, seriesBytes: seriesBytes)
+    }
+
     /// Renders a task as soon as a worker is free.
     ///
     /// - Parameters:
     ///   - way: how else to render it, unless the store has its blob.
-    ///   - progress: called with the blocks done so far as the task goes on, from a worker's thread.
+    ///   - progress: called with the steps done so far as the task goes on, from a worker's thread.
     ///   - report: called once, from a worker's thread, or at once when the pool is shut down.
     public func start(
         _ number: Int, of job: OpenJob, way: OtherWay? = nil,
@@ -172,7 +183,7 @@ public final class TaskPool: Sendable {
 
     /// Renders one task on the calling thread, for a process that has no other.
     ///
-    /// - Parameter progress: called with the blocks done so far.
+    /// - Parameter progress: called with the steps done so far.
     /// - Throws: a sentence when the plan's clip cannot be read; `StoreError` when the disk is full.
     public static func renderOnce(
         _ number: Int, of job: OpenJob, into store: BlobStore, progress: (Int) -> Void
@@ -198,12 +209,14 @@ public final class TaskPool: Sendable {
         let started = ContinuousClock.now
         if let stored = try stored(number, of: job, in: store) { return stored }
         let before = renderer.bytesRead
-        var blocks = 0
-        let rendered = renderer.render(job.job.plan.tasks[number]) {
-            progress(blocks)
-            blocks += 1
-            return isStopped()
-        }
+        var steps = 0
+        let rendered = renderer.render(
+            job.job.plan.tasks[number],
+            isCancelled: {
+                progress(steps)
+                steps += 1
+                return isStopped()
+            })
         job.ahead?.learn(scenesPerBlock: renderer.scenesPerBlock)
         guard let rendered else { return .stopped }
         guard rendered.failures.isEmpty else { return .unreadable(rendered.failures) }

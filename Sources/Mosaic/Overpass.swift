@@ -139,10 +139,5 @@ public struct Overpasses: Sendable {
 extension MosaicPlan {
     /// The passes that the scenes show; nil where the rule takes a value of one scene, however many there
     /// are.
-    public var overpasses: Overpasses? { rules.select.composite.countsPasses ? Overpasses(scenes) : nil }
-}
-
-extension Composite {
-    /// Whether scenes that show one pass would count more than once.
-    public var countsPasses: Bool { [.mean, .median, .quartile, .medoid, .count].contains(self) }
+    public var overpasses: Overpasses? { reducer.countsPasses ? Overpasses(scenes) : nil }
 }

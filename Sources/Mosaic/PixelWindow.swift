@@ -39,6 +39,18 @@ public struct PixelWindow: Codable, Hashable, Sendable {
         x <= other.x && y <= other.y && endX >= other.endX && endY >= other.endY
     }
 
+    /// What is left beside another window, in up to four parts.
+    public func without(_ other: PixelWindow) -> [PixelWindow] {
+        let common = intersection(other)
+        guard !common.isEmpty else { return [self] }
+        return [
+            PixelWindow(x: x, y: y, width: width, height: common.y - y),
+            PixelWindow(x: x, y: common.endY, width: width, height: endY - common.endY),
+            PixelWindow(x: x, y: common.y, width: common.x - x, height: common.height),
+            PixelWindow(x: common.endX, y: common.y, width: endX - common.endX, height: common.height),
+        ].filter { !$0.isEmpty }
+    }
+
     /// The same rectangle counted from another origin.
     public func offset(x dx: Int, y dy: Int) -> PixelWindow {
         PixelWindow(x: x + dx, y: y + dy, width: width, height: height)

@@ -46,9 +46,9 @@ public struct SceneChoices: Hashable, Sendable {
     }
 
     /// - Parameters:
-    ///   - composite: of the plan's rule.
+    ///   - reducer: of the plan's rule.
     ///   - guide: what decides for all outputs.
-    public init(_ indices: [SpectralIndex], by composite: Composite, guide: GuideIndex? = nil) {
+    public init(_ indices: [SpectralIndex], by reducer: any Reducer, guide: GuideIndex? = nil) {
         if let guide {
             all = [SceneChoice(planes: [guide.formula], isGuided: true, canMaskSnow: guide.canMaskSnow)]
             outputs = indices.map { index in
@@ -56,7 +56,7 @@ public struct SceneChoices: Hashable, Sendable {
             }
             return
         }
-        let isShared = composite == .first || composite == .medoid
+        let isShared = reducer.sharesScene
         var known: [IndexFormula: Int] = [:]
         var shared: Int?
         for index in indices {
@@ -83,9 +83,12 @@ public struct SceneChoices: Hashable, Sendable {
 }
 
 extension MosaicPlan {
+    /// What its rule makes of the scenes' values.
+    public var reducer: any Reducer { rules.select.reducer }
+
     /// The decisions that its outputs need.
     public var choices: SceneChoices {
-        SceneChoices(indices, by: rules.select.composite, guide: rules.guide)
+        SceneChoices(indices, by: reducer, guide: rules.guide)
     }
 }
 

@@ -55,7 +55,7 @@ extension SelectionRule {
         /// In which order the rule looks at the scenes.
         let order: Order
         /// What it does once they are in its order.
-        public let composite: Composite
+        public let reducer: any Reducer
         /// In a form.
         public let title: String
         /// In a form, below the rule that is chosen.
@@ -66,10 +66,10 @@ extension SelectionRule {
         private let description: String
 
         fileprivate init(
-            _ name: String, _ composite: Composite, order: Order = .given, title: String,
+            _ name: String, _ reducer: any Reducer, order: Order = .given, title: String,
             help: String? = nil, hint: String, metadata description: String
         ) {
-            (self.name, self.order, self.composite) = (name, order, composite)
+            (self.name, self.order, self.reducer) = (name, order, reducer)
             (self.title, self.help, self.hint, self.description) = (title, help, hint, description)
         }
 
@@ -86,63 +86,65 @@ extension SelectionRule {
         return switch self {
         case .first:
             Facts(
-                "first", .first, title: "first in the list", hint: "Other scenes fill its gaps.",
+                "first", First(), title: "first in the list", hint: "Other scenes fill its gaps.",
                 metadata: firstValue)
         case .last:
             Facts(
-                "last", .first, order: .reversed, title: "last in the list",
+                "last", First(), order: .reversed, title: "last in the list",
                 hint: "Other scenes fill its gaps.", metadata: firstValue)
         case .newest:
             Facts(
-                "newest", .first, order: .newest, title: "newest", hint: "Older scenes fill its gaps.",
+                "newest", First(), order: .newest, title: "newest", hint: "Older scenes fill its gaps.",
                 metadata: firstValue)
         case .leastCloud:
             Facts(
-                "least-cloud", .first, order: .leastCloud, title: "least cloud",
+                "least-cloud", First(), order: .leastCloud, title: "least cloud",
                 hint: "The clearest scene; others fill its gaps.", metadata: firstValue)
         case .mean:
             Facts(
-                "mean", .mean, title: "mean",
+                "mean", Mean(), title: "mean",
                 hint: "The mean of all scenes. Clouds that the mask misses show through.",
                 metadata: " of the index of each scene")
         case .median:
             Facts(
-                "median", .median, title: "median",
+                "median", Median(), title: "median",
                 hint: "The middle value of all scenes, which single clouds do not change.",
                 metadata: " of the index of each scene")
         case .quartile:
             Facts(
-                "quartile", .quartile, title: "first quartile", help: "the first quartile of their values",
+                "quartile", Quartile(), title: "first quartile", help: "the first quartile of their values",
                 hint: "A quarter of the scenes have lower values.",
                 metadata: ": the first quartile of the index of each scene")
         case .medoid:
             Facts(
-                "medoid", .medoid, title: "medoid (the most typical scene)",
+                "medoid", Medoid(), title: "medoid (the most typical scene)",
                 help: "the scene closest to all others in the bands of the index",
                 hint: "One real scene for each pixel, the closest to all others. Suits true colour.",
                 metadata: ": the scene whose bands are nearest to those of the others")
         case .min:
             Facts(
-                "min", .min, title: "minimum", hint: "The lowest value of all scenes, for each index alone.",
+                "min", Extreme.lowest, title: "minimum",
+                hint: "The lowest value of all scenes, for each index alone.",
                 metadata: " of the index of each scene")
         case .max:
             Facts(
-                "max", .max, title: "maximum", hint: "The highest value of all scenes, for each index alone.",
+                "max", Extreme.highest, title: "maximum",
+                hint: "The highest value of all scenes, for each index alone.",
                 metadata: " of the index of each scene")
         case .count:
             Facts(
-                "count", .count, title: "number of scenes",
+                "count", Count(), title: "number of scenes",
                 hint: "How many scenes have a value. Needs a value range, such as 0 to 10.",
                 metadata: ": scenes with a value")
         case .highest(let index):
             Facts(
-                "max:\(index)", .max, title: "highest \(index.uppercased())",
+                "max:\(index)", Extreme.highest, title: "highest \(index.uppercased())",
                 help: "the scene with the highest \(index.uppercased()) gives all outputs",
                 hint: "The scene with the highest \(index.uppercased()) gives all indices.",
                 metadata: ": the scene with the highest \(index) gives all outputs")
         case .lowest(let index):
             Facts(
-                "min:\(index)", .min, title: "lowest \(index.uppercased())",
+                "min:\(index)", Extreme.lowest, title: "lowest \(index.uppercased())",
                 hint: "The scene with the lowest \(index.uppercased()) gives all indices.",
                 metadata: ": the scene with the lowest \(index) gives all outputs")
         }
@@ -155,13 +157,28 @@ extension SelectionRule {
     }
 
     /// What the rule does once the scenes are in its order.
-    public var composite: Composite { facts.composite }
+    public var reducer: any Reducer { facts.reducer }
+
+    /// Whether its result is a number of scenes, whatever the index.
+    var countsScenes: Bool { reducer.outputs.contains { $0.unit == .count } }
+
+    /// Whether red, green and blue come out as reflectances that fit together.
+    var makesTrueColour: Bool {
+        if case .byValue = reducer.pick { return guide != nil }
+        return reducer.outputs.allSatisfy { $0.unit == .input }
+    }
 
     /// The indices of `scenes` in the order in which the rule looks at them; ties keep the request's order.
     ///
     /// - Throws: `PlanError` when the rule needs a date or a cloud figure that a scene lacks.
-    public func order(_ scenes: [Scene]) throws -> [Int] {
+    public func order(_ scenes: [Scene]) throws -> [Int] { try order(scenes, for: reducer) }
+
+    func order(_ scenes: [Scene], for reducer: any Reducer) throws -> [Int] {
         let indices = Array(scenes.indices)
+        if reducer.needsDates {
+            let dates = try scenes.map { try require($0.acquired, of: $0, "acquisition date") }
+            return indices.sorted { (dates[$0], $0) < (dates[$1], $1) }
+        }
         switch facts.order {
         case .given: return indices
         case .reversed: return indices.reversed()

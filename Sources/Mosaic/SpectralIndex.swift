@@ -122,16 +122,17 @@ extension SpectralIndex {
         for index in found where !seen.insert(index.name).inserted {
             throw RequestError("index \(index.name) is given twice; remove one")
         }
-        if request.select == .count, request.range == nil {
+        if request.select.countsScenes, request.range == nil {
             throw RequestError(
-                "`select=count` needs `range=LO,HI`, because a count of scenes has no default colour range")
+                "`select=\(request.select.rawValue)` needs `range=LO,HI`, because a count of scenes has no "
+                    + "default colour range")
         }
         return found
     }
 
     private static func builtIn(_ name: String, _ request: MosaicRequest) throws -> SpectralIndex {
         let lower = name.lowercased()
-        let hasOwnRange = !request.expressions.isEmpty && request.select != .count
+        let hasOwnRange = !request.expressions.isEmpty && !request.select.countsScenes
         if reflectanceNames.contains(lower) {
             return try reflectance(lower, request, hasOwnRange ? nil : request.range)
         }
@@ -163,7 +164,7 @@ extension SpectralIndex {
                 range: range ?? usual, basicColormap: request.colormap ?? .grey, ownColormap: nil,
                 canMaskSnow: true)
         }
-        guard ![.min, .max, .count].contains(request.select) else {
+        guard request.select.makesTrueColour else {
             throw RequestError(
                 "`select=\(request.select.rawValue)` decides for each band alone and makes no true colour; "
                     + "use first, median or medoid, or leave out \(trueColour)")

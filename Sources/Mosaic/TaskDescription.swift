@@ -7,6 +7,10 @@ extension MosaicPlan {
     ///
     /// - Parameter passes: of the plan's scenes, where many tasks are described.
     public func description(of task: MosaicTask, passes: Overpasses? = nil) -> CanonicalBytes {
+        description(of: task, passes: passes, by: reducer)
+    }
+
+    func description(of task: MosaicTask, passes: Overpasses?, by reducer: any Reducer) -> CanonicalBytes {
         var bytes = CanonicalBytes("arbutus task 3")
         var lattice = grid
         (lattice.columns, lattice.rows) = (0, 0)
@@ -15,12 +19,15 @@ extension MosaicPlan {
             bytes.append(value)
         }
         bytes.append(taskEdge)
+        bytes.append(reducer.name)
         describeRules(&bytes)
         bytes.append(indices.count)
         for index in indices { describe(index, &bytes) }
         bytes.append(task.scenes.count)
+        let bands = usedBands
         for number in task.scenes {
-            describe(scenes[number], &bytes)
+            describe(scenes[number], bands, &bytes)
+            if reducer.needsDates { bytes.append(scenes[number].acquired) }
             // Where a warped scene comes to lie depends on the grid files that PROJ finds.
             let extent = extents[number]
             for edge in [extent.left, extent.bottom, extent.right, extent.top] { bytes.append(edge) }
@@ -44,7 +51,6 @@ extension MosaicPlan {
     }
 
     private func describeRules(_ bytes: inout CanonicalBytes) {
-        bytes.append(rules.select.composite.rawValue)
         switch rules.mask {
         case .automatic: bytes.append("automatic")
         case .none: bytes.append("none")
@@ -80,8 +86,8 @@ extension MosaicPlan {
         bytes.append(index.isTrueColour ? "true colour 1" : "reflectance")
     }
 
-    private func describe(_ scene: Scene, _ bytes: inout CanonicalBytes) {
-        for name in usedBands {
+    private func describe(_ scene: Scene, _ bands: [String], _ bytes: inout CanonicalBytes) {
+        for name in bands {
             bytes.append(name)
             bytes.append(scene.bands[name] != nil)
             if let band = scene.bands[name] { describe(band, &bytes) }
@@ -110,6 +116,17 @@ extension MosaicPlan {
         }
         if let flags = band.flags { bytes.append("flags are \(flags.rawValue)") }
         if let numbers = band.maskNumbers { bytes.append("numbers are \(numbers)") }
+    }
+
+    /// Addresses of the files that hold these bands of any scene.
+    public func files(of bands: some Sequence<String>) -> Set<String> {
+        Set(scenes.flatMap { scene in bands.flatMap { scene.bands[$0]?.files ?? [] } }.map(\.address))
+    }
+
+    /// Addresses of all files that the tasks read.
+    public var files: Set<String> {
+        let masks = rules.mask == .none ? [] : scenes.compactMap(\.classification?.file.address)
+        return files(of: usedBands).union(masks)
     }
 
     /// The bands that the indices use, and the one that chooses between scenes, sorted by name.

@@ -42,7 +42,9 @@ extension Dataset {
                 }
             }
         }
-        guard read.value == CE_None else { throw error(at: "band \(number)", read, "GDAL gave no reason") }
+        guard read.value == CE_None else {
+            throw access.error(at: "band \(number)", read, "GDAL gave no reason")
+        }
         return BandSample(columns: columns, rows: rows, values: values)
     }
 }

@@ -48,6 +48,11 @@ public enum GDALRuntime {
         return try with(key, value) { try with(options.dropFirst(), body) }
     }
 
+    /// Whether a warning is the one with which GDAL goes to ask a busy server again.
+    private static func saysBusy(_ words: UnsafePointer<CChar>) -> Bool {
+        strstr(words, "HTTP error code: 429") != nil || strstr(words, "HTTP error code: 503") != nil
+    }
+
     /// Runs `body` and hands back its result with what GDAL complained of on this thread meanwhile.
     public static func capturing<T>(_ body: () throws -> T) rethrows -> Captured<T> {
         start()
@@ -55,6 +60,9 @@ public enum GDALRuntime {
         let heard = Complaints()
         CPLPushErrorHandlerEx(
             { kind, number, words in
+                if kind == CE_Warning, let words, GDALRuntime.saysBusy(words) {
+                    HostRequests.shared.refused()
+                }
                 guard kind.rawValue >= CE_Failure.rawValue, let words,
                     let place = CPLGetErrorHandlerUserData()
                 else { return }

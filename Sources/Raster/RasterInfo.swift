@@ -1,5 +1,6 @@
 import CGDAL
 public import Mosaic
+import Threads
 
 /// What an open raster says of itself: its grid and, for each band, how samples are stored and what they
 /// mean.
@@ -41,10 +42,16 @@ extension Dataset {
     /// - Throws: `RasterError` for a raster without bands or coordinate reference system, one that is rotated
     ///   or stored south-up, and one with samples that are no real numbers of at most 64 bits.
     public func describe(after headers: [String: String] = [:]) throws -> RasterInfo {
-        try access.use { try description(headers) }
+        try access.use {
+            let isTiff = driver == "GTiff" && !PeerAddress.isArchived(path)
+            let directory = isTiff ? GDALRuntime.capturing { TiffEntries(opening: path) }.value : nil
+            let info = try description(headers, directory)
+            TiffLayout.remember(self, as: info.file, directory)
+            return info
+        }
     }
 
-    private func description(_ headers: [String: String]) throws -> RasterInfo {
+    private func description(_ headers: [String: String], _ directory: TiffEntries?) throws -> RasterInfo {
         guard bandCount > 0 else {
             let rasters = subdatasets.prefix(4).map { "'\($0.onOneLine)'" }.joined(separator: ", ")
             throw RasterError(
@@ -54,7 +61,7 @@ extension Dataset {
         }
         let structure = GDALMetadataList(handle, "IMAGE_STRUCTURE")
         return RasterInfo(
-            file: try sourceFile(after: headers), driver: driver, grid: try grid(),
+            file: try sourceFile(after: headers), driver: driver, grid: try grid(in: system(directory)),
             bands: try (1...bandCount).map(describeBand),
             alpha: alpha,
             structure: StringList.dictionary(structure))
@@ -76,7 +83,45 @@ extension Dataset {
         return String(cString: name)
     }
 
-    private func grid() throws -> Grid {
+    private typealias System = (crs: CRS, isGeographic: Bool)
+
+    /// The systems of GeoTIFFs by their geokeys. The files of a series have the same, and PROJ takes longer
+    /// for them than GDAL for all else of a file, most of all on a thread that has not used it yet.
+    private static let systems = Monitor(Systems())
+
+    private struct Systems {
+        var known: [[[UInt8]]: System] = [:]
+        /// A thread is at each of these.
+        var asked: Set<[[UInt8]]> = []
+    }
+
+    private func system(_ directory: TiffEntries?) throws -> System {
+        guard let keys = GDALRuntime.capturing({ directory?.geoKeys }).value, !hasSideCars else {
+            return try ownSystem()
+        }
+        let known = Self.systems.wait { systems -> System?? in
+            if let known = systems.known[keys] { return known }
+            return systems.asked.insert(keys).inserted ? .some(nil) : nil
+        }
+        if let known { return known }
+        defer { Self.systems.change { _ = $0.asked.remove(keys) } }
+        let system = try ownSystem()
+        Self.systems.withLock { systems in
+            if systems.known.count >= 1024 { systems.known = [:] }
+            systems.known[keys] = system
+        }
+        return system
+    }
+
+    /// Whether GDAL reads files beside this one: an `.aux.xml` may name another system.
+    private var hasSideCars: Bool {
+        guard PeerAddress.isOnDisk(path) else { return false }
+        let names = GDALRuntime.capturing { GDALGetFileList(handle) }.value
+        defer { CSLDestroy(names) }
+        return CSLCount(names) != 1
+    }
+
+    private func ownSystem() throws -> System {
         guard let reference = GDALGetSpatialRef(handle) else {
             let hint =
                 GDALGetGCPCount(handle) > 0 ? " (only ground control points: rectify it with gdalwarp)" : ""
@@ -88,7 +133,10 @@ extension Dataset {
             throw RasterError("cannot use \(shownAddress): its coordinate reference system cannot be read")
         }
         defer { OSRDestroySpatialReference(copy) }
-        let crs = try CoordinateSystem.canonical(copy, called: "\(shownAddress)")
+        return (try CoordinateSystem.canonical(copy, called: "\(shownAddress)"), OSRIsGeographic(copy) != 0)
+    }
+
+    private func grid(in system: System) throws -> Grid {
         var t = [Double](repeating: 0, count: 6)
         // The last is GDAL's way to say that there is none.
         guard GDALGetGeoTransform(handle, &t) == CE_None, t.allSatisfy(\.isFinite), t[1] != 0, t[5] != 0,
@@ -113,9 +161,10 @@ extension Dataset {
                     + "gdalwarp, or remove the file from the job")
         }
         let grid = Grid(
-            crs: crs, originX: t[0], originY: t[3], pixelWidth: t[1], pixelHeight: -t[5], columns: columns,
+            crs: system.crs, originX: t[0], originY: t[3], pixelWidth: t[1], pixelHeight: -t[5],
+            columns: columns,
             rows: rows)
-        if try CoordinateSystem(crs).isGeographic { try checkOnGlobe(grid.bounds) }
+        if system.isGeographic { try checkOnGlobe(grid.bounds) }
         return grid
     }
 

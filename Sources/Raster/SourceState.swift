@@ -89,12 +89,15 @@ extension Dataset {
     /// bytes under it would be another result.
     ///
     /// - Throws: `RasterError` when size or modification time differ, or the file cannot be reached.
-    func check(isStill planned: SourceFile) throws {
-        guard try PeerAddress.isOnDisk(path) ? isStill(planned) : !planned.isReplaced(at: path) else {
+    func checked(as planned: SourceFile) throws -> Dataset {
+        let isOnDisk = PeerAddress.isOnDisk(path)
+        guard try access.use({ isOnDisk ? try isStill(planned) : !planned.isReplaced(at: path) }) else {
             throw RasterError(
                 "\(shownAddress) changed after the job was planned; restore the file or submit "
                     + "the job again", .changed)
         }
+        if TiffLayout.known(planned) == nil { TiffLayout.remember(self, as: planned) }
+        return self
     }
 
     private func isStill(_ planned: SourceFile) throws -> Bool {
@@ -120,6 +123,12 @@ extension SourceFile {
     func isStill(_ status: VirtualFile.Status) -> Bool {
         guard let own = version?.split(separator: Self.mark).first else { return false }
         return status.size == size && own == String(status.modified)
+    }
+
+    /// Whether the file at an access has another size or date by now. In doubt it is the same.
+    func hasChanged(at access: SourceAccess) -> Bool {
+        guard PeerAddress.isOnDisk(access.path) else { return isReplaced(at: access.path) }
+        return version != nil && (VirtualFile.status(access.path).map { !isStill($0) } ?? true)
     }
 
     /// Makes GDAL forget what an earlier job read at a path when that was another file. No server is asked.

@@ -17,10 +17,11 @@ enum ItemScenes {
                 throw SceneError(
                     "cannot read scene \(address.onOneLine): its list of items is empty; give another file")
             }
+            let names = try Self.names(in: folder, files)
             return try features.map {
                 try draft(
                     StacItem($0, called: path), in: folder, files: files, called: address,
-                    isAlone: features.count == 1)
+                    isAlone: features.count == 1, beside: names)
             }
         }
         return [try draft(StacItem(json, called: path), in: folder, files: files, called: address)]
@@ -61,17 +62,16 @@ enum ItemScenes {
 
     /// The scene of an item whose folder is `folder`.
     ///
-    /// - Parameter isAlone: whether files in the folder that only their names join to a band can be this
-    ///   item's.
+    /// - Parameters:
+    ///   - isAlone: whether files in the folder that only their names join to a band can be this item's.
+    ///   - listed: the names in the folder, where they are known.
     /// - Throws: `SceneError` when an asset's address is none that an item may name.
     static func draft(
         _ item: StacItem, in folder: String, files: SceneFiles = SceneFiles(), called address: String,
-        isAlone: Bool = true
+        isAlone: Bool = true, beside listed: [String]? = nil
     ) throws -> SceneDraft {
         var draft = SceneDraft(address: address, about: item.about)
-        let here = folder.isEmpty ? "." : folder
-        let isListed = SourceAddress.isLocal(folder) && files.isFolder(here)
-        let names = isListed ? try BandFolder.names(in: here, files) : []
+        let names = try listed ?? Self.names(in: folder, files)
         for (band, places) in item.places.sorted(by: { $0.key < $1.key }) {
             let choice = try local(
                 band, places, folder: folder, names: isAlone ? names : [], of: item, files)
@@ -93,6 +93,13 @@ enum ItemScenes {
             draft.sources[band]?.evidence.isOffsetApplied = false
         }
         return draft
+    }
+
+    /// What lies beside an item on a disk.
+    private static func names(in folder: String, _ files: SceneFiles) throws -> [String] {
+        let here = folder.isEmpty ? "." : folder
+        return SourceAddress.isLocal(folder) && files.isFolder(here)
+            ? try BandFolder.names(in: here, files) : []
     }
 
     /// Bands that lie beside the item and that it does not list, as when the folder was downloaded in parts.

@@ -19,35 +19,36 @@ enum SceneDuplicates {
             best[key + [strip]] = index
         }
         let hasUnknownStrip = Set(drafts.filter { $0.about.strip == nil }.compactMap(key))
-        var kept: [SceneDraft] = []
+        var (kept, gone, named) = ([SceneDraft](), [SceneDraft](), Set<[String]>())
         for (index, draft) in drafts.enumerated() {
             guard let key = key(draft) else {
-                if !kept.contains(where: { $0.address == draft.address && $0.about.id == draft.about.id }) {
-                    kept.append(draft)
-                }
+                if named.insert([draft.address, draft.about.id]).inserted { kept.append(draft) }
                 continue
             }
-            if let strip = draft.about.strip, best[key + [strip]] != index { continue }
-            if hasUnknownStrip.contains(key), rank(draft) < highest[key]! { continue }
-            kept.append(draft)
+            let isReplaced =
+                draft.about.strip.map { best[key + [$0]] != index } ?? false
+                || hasUnknownStrip.contains(key) && rank(draft) < highest[key]!
+            if isReplaced { gone.append(draft) } else { kept.append(draft) }
         }
-        return note(drafts, kept)
+        return note(gone, kept)
     }
 
     /// Of scenes of one datatake whose data strips are unknown, copies of one have the same name, grids and
     /// file sizes: the first stays, and says so. Halves of a granule may share the name, and both stay.
     static func withoutCopies(_ scenes: [(draft: SceneDraft, scene: Scene)]) -> [Scene] {
         var kept: [(draft: SceneDraft, scene: Scene)] = []
+        // Places in `kept` of the scenes without a strip, by tile and datatake.
+        var places: [[String]: [Int]] = [:]
         for (draft, scene) in scenes {
-            let twin = kept.firstIndex { other in
-                draft.about.strip == nil && other.draft.about.strip == nil && key(draft) != nil
-                    && key(draft) == key(other.draft) && name(draft) == name(other.draft)
-                    && isSame(scene, other.scene)
+            let key = draft.about.strip == nil ? key(draft) : nil
+            let twin = key.flatMap { places[$0] }?.first {
+                name(draft) == name(kept[$0].draft) && isSame(scene, kept[$0].scene)
             }
             if let twin {
                 kept[twin].scene.warnings.append(
                     "ignoring \(draft.address.onOneLine), a copy of the same product")
             } else {
+                if let key { places[key, default: []].append(kept.count) }
                 kept.append((draft, scene))
             }
         }
@@ -56,7 +57,7 @@ enum SceneDuplicates {
 
     /// Without what file managers and browsers add to the name of a second copy.
     private static func name(_ draft: SceneDraft) -> String {
-        draft.about.id.replacing(/(?: - Copy| copy)?(?: ?\([0-9]+\))?$/, with: "")
+        draft.about.id.replacing(compiled(/(?: - Copy| copy)?(?: ?\([0-9]+\))?$/), with: "")
     }
 
     private static func isSame(_ a: Scene, _ b: Scene) -> Bool {
@@ -82,10 +83,12 @@ enum SceneDuplicates {
     }
 
     /// Tells the scenes that stay which ones they stand for: of their own strip, else of their datatake.
-    private static func note(_ all: [SceneDraft], _ kept: [SceneDraft]) -> [SceneDraft] {
+    private static func note(_ dropped: [SceneDraft], _ kept: [SceneDraft]) -> [SceneDraft] {
         var noted = kept
-        for gone in all where !kept.contains(gone) {
-            let same = kept.indices.filter { key(gone) != nil && key(kept[$0]) == key(gone) }
+        let places = Dictionary(grouping: kept.indices) { key(kept[$0]) }
+        for gone in dropped {
+            let same = places[key(gone)] ?? []
+            guard !same.contains(where: { kept[$0] == gone }) else { continue }
             guard let index = same.first(where: { kept[$0].about.strip == gone.about.strip }) ?? same.first
             else {
                 continue

@@ -1,30 +1,44 @@
 import Foundation
 import Mosaic
 import Raster
+import Synchronization
 
 /// The files of a scene by their own addresses, which its plan will have. On whose disk they lie, and with
 /// which signature a server gives them, is known here alone. Rasters are described once.
-final class SceneFiles: Equatable {
+final class SceneFiles: Equatable, Sendable {
     /// What planning learns of all scenes' files.
-    final class Ledger {
-        fileprivate(set) var sources: PlanSources
-        /// The disk of each file on one; nil: this machine's.
-        fileprivate var disks: [String: PeerDisk?] = [:]
+    final class Ledger: SourceOpener {
+        fileprivate struct State {
+            var sources: PlanSources
+            /// The disk of each file on one; nil: this machine's.
+            var disks: [String: PeerDisk?] = [:]
+        }
 
+        fileprivate let state: Mutex<State>
         fileprivate let fence: SceneFence
+        private let found: FoundFiles?
 
         /// - Parameters:
         ///   - found: the ways to the files of found scenes.
         ///   - fence: what may be read on this machine's disk.
         init(found: FoundFiles? = nil, within fence: SceneFence = SceneFence()) {
-            (sources, self.fence) = (PlanSources(found: found), fence)
+            state = Mutex(State(sources: PlanSources(found: found)))
+            (self.found, self.fence) = (found, fence)
+        }
+
+        var sources: PlanSources { state.withLock { $0.sources } }
+
+        /// As `sources`, which would be copied at its next change. A service that signs is asked unlocked.
+        func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
+            try found?.access(to: file, insteadOf: former)
+                ?? state.withLock { $0.sources.places.access(to: file, insteadOf: former) }
         }
     }
 
     /// The disk on which the scene lies; nil: this machine's, or a server.
     private let disk: PeerDisk?
     private let ledger: Ledger
-    private var known: [String: Result<RasterInfo, any Error>] = [:]
+    private let known = Mutex<[String: Result<RasterInfo, any Error>]>([:])
 
     init(on disk: PeerDisk? = nil, _ ledger: Ledger = Ledger()) { (self.disk, self.ledger) = (disk, ledger) }
 
@@ -33,13 +47,13 @@ final class SceneFiles: Equatable {
     /// Takes a path as a user or an item wrote it.
     ///
     /// - Returns: the file's own address, without a signature.
-    func address(of path: String) -> String { ledger.sources.places.take(path) }
+    func address(of path: String) -> String { ledger.state.withLock { $0.sources.places.take(path) } }
 
     /// - Throws: `RasterError` when a file of a found scene is not signed.
     private func access(_ address: String) throws -> SourceAccess {
         if let disk, SourceAddress.isLocal(address) { return SourceAccess(address, by: .peer(disk)) }
         try ledger.fence.check(address)
-        return try ledger.sources.access(to: SourceFile(address: address))
+        return try ledger.access(to: SourceFile(address: address))
     }
 
     /// The same where a file that nobody signs counts as none: who opens it is told why.
@@ -119,9 +133,9 @@ final class SceneFiles: Equatable {
     /// - Throws: `SceneError` when a local file is missing, or another scene means another node's file by the
     ///   same path; `RasterError` when it is no raster that can be used.
     func info(_ address: String) throws -> RasterInfo {
-        if let found = known[address] {
+        if let found = known.withLock({ $0[address] }) {
             // Who asks again has a reason to hope.
-            if case .failure = found { known[address] = nil }
+            if case .failure = found { known.withLock { $0[address] = nil } }
             return try found.get()
         }
         if disk == nil { try ledger.fence.check(address) }
@@ -133,25 +147,24 @@ final class SceneFiles: Equatable {
         }
         try note(address)
         let info = try Self.described(access(address), within: ledger.fence)
-        known[address] = .success(info)
+        known.withLock { $0[address] = .success(info) }
         return info
     }
 
-    /// Describes rasters at servers, many at once; `info` then gives what came of it.
-    static func describe(_ rasters: [(files: SceneFiles, address: String)]) {
+    /// Describes rasters side by side; `info` then gives what came of it.
+    ///
+    /// - Throws: what ends `work`.
+    static func describe(_ rasters: [(files: SceneFiles, address: String)], by work: PlanningWork) throws {
         var seen: Set<String> = []
         let waiting = rasters.filter { files, address in
-            !SourceAddress.isLocal(address) && files.known[address] == nil && seen.insert(address).inserted
+            files.known.withLock { $0[address] == nil } && seen.insert(address).inserted
         }
-        guard waiting.count > 1 else { return }
-        let signed = waiting.compactMap { files, address in
-            files.possibleAccess(address).map { (files: files, access: $0) }
+        let found = try work.map(waiting, as: .opening, reading: waiting.map(\.address)) {
+            try $0.files.info($0.address)
         }
-        let fence = signed.first?.files.ledger.fence ?? SceneFence()
-        let found = ServerReads.atOnce(signed.map(\.access)) { access in
-            Result { try described(access, within: fence) }
+        for (raster, result) in zip(waiting, found) {
+            raster.files.known.withLock { $0[raster.address] = result }
         }
-        for (raster, result) in zip(signed, found) { raster.files.known[raster.access.address] = result }
     }
 
     private static func described(_ access: SourceAccess, within fence: SceneFence) throws -> RasterInfo {
@@ -175,12 +188,15 @@ final class SceneFiles: Equatable {
     /// Takes down on which disk a file of the plan lies.
     private func note(_ address: String) throws {
         guard SourceAddress.isLocal(address) else { return }
-        if let other = ledger.disks.updateValue(disk, forKey: address), other?.node != disk?.node {
+        let former = ledger.state.withLock { state in
+            if let disk { state.sources.places.disks[address] = disk }
+            return state.disks.updateValue(disk, forKey: address)
+        }
+        if let other = former, other?.node != disk?.node {
             let nodes = [other, disk].map { $0.map { "the one of node \($0.node)" } ?? "this node's" }
             throw SceneError(
                 "cannot use \(address.onOneLine): it means two different files in this job, "
                     + "\(nodes[0]) and \(nodes[1]); rename one of them")
         }
-        if let disk { ledger.sources.places.disks[address] = disk }
     }
 }

@@ -5,12 +5,14 @@ import Raster
 /// Turns the addresses of a request into scenes: SAFE products (folder or zip), folders of band files, STAC
 /// items on disk, and single rasters, by path or GDAL virtual path.
 ///
-/// Nothing of a band but its header is read. A resolver is used by one thread.
-public struct SceneResolver {
+/// Nothing of a band but its header is read. Scenes are looked at side by side; what comes of it, an error
+/// too, is as if they were one after the other.
+public struct SceneResolver: Sendable {
     private let request: MosaicRequest
     private let needed: Set<String>?
     private let owners: SceneOwners
     private let ledger: SceneFiles.Ledger
+    private let work: PlanningWork
 
     /// - Parameters:
     ///   - needed: common names of the bands that the job reads; others are not opened. nil opens all that
@@ -19,11 +21,12 @@ public struct SceneResolver {
     ///   - found: the ways to the files of found scenes; nil: they are read as the request has them.
     public init(
         request: MosaicRequest, needed: Set<String>? = nil, owners: SceneOwners = SceneOwners(),
-        found: FoundFiles? = nil
+        found: FoundFiles? = nil, work: PlanningWork = PlanningWork()
     ) {
         self.request = request
         self.needed = needed
         self.owners = owners
+        self.work = work
         ledger = SceneFiles.Ledger(found: found, within: owners.fence)
     }
 
@@ -39,7 +42,7 @@ public struct SceneResolver {
         var lost = LostScenes()
         let foundDrafts =
             try FoundDrafts.drafts(of: request, SceneFiles(on: nil, ledger))
-            + ListedDrafts(request: request, owners: owners, ledger: ledger).drafts(&lost)
+            + ListedDrafts(request: request, owners: owners, ledger: ledger).drafts(&lost, by: work)
         guard !request.scenes.isEmpty || !foundDrafts.isEmpty else {
             _ = try lost.warning(besides: 0)
             throw SceneError("the job has no scenes; add one with `scenes=PATH`")
@@ -58,26 +61,8 @@ public struct SceneResolver {
             for index in drafts.indices { drafts[index].sources[BandFileName.classification] = nil }
         }
         let assembler = SceneAssembler(request: request, needed: needed, masks: masks)
-        var scenes: [(SceneDraft, Scene)] = []
-        var guards: [RadiometryGuard] = []
-        drafts = SceneDuplicates.dropped(drafts)
-        SceneFiles.describe(
-            drafts.flatMap { draft in assembler.files(of: draft).map { (draft.files, $0) } })
-        for draft in drafts {
-            var scene: Scene
-            do { scene = try assembler.assemble(draft) } catch {
-                try lost.add(draft, error)
-                continue
-            }
-            scene.warnings += draft.announcements(of: scene)
-            let witnesses = checkingRadiometry ? assembler.witnesses(of: &scene, draft) : [:]
-            guards.append(RadiometryGuard(witnesses: witnesses, sources: sources))
-            scenes.append((draft, scene))
-        }
-        for (place, scene) in settled(scenes.map(\.1), by: guards).enumerated() {
-            scenes[place].1 = scene
-            scenes[place].1.warnings += assembler.radiometryWarnings(scene)
-        }
+        let scenes = try scenes(
+            of: SceneDuplicates.dropped(drafts), by: assembler, checking: checkingRadiometry, &lost)
         let absence = try lost.warning(besides: scenes.count)
         var kept = SceneDuplicates.withoutCopies(scenes)
         if let absence { kept[0].warnings.append(absence) }
@@ -87,15 +72,29 @@ public struct SceneResolver {
         return kept
     }
 
-    /// The scenes with the offsets that their pixels have. Those of servers are looked at together, since
-    /// each look waits for an answer.
-    private func settled(_ scenes: [Scene], by guards: [RadiometryGuard]) -> [Scene] {
-        let pairs = Array(zip(scenes, guards))
-        let isAtServer = guards.contains { radiometry in
-            radiometry.witnesses.values.contains { ServerPart.isAtServer($0.file.address) }
+    /// The scenes that can be used, with the offsets that their pixels have.
+    private func scenes(
+        of drafts: [SceneDraft], by assembler: SceneAssembler, checking: Bool, _ lost: inout LostScenes
+    ) throws -> [(SceneDraft, Scene)] {
+        let files = drafts.flatMap { draft in
+            assembler.files(of: draft).map { (files: draft.files, address: $0) }
         }
-        return isAtServer
-            ? ServerReads.atOnce(pairs) { $1.settled($0) } : pairs.map { $1.settled($0) }
+        try SceneFiles.describe(files, by: work)
+        let addresses = drafts.lazy.flatMap { $0.sources.values.lazy.map(\.address) }
+        let made = try work.map(drafts, as: .checking, reading: addresses) { [ledger] draft in
+            var scene = try assembler.assemble(draft)
+            scene.warnings += draft.announcements(of: scene)
+            let witnesses = checking ? assembler.witnesses(of: &scene, draft) : [:]
+            scene = RadiometryGuard(witnesses: witnesses, sources: ledger).settled(scene)
+            scene.warnings += assembler.radiometryWarnings(scene)
+            return scene
+        }
+        return try zip(drafts, made).compactMap { draft, scene in
+            do { return (draft, try scene.get()) } catch {
+                try lost.add(draft, error)
+                return nil
+            }
+        }
     }
 
     /// What names and metadata tell of the request's scenes, and the addresses that hold none.
@@ -104,12 +103,19 @@ public struct SceneResolver {
     private func drafts() throws -> (drafts: [SceneDraft], strays: [NoScene]) {
         var drafts: [SceneDraft] = []
         var strays: [NoScene] = []
-        for address in request.scenes {
+        let paths = try request.scenes.map { try owners.place(of: $0).path }
+        let finds = try work.map(request.scenes, as: .finding, reading: paths) { address in
             let place = try owners.place(of: address)
             let files = SceneFiles(on: place.disk, ledger)
-            do {
-                let found = try SceneFinder(bands: request.bands, files: files).drafts(
+            return (
+                files,
+                try SceneFinder(bands: request.bands, files: files).drafts(
                     files.address(of: place.path), called: address)
+            )
+        }
+        for find in finds {
+            do {
+                let (files, found) = try find.get()
                 drafts += found.drafts.map { draft in
                     var draft = draft
                     draft.files = files

@@ -16,7 +16,9 @@ enum SourceAddress {
         }
         var path = address
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
-        guard let match = path.firstMatch(of: /^([A-Za-z][A-Za-z0-9+.\-]*):\/\/(.+)$/) else { return path }
+        guard let match = path.firstMatch(of: compiled(/^([A-Za-z][A-Za-z0-9+.\-]*):\/\/(.+)$/)) else {
+            return path
+        }
         switch match.1.lowercased() {
         case "http", "https": path = "/vsicurl/\(path)"
         case "s3": path = "/vsis3/\(match.2)"
@@ -87,7 +89,10 @@ enum SourceAddress {
 
     /// The last part of an address, without the query of a URL.
     static func name(of path: String) -> String {
-        withoutQuery(path).split(separator: "/").last.map { String($0) } ?? path
+        let (bare, slash) = (withoutQuery(path).utf8, UInt8(ascii: "/"))
+        guard let end = bare.lastIndex(where: { $0 != slash }) else { return path }
+        let start = bare[...end].lastIndex(of: slash).map(bare.index(after:)) ?? bare.startIndex
+        return String(decoding: bare[start...end], as: UTF8.self)
     }
 
     /// The address at which GDAL opens an archive as a folder. One with a query it knows in braces only.
@@ -99,7 +104,9 @@ enum SourceAddress {
 
     /// Files in an archive have no query, whatever the archive's URL has.
     private static func withoutQuery(_ path: String) -> Substring {
-        path.contains("/vsicurl/") && !path.contains("}/")
-            ? path.prefix { $0 != "?" && $0 != "#" } : Substring(path)
+        guard let end = path.utf8.firstIndex(where: { $0 == UInt8(ascii: "?") || $0 == UInt8(ascii: "#") }),
+            path.contains("/vsicurl/"), !path.contains("}/")
+        else { return Substring(path) }
+        return path[..<end]
     }
 }

@@ -35,7 +35,8 @@ struct PlanReport: Codable {
     init(_ job: RenderPlan, finished: Set<ContentHash>, limits: MachineLimits) throws {
         let plan = job.plan
         let need = MemoryNeed(plan, png: job.request.png)
-        threads = min(try need.threads(within: limits), max(1, plan.tasks.count))
+        let isShared = plan.reducer.pick != .first && plan.tasks.contains { $0.scenes.count > 1 }
+        threads = min(try need.threads(within: limits), isShared ? .max : max(1, plan.tasks.count))
         memory = need.bytes(within: limits, threads: threads)
         grid = plan.grid
         indices = plan.indices.map(\.name)

@@ -104,10 +104,12 @@ import Testing
         trial.show("nir")
         trial.request.offset = 0
         let job = try trial.job()
-        let finder = try PartsAhead(plan: job.plan, cache: BlockCache(limit: 1 << 24), sources: job.sources)
-        let parts = { job.plan.tasks.flatMap { finder.parts(of: $0, depth: 1) } }
+        let cache = BlockCache(limit: 1 << 24)
+        let finder = try PartsAhead(RenderContext(plan: job.plan, cache: cache, sources: job.sources))
+        let steps = job.plan.tasks.indices.map { finder.step(of: $0, depth: 1) }
+        let parts = { steps.flatMap(finder.parts) }
         #expect(parts().count == 4)
-        let classes = job.plan.tasks.flatMap { finder.classParts(of: $0, depth: 1) }
+        let classes = steps.flatMap(finder.classParts)
         #expect(classes.count == 2)
         for part in classes { ServerReads.shared.fetchAhead(part) }
         #expect(parts().count == 3)

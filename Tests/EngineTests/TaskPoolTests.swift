@@ -1,11 +1,11 @@
 import Blobs
 import Foundation
 import Mosaic
-import Raster
 import Synchronization
 import Testing
 
 @testable import Engine
+@testable import Raster
 
 /// Tasks rendered one by one and laid together elsewhere are the same files as those of one run.
 @Suite struct TaskPoolTests {
@@ -76,7 +76,7 @@ import Testing
             let isDone = DispatchSemaphore(value: 0)
             pool.start(0, of: open) { _ in isDone.signal() }
             isDone.wait()
-            #expect(open.cache.decoded > 0)
+            #expect(open.context.cache.decoded > 0)
         }
         let end = ContinuousClock.now + .seconds(10)
         while left != nil, ContinuousClock.now < end { usleep(1000) }

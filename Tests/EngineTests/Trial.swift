@@ -136,12 +136,12 @@ final class Trial {
     }
 
     func run(
-        threads: Int = 1, edge: Int? = nil, into output: String = "out",
+        threads: Int = 1, edge: Int? = nil, memory: Int = 1 << 31, into output: String = "out",
         stop: @escaping @Sendable () -> Bool = { false }
     ) throws -> Outcome {
         let runner = JobRunner(
             job: try job(edge: edge), store: try store(),
-            limits: MachineLimits(threads: threads, memory: 1 << 31))
+            limits: MachineLimits(threads: threads, memory: memory))
         let path = "\(folder)/\(output)"
         return Outcome(summary: try runner.run(into: path, stop: stop), folder: path, owner: self)
     }

@@ -8,4 +8,6 @@
 #include "jpeg2000.h"
 #include "kernels.h"
 #include "pixels.h"
+#include "reasons.h"
+#include "reducers.h"
 #include "system_calls.h"

@@ -1,4 +1,4 @@
-// Samples to float32, indices, resampling and selection. Planes are rows x stride of float32 or bytes; NaN is "no
+// Samples to float32, indices and resampling. Planes are rows x stride of float32 or bytes; NaN is "no
 // value". Every kernel is compiled for AVX2 and for baseline x86-64 and gives the same bits in both.
 #pragma once
 #include <stddef.h>
@@ -27,6 +27,22 @@ ARB_DECLARE(void, arb_to_float, (const void *src, enum arb_sample type, float *d
 ARB_DECLARE(void, arb_normalised_difference, (const float *a, const float *b, float *out, uint8_t *reason, size_t n, float offset_a,
                                float offset_b, float factor_a, float factor_b, int clamp));
 
+// Rows of a band of 16 bits, and what its numbers mean.
+struct arb_numbers {
+    const uint16_t *samples;
+    size_t stride;  // in samples
+    double nodata;  // NaN: none
+    float offset, factor;
+    enum arb_sample type;  // ARB_U16 or ARB_W16
+    int alone;    // as for `arb_to_float`
+    int is_dark;  // its number beside no data of the other band makes a pixel undefined
+};
+
+// `arb_to_float` of both bands, `arb_normalised_difference`, `arb_hide`, `arb_dark` and `arb_blank` in one pass.
+// The rows of `hidden` (0 or 1; may be NULL), `out` and `reason` are `stride` apart.
+ARB_DECLARE(void, arb_direct_difference, (struct arb_numbers a, struct arb_numbers b, int clamp, const uint8_t *hidden,
+                    float *out, uint8_t *reason, size_t stride, size_t columns, size_t rows));
+
 // (samples[i] + offset) * scale, and no less than `least`; NaN stays.
 ARB_DECLARE(void, arb_reflectance, (const float *samples, float offset, float scale, float least, float *out, size_t n));
 
@@ -37,45 +53,6 @@ ARB_DECLARE(void, arb_divide, (float *left, const float *right, size_t n));
 // (not finite).
 ARB_DECLARE(void, arb_formula_values, (const float *results, const float *const *bands, size_t count, size_t start, float *out,
                     uint8_t *reason, size_t n));
-
-// reason[i] = 3 (masked) where hidden[i] and reason[i] is not 2 (nodata).
-void arb_hide(const uint8_t *hidden, uint8_t *reason, size_t n);
-
-// reason[i] = 4 (undefined) where it is 2 (nodata) though value[i] is a number, unless hidden[i] (may be NULL).
-void arb_dark(const float *value, const uint8_t *hidden, uint8_t *reason, size_t n);
-
-// Where reason[i] is 0 (valid): reason[i] = 1 (outside) if seen[i], and seen[i] = 1.
-void arb_once(uint8_t *seen, uint8_t *reason, size_t n);
-
-// reason[i] = 1 (outside) where not covered[i].
-void arb_outside(const uint8_t *covered, uint8_t *reason, size_t n);
-
-// Selection `first`: fills pixels that have no value yet. Returns how many it filled. A pixel that failed to be read (5)
-// stays so. `scene` (may be NULL) gets `number` where filled.
-size_t arb_first(const float *value, const uint8_t *reason, float *out, uint8_t *out_reason, uint16_t *scene,
-                 uint16_t number, size_t n);
-
-// Selections `min` (sign = 1) and `max` (sign = -1).
-void arb_extreme(const float *value, const uint8_t *reason, float *out, uint8_t *out_reason, uint16_t *scene,
-                 uint16_t number, size_t n, float sign);
-
-// Selections `mean` and `count`: sums in scene order, in double.
-ARB_DECLARE(void, arb_accumulate, (const float *value, const uint8_t *reason, double *sum, uint16_t *count, uint8_t *out_reason,
-                    size_t n));
-
-// Selection `median` of `planes` planes at each of n pixels; NaN is skipped, an even count gives the mean of the two
-// middle values. `scratch` holds planes x 16 floats. No value: NaN.
-ARB_DECLARE(void, arb_median, (const float *const *planes, size_t count, float *out, uint16_t *used, size_t n, float *scratch));
-
-// Selection `quartile`: as `arb_median`, but the value at place floor(k / 4) of the k that are there, in ascending order.
-ARB_DECLARE(void, arb_quartile, (const float *const *planes, size_t count, float *out, uint16_t *used, size_t n, float *scratch));
-
-// Selection `medoid` of `count` scenes at each of n pixels. planes[p] holds the values of scene p, NaN where it has none;
-// bands[p * depth + b] its samples in `depth` bands. `out` gets the value of the scene whose distances to the others, each
-// rounded to a whole number, have the least sum, `chosen` its number from 1; the first of equals. No value: NaN and 0.
-// `scratch` holds count x (depth + 1) x 16 floats and is aligned to 64 bytes.
-ARB_DECLARE(void, arb_medoid, (const float *const *planes, const float *const *bands, size_t count, size_t depth, float *out,
-                    uint16_t *chosen, size_t n, float *scratch));
 
 // Bilinear by separable weights over valid samples: output (i, j) mixes columns x0[i], x0[i] + 1 with weights 1 - tx[i],
 // tx[i] and rows y0, y0 + 1 with 1 - ty, ty. Indices may lie outside 0 ..< width or rows: such samples are not valid.

@@ -68,7 +68,7 @@ final class FieldTables: Sendable {
         for mosaic in mosaics.withLock({ $0[index.name, default: []] }) {
             let plan = mosaic.part.job.plan
             let days = plan.days(ofMosaic: 0)
-            var records = FieldRecords(mosaic.part, index: mosaic.index)
+            var records = try FieldRecords(mosaic.part, index: mosaic.index)
             for field in 0..<fields.count {
                 let sum = try records.next(field)
                 let row = FieldRow(
@@ -96,6 +96,7 @@ final class FieldTables: Sendable {
 /// wanted.
 struct FieldRecords {
     private let blobs: TaskBlobs
+    private let open: TaskBlobs.Files
     private let fields: FieldOutlines
     private var tasks: [TaskRecords]
     /// Tasks by the field that they have next, in the order of the plan.
@@ -114,10 +115,10 @@ struct FieldRecords {
     /// Bytes of all tasks that are read at once, about.
     private static let readAhead = 32 << 20
 
-    init(_ part: RenderedPart, index: Int) {
+    init(_ part: RenderedPart, index: Int) throws {
         let plan = part.job.plan
         guard let fields = plan.fields else { preconditionFailure("a mosaic has no records of fields") }
-        (blobs, self.fields) = (part.blobs, fields)
+        (blobs, open, self.fields) = (part.blobs, try part.blobs.opened(), fields)
         tasks = plan.tasks.map { task in
             TaskRecords(
                 fields: fields.fields(in: task.window).reversed(),

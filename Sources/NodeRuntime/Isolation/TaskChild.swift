@@ -3,6 +3,7 @@ import Engine
 import Foundation
 import Mosaic
 import Raster
+import Threads
 
 /// The child process that renders one task: `arbutus render-task`, which only a node starts.
 public enum TaskChild {
@@ -30,7 +31,9 @@ public enum TaskChild {
         do {
             let job = try JobContent(reading: content).job
             let store = try BlobStore(folder: work.store, limit: .max)
-            let open = OpenJob(job, cacheBytes: work.cacheBytes, sources: files)
+            let open = OpenJob(
+                job, cacheBytes: work.cacheBytes, sources: files,
+                resources: RenderResources(seriesBytes: work.cacheBytes))
             guard job.plan.tasks.indices.contains(work.task) else {
                 return .failed("the plan has no task \(work.task)")
             }

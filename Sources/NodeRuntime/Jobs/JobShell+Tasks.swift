@@ -4,6 +4,7 @@ import Engine
 import Foundation
 import Logging
 import Mosaic
+import Raster
 import Synchronization
 
 // Tasks on this node's workers.
@@ -88,10 +89,13 @@ extension JobShell {
         if let open = state.withLock({ $0[job]?.open }), open.plan == plan { return open.job }
         let known = try contents.plan(plan, of: job)
         _ = try MemoryNeed(known.engine.plan, png: known.engine.request.png).threads(within: parts.limits)
+        let resources = pool.resources(seriesBytes: seriesBytes(for: known.engine))
         let sources = try parts.scenes.opener(of: known)
         return state.withLock { state in
             if let open = state[job]?.open, open.plan == plan { return open.job }
-            let open = OpenJob(known.engine, cacheBytes: cacheBytes(for: known.engine), sources: sources)
+            let open = OpenJob(
+                known.engine, cacheBytes: cacheBytes(for: known.engine), sources: sources,
+                resources: resources)
             state[job, default: Work()].open = (plan, open)
             return open
         }
@@ -101,7 +105,13 @@ extension JobShell {
     func openApart(_ known: JobContents.Known) throws -> OpenJob {
         OpenJob(
             known.engine, cacheBytes: cacheBytes(for: known.engine) / 4,
-            sources: try parts.scenes.opener(of: known))
+            sources: try parts.scenes.opener(of: known),
+            resources: pool.resources(seriesBytes: seriesBytes(for: known.engine)))
+    }
+
+    private func seriesBytes(for job: RenderPlan) -> Int {
+        MemoryNeed(job.plan, png: job.request.png).seriesBytes(
+            within: parts.limits, threads: parts.limits.threads)
     }
 
     private func cacheBytes(for job: RenderPlan) -> Int {

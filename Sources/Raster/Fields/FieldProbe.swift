@@ -26,7 +26,9 @@ public enum FieldProbe {
         guard let fields = plan.fields else { return [] }
         var shown = plan
         shown.rules.provenance = true
-        let renderer = try BlockRenderer(plan: shown, cache: BlockCache(limit: 64 << 20), sources: sources)
+        let renderer = try BlockRenderer(
+            RenderContext(
+                plan: shown, cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing))
         let tasks = plan.tasks[plan.tasks(ofMosaic: mosaic)]
         let (edge, window) = (MosaicPlan.blockEdge, fields.window(of: field))
         var pixels: [FieldPixel] = []
@@ -38,7 +40,8 @@ public enum FieldProbe {
                 var shares = [Double](repeating: 0, count: (own.width + 1) * own.height)
                 guard fields.cover(field, own, shares: &shares) else { continue }
                 let scenes = tasks.first { $0.window.contains(block) }?.scenes ?? []
-                let picture = renderer.renderBlock(block, scenes: scenes)
+                let picture = renderer.render(
+                    block, scenes: scenes, rows: own.y - block.y..<own.endY - block.y)
                 defer { picture.giveBack() }
                 for (place, share) in shares.enumerated() where share > 0 {
                     let (column, row) = (own.x + place % (own.width + 1), own.y + place / (own.width + 1))
@@ -57,7 +60,7 @@ public enum FieldProbe {
         _ plane: FinishedPlane, _ pixel: Int, _ scenes: [Int], _ plan: MosaicPlan
     ) -> PixelVerdict {
         let reason = Reason(rawValue: plane.reasons[pixel]) ?? .undefined
-        let isNamed = reason == .valid && plan.rules.select.composite.isOneScene
+        let isNamed = reason == .valid && plan.reducer.isOneScene
         let local = isNamed ? plane.scenes.map { Int($0[pixel]) } ?? 0 : 0
         return PixelVerdict(
             value: reason == .valid ? Double(plane.values[pixel]) : nil, reason: "\(reason)",

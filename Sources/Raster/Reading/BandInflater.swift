@@ -20,8 +20,13 @@ final class BandInflater {
 
     /// Fills `output` with exactly what the zlib stream `input` holds (RFC 1950).
     ///
+    /// - Parameter checked: gets the output in pieces of `pieceBytes`, each right after it went into the
+    ///   checksum, while the processor has it at hand.
     /// - Returns: false when it did not; what `output` then contains means nothing.
-    func inflate(_ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer) -> Bool {
+    func inflate(
+        _ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, pieceBytes: Int = .max,
+        checked: (UnsafeMutableRawBufferPointer) -> Void = { _ in }
+    ) -> Bool {
         // Deflate, no dictionary, and a header that checks.
         guard input.count > 6, input[0] & 0x8F == 8, input[1] & 0x20 == 0,
             (Int(input[0]) << 8 | Int(input[1])) % 31 == 0
@@ -31,6 +36,12 @@ final class BandInflater {
         let used = arb_inflate(space, stream, input.count - 6, target, output.count)
         guard used > 0 else { return false }
         let checksum = UInt32(bigEndian: input.loadUnaligned(fromByteOffset: 2 + used, as: UInt32.self))
-        return isal_adler32(1, target, UInt64(output.count)) == checksum
+        var sum: UInt32 = 1
+        for start in stride(from: 0, to: output.count, by: pieceBytes) {
+            let piece = UnsafeMutableRawBufferPointer(rebasing: output[start...].prefix(pieceBytes))
+            sum = isal_adler32(sum, target! + start, UInt64(piece.count))
+            checked(piece)
+        }
+        return sum == checksum
     }
 }

@@ -36,7 +36,7 @@ extension Dataset {
                 }
             }
             guard read.value == CE_None else {
-                throw error(at: "band \(number)", read, "GDAL gave no reason")
+                throw access.error(at: "band \(number)", read, "GDAL gave no reason")
             }
             for row in 0..<rows {
                 let y = size.rows * row / rows - part.y

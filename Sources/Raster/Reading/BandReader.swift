@@ -7,23 +7,21 @@ import Mosaic
 /// A tiled deflate GeoTIFF is read raw: GDAL tells where each block lies in the file, ISA-L inflates it and
 /// the predictor is undone here (Reading.md, Raw blocks). Sentinel-2's JPEG 2000 is decoded
 /// here, too. Everything else goes through GDAL. Used by one thread at a time.
-final class BandReader {
+final class BandReader: BlockSource {
     let dataset: Dataset
     let band: Band
+    var access: SourceAccess { dataset.access }
     private let handle: GDALRasterBandH
     private let raw: RawBlocks?
     private let tiles: Jpeg2000Tiles?
     /// The file's own mask, where it has one: 0 is no data, whatever the sample says.
     private let mask: GDALRasterBandH?
-    /// Whether all whole numbers are values, so that blocks are floats, which have NaN for no data.
     let hasFloats: Bool
     /// Of a TIFF; read when GDAL is first asked for a block.
     private var index: TiffBlockIndex?
     /// Whether the files that a VRT names, or the end of a JP2, were looked at.
     private var knowsParts = false
-    /// Blocks are costly to decode, as those of JP2 are: no thread should wait for another's.
     var isSlow: Bool { raw == nil }
-    /// Samples in a block, columns × rows.
     let blockWidth: Int
     let blockHeight: Int
     /// Whether `blockWidth` × `blockHeight` is the file's own block.
@@ -63,7 +61,7 @@ final class BandReader {
         var width: Int32 = 0
         var height: Int32 = 0
         GDALGetBlockSize(handle, &width, &height)
-        raw = RawBlocks(dataset: dataset, band: handle, sample: band.sample)
+        raw = RawBlocks(dataset: dataset, band: handle)
         let area = Int(width) * Int(height)
         isNatural = raw != nil || (width >= 64 && height >= 64 && area <= 1 << 22)
         tiles =
@@ -83,9 +81,6 @@ final class BandReader {
         blockHeight = isNatural ? isLevel ? Int(height) : band.count(of: Int(height)) : min(256, size.rows)
     }
 
-    /// Decodes one block. The parts of edge blocks outside the raster hold anything.
-    ///
-    /// - Returns: the block and the compressed bytes read for it (an estimate where GDAL reads).
     func decode(
         column: Int, row: Int, with tools: DecodingTools, jobWindow: PixelWindow?, from pool: BufferPool
     ) throws -> (block: DecodedBlock, bytesRead: Int) {
@@ -98,7 +93,7 @@ final class BandReader {
             x: x, y: y, width: min(blockWidth, band.grid.columns - x),
             height: min(blockHeight, band.grid.rows - y))
         let decode = { [self] in
-            try raw?.decode(column: column, row: row, into: block.bytes, with: tools)
+            try decodeRaw(column: column, row: row, into: block.bytes, with: tools)
                 ?? decodeTile(window, column: column, row: row, into: block.bytes, with: tools)
                 ?? decodeByGDAL(window, column: column, row: row, into: block.bytes)
         }
@@ -114,7 +109,8 @@ final class BandReader {
         return (block, read)
     }
 
-    /// Where a block lies at its server; nil when that is not known, and for files on disks.
+    func isNear(column: Int, row: Int) -> Bool { !isAtServer }
+
     func part(column: Int, row: Int) -> ServerPart? {
         guard isAtServer, isNatural else { return nil }
         let bytes =
@@ -224,6 +220,16 @@ final class BandReader {
         return found
     }
 
+    /// - Returns: the compressed bytes read; nil for a block whose place GDAL does not tell: left out, or the
+    ///   file's directory is damaged.
+    private func decodeRaw(
+        column: Int, row: Int, into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools
+    ) throws -> Int? {
+        guard let raw, let place = RawBlocks.bytes(column: column, row: row, of: handle) else { return nil }
+        try raw.decode(place, column: column, row: row, into: target, with: tools)
+        return place.count
+    }
+
     /// - Returns: the compressed bytes read; nil where GDAL should read.
     private func decodeTile(
         _ window: PixelWindow, column: Int, row: Int, into target: UnsafeMutableRawBufferPointer,
@@ -310,7 +316,7 @@ final class BandReader {
     }
 
     private func failure(_ window: PixelWindow, _ outcome: Captured<CPLErr>) -> RasterError {
-        dataset.error(at: "pixel \(window.x),\(window.y)", outcome, "GDAL gave no reason")
+        dataset.access.error(at: "pixel \(window.x),\(window.y)", outcome, "GDAL gave no reason")
     }
 
     /// GDAL takes a block without a place for one that is left out, and gives no data.

@@ -122,6 +122,20 @@ public final class BlockCache: Sendable {
         if isFree { _ = try fill(key, decode) }
     }
 
+    /// Forgets blocks that a task is through with, unless other work wants them. So the next scene is decoded
+    /// into memory that the processor still has at hand.
+    ///
+    /// - Parameter windows: of the job grid, that have all they need of the blocks.
+    func release(_ keys: some Sequence<BlockKey>, usedFor windows: [PixelWindow]) {
+        state.withLock { state in
+            for key in keys {
+                guard let block = state.entries[key]?.block, let window = block.jobWindow else { continue }
+                let rest = windows.reduce([window]) { rest, used in rest.flatMap { $0.without(used) } }
+                if !rest.contains(where: { isWanted(key.address, $0) }) { state.forget(key, block) }
+            }
+        }
+    }
+
     /// Decodes the block under `key`, which this thread has claimed.
     private func fill(_ key: BlockKey, _ decode: () throws -> DecodedBlock) throws -> DecodedBlock {
         let block: DecodedBlock

@@ -13,12 +13,17 @@ final class DecodingTools {
     }
 
     /// As `Inflater.inflate`, in the fastest way for samples of that size.
+    ///
+    /// - Parameter finish: gets all of the output once, in whole rows.
     func inflate(
-        _ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, sampleBytes: Int
+        _ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, sampleBytes: Int,
+        rowBytes: Int, finish: (UnsafeMutableRawBufferPointer) -> Void
     ) throws {
         let suits = BandInflater.suits(input.count, of: output.count, sampleBytes: sampleBytes)
-        if suits, bandInflater.inflate(input, into: output) { return }
+        let piece = rowBytes * max(1, 16_384 / rowBytes)
+        if suits, bandInflater.inflate(input, into: output, pieceBytes: piece, checked: finish) { return }
         try inflater.inflate(input, into: output)
+        finish(output)
     }
 
     /// A buffer of at least `count` bytes; the same one each time.

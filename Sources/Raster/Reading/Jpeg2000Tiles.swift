@@ -123,7 +123,7 @@ final class Jpeg2000Tiles {
         }
         guard outcome.value else {
             guard outcome.failure != nil else { return nil }
-            throw dataset.error(
+            throw dataset.access.error(
                 at: "pixel \(column * width),\(row * height)", outcome, "the file ends before the tile does")
         }
         let result = arb_jp2_decode_tile(

@@ -9,80 +9,101 @@ import Mosaic
 /// sample, one band a block (Reading.md). Length and checksum of each block are compared, which GDAL does
 /// not do: it takes a damaged block that yields too much.
 final class RawBlocks {
-    private let dataset: Dataset
-    private let band: GDALRasterBandH
+    /// How the blocks are stored.
+    struct Format: Sendable {
+        let width: Int
+        let height: Int
+        let sampleBytes: Int
+        let hasPredictor: Bool
+
+        /// nil when the band is not of that kind.
+        init?(_ dataset: Dataset, band: GDALRasterBandH) {
+            let (handle, type) = (dataset.handle, GDALGetRasterDataType(band))
+            sampleBytes = Int(GDALGetDataTypeSizeBytes(type))
+            guard dataset.driver == "GTiff",
+                RawBlocks.item("COMPRESSION", handle, "IMAGE_STRUCTURE") == "DEFLATE",
+                dataset.bandCount == 1 || dataset.isBandInterleaved,
+                RawBlocks.item("NBITS", band, "IMAGE_STRUCTURE") == nil,
+                let predictor = Int(RawBlocks.item("PREDICTOR", handle, "IMAGE_STRUCTURE") ?? "1"),
+                (1...2).contains(predictor),
+                predictor == 1 || (GDALDataTypeIsInteger(type) != 0 && sampleBytes <= 4)
+            else { return nil }
+            var (width, height): (Int32, Int32) = (0, 0)
+            GDALGetBlockSize(band, &width, &height)
+            guard width >= 16, height >= 16, Int(width) * Int(height) <= 1 << 24 else { return nil }
+            (self.width, self.height, hasPredictor) = (Int(width), Int(height), predictor == 2)
+        }
+    }
+
+    private let access: SourceAccess
     private let file: OpaqueFile
+    private let beginning: [UInt8]
     private let sampleBytes: Int
     private let hasPredictor: Bool
     private let width: Int
     private let height: Int
+    /// Of the raster.
+    private let rows: Int
 
-    /// nil when the file is not of that kind.
-    init?(dataset: Dataset, band: GDALRasterBandH, sample: SampleType) {
-        let handle = dataset.handle
-        guard dataset.driver == "GTiff",
-            Self.item("COMPRESSION", handle, "IMAGE_STRUCTURE") == "DEFLATE",
-            dataset.bandCount == 1 || dataset.isBandInterleaved,
-            Self.item("NBITS", band, "IMAGE_STRUCTURE") == nil,
-            let predictor = Int(Self.item("PREDICTOR", handle, "IMAGE_STRUCTURE") ?? "1"),
-            (1...2).contains(predictor),
-            predictor == 1 || (sample.isInteger && sample.bytes <= 4)
-        else { return nil }
-        var width: Int32 = 0
-        var height: Int32 = 0
-        GDALGetBlockSize(band, &width, &height)
-        guard width >= 16, height >= 16, Int(width) * Int(height) <= 1 << 24 else { return nil }
-        guard let file = OpaqueFile(opening: dataset.path), file.isLittleEndianTiff else { return nil }
-        self.dataset = dataset
-        self.band = band
-        self.file = file
-        sampleBytes = sample.bytes
-        hasPredictor = predictor == 2
-        (self.width, self.height) = (Int(width), Int(height))
+    /// - Parameter beginning: the file's first bytes, where they are known.
+    init(_ format: Format, rows: Int, in file: OpaqueFile, by access: SourceAccess, beginning: [UInt8] = []) {
+        (self.rows, self.file, self.access, self.beginning) = (rows, file, access, beginning)
+        (width, height) = (format.width, format.height)
+        (sampleBytes, hasPredictor) = (format.sampleBytes, format.hasPredictor)
     }
 
-    /// Inflates a block into `target` and undoes its predictor.
-    ///
-    /// - Returns: compressed bytes read; nil for a block whose place GDAL does not tell: left out, or the
-    ///   file's directory is damaged.
+    /// nil when the file is not of that kind.
+    convenience init?(dataset: Dataset, band: GDALRasterBandH) {
+        guard let format = Format(dataset, band: band), let file = OpaqueFile(opening: dataset.path),
+            file.isLittleEndianTiff
+        else { return nil }
+        self.init(format, rows: Int(GDALGetRasterBandYSize(band)), in: file, by: dataset.access)
+    }
+
+    /// Inflates the block that lies at `place` into `target` and undoes its predictor.
     func decode(
-        column: Int, row: Int, into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools
-    ) throws -> Int? {
+        _ place: Range<Int>, column: Int, row: Int, into target: UnsafeMutableRawBufferPointer,
+        with tools: DecodingTools
+    ) throws {
         let size = width * height * sampleBytes
-        guard let place = Self.bytes(column: column, row: row, of: band) else { return nil }
         let (offset, length) = (place.lowerBound, place.count)
         guard length <= size * 2 + 65_536 else {
             throw failure(column, row, "its directory specifies \(length) bytes, more than a block can have")
         }
         let compressed = tools.compressed(atLeast: length)
-        let outcome = GDALRuntime.capturing {
-            file.read(into: compressed.baseAddress!, at: offset, count: length)
-        }
-        guard outcome.value else {
-            throw dataset.error(
-                at: pixel(column, row), outcome, "the file ends before byte \(offset + length)")
+        if place.upperBound <= beginning.count {
+            compressed.copyBytes(from: beginning[place])
+        } else {
+            let outcome = GDALRuntime.capturing {
+                file.read(into: compressed.baseAddress!, at: offset, count: length)
+            }
+            guard outcome.value else {
+                throw access.error(
+                    at: pixel(column, row), outcome, "the file ends before byte \(offset + length)")
+            }
         }
         do {
             try tools.inflate(
                 UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer(compressed)[..<length]),
-                into: UnsafeMutableRawBufferPointer(rebasing: target[..<size]), sampleBytes: sampleBytes)
+                into: UnsafeMutableRawBufferPointer(rebasing: target[..<size]), sampleBytes: sampleBytes,
+                rowBytes: width * sampleBytes, finish: undoPredictor)
         } catch {
             // The last strip of a file without tiles holds only the rows that there are.
             guard case InflateError.wrongLength(_, found: bytes(inRowsOf: row)) = error else {
                 throw failure(column, row, "\(error)")
             }
+            undoPredictor(UnsafeMutableRawBufferPointer(rebasing: target[..<size]))
         }
-        if hasPredictor { undoPredictor(target) }
-        return length
     }
 
     /// Bytes of the rows of block row `row` that lie inside the raster.
     private func bytes(inRowsOf row: Int) -> Int {
-        min(height, Int(GDALGetRasterBandYSize(band)) - row * height) * width * sampleBytes
+        min(height, rows - row * height) * width * sampleBytes
     }
 
     private func undoPredictor(_ target: UnsafeMutableRawBufferPointer) {
-        guard let base = target.baseAddress else { return }
+        guard hasPredictor, let base = target.baseAddress else { return }
+        let height = target.count / (width * sampleBytes)
         switch sampleBytes {
         case 1: arb_predictor2_undo_u8(base.assumingMemoryBound(to: UInt8.self), width, height, 1)
         case 2: arb_predictor2_undo_u16(base.assumingMemoryBound(to: UInt16.self), width, height, 1)
@@ -105,8 +126,8 @@ final class RawBlocks {
 
     private func failure(_ column: Int, _ row: Int, _ reason: String) -> RasterError {
         RasterError(
-            "cannot read \(dataset.shownAddress) at \(pixel(column, row)): \(reason); restore the file or "
-                + "remove it from the job", .damaged)
+            "cannot read \(access.address.onOneLine) at \(pixel(column, row)): \(reason); restore the file "
+                + "or remove it from the job", .damaged)
     }
 
     private static func item(_ key: String, _ object: UnsafeMutableRawPointer, _ domain: String) -> String? {

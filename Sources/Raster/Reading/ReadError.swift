@@ -1,4 +1,4 @@
-extension Dataset {
+extension SourceAccess {
     /// The error of a part of the file of which GDAL got nothing, or nothing good.
     ///
     /// - Parameter usual: the reason where neither GDAL nor the file's server tells one.
@@ -10,9 +10,9 @@ extension Dataset {
             (failure, words) = (refusal?.failure ?? .unreachable, refusal?.words ?? words)
         }
         let reason = words?.asReason(about: path) ?? usual
-        let remedy = ReadRemedy(access: access, failure: failure, words: words ?? "").text
+        let remedy = ReadRemedy(access: self, failure: failure, words: words ?? "").text
         return RasterError(
-            "cannot read \(shownAddress) at \(place): \(reason); \(remedy ?? Self.remedy(failure))",
+            "cannot read \(address.onOneLine) at \(place): \(reason); \(remedy ?? Self.remedy(failure))",
             failure ?? .damaged)
     }
 

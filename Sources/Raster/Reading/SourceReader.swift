@@ -5,24 +5,8 @@ public import Mosaic
 /// blocks.
 public final class SourceReader {
     private struct Open {
-        let reader: BandReader
+        let reader: any BlockSource
         var lastUse: Int
-    }
-
-    /// Files of this machine's disks and of servers that were read after the use numbered `use` and are not
-    /// the planned ones any more: what was read may be of the one or the other. An error for each.
-    func changedFiles(since use: Int) -> [RasterError] {
-        let readers = open.values.filter { $0.lastUse > use }.map(\.reader)
-        let files = Dictionary(readers.map { ($0.band.file, $0.dataset.access) }) { first, _ in first }
-        return files.filter { file, access in
-            let path = access.path
-            guard PeerAddress.isOnDisk(path) else { return access.use { file.isReplaced(at: path) } }
-            guard !path.hasPrefix("/vsi"), file.version != nil else { return false }
-            return VirtualFile.status(path).map { !file.isStill($0) } ?? true
-        }.keys.map(\.address.onOneLine).sorted().map {
-            RasterError(
-                "\($0) changed while it was read; restore the file or submit the job again", .changed)
-        }
     }
 
     private struct BandKey: Hashable {
@@ -42,14 +26,15 @@ public final class SourceReader {
     private let tools = DecodingTools()
     private var datasets: [String: Dataset] = [:]
     private var open: [BandKey: Open] = [:]
-    private(set) var uses = 0
+    private var uses = 0
     /// Files of which a block could not be had: for the others no time is lost on asking again.
     private var givenUp: Set<String> = []
     /// Files kept open by a worker; the ones used longest ago are closed.
     private static let mostOpen = 96
 
-    /// Compressed bytes read from sources so far.
-    public private(set) var bytesRead = 0
+    /// Since `takeReads`.
+    private var reads = SourceReads()
+    private var usedBlocks: Set<BlockKey> = []
 
     /// - Parameters:
     ///   - sources: says how files are read here.
@@ -59,6 +44,17 @@ public final class SourceReader {
         self.sources = sources
         self.job = job
     }
+
+    /// What was read since the last call.
+    func takeReads() -> SourceReads {
+        defer { (reads, usedBlocks) = (SourceReads(), []) }
+        return reads
+    }
+
+    func closeFiles() { (open, datasets) = ([:], [:]) }
+
+    /// The blocks that were read since `takeReads` are of no use to these windows of the job grid any more.
+    func releaseBlocks(usedFor windows: [PixelWindow]) { cache.release(usedBlocks, usedFor: windows) }
 
     /// Reads `window` of `band` as float32 digital numbers, NaN where the band has no data.
     ///
@@ -157,7 +153,9 @@ public final class SourceReader {
     }
 
     /// How often a band can be `halved`, and by what.
-    func halvings(of band: Band) throws -> (times: Int, by: CoarserLevels) { try reader(of: band).halvings }
+    func halvings(of band: Band) throws -> (times: Int, by: CoarserLevels) {
+        try (open[BandKey(band)]?.reader as? BandReader ?? opened(band)).halvings
+    }
 
     /// Whether blocks of a band are costly to decode.
     func isSlow(_ band: Band) throws -> Bool { try reader(of: band).isSlow }
@@ -168,12 +166,12 @@ public final class SourceReader {
     func isNear(_ band: Band, _ window: PixelWindow) throws -> Bool {
         guard !window.isEmpty else { return true }
         let reader = try reader(of: band)
-        guard ServerPart.isAtServer(reader.dataset.path) else { return true }
-        return reader.dataset.access.use {
+        guard ServerPart.isAtServer(reader.access.path) else { return true }
+        return reader.access.use {
             blocks(of: reader, in: window).allSatisfy { block in
-                cache.has(key(of: block, reader))
-                    || reader.part(column: block.x / block.width, row: block.y / block.height).map(
-                        ServerReads.shared.isHere) ?? false
+                let (column, row) = (block.x / block.width, block.y / block.height)
+                return cache.has(key(of: block, reader)) || reader.isNear(column: column, row: row)
+                    || reader.part(column: column, row: row).map(ServerReads.shared.isHere) ?? false
             }
         }
     }
@@ -185,12 +183,13 @@ public final class SourceReader {
         guard !window.isEmpty else { return [] }
         let reader = try reader(of: band)
         let missing = blocks(of: reader, in: window).filter { !cache.has(key(of: $0, reader)) }
-        return reader.dataset.access.use {
+        return reader.access.use {
             missing.compactMap { reader.part(column: $0.x / $0.width, row: $0.y / $0.height) }
         }
     }
 
-    private func forEachBlock(
+    /// Hands `body` the part of `window` in each block, with its first sample as the file stores it.
+    func forEachBlock(
         of band: Band, in window: PixelWindow,
         _ body: (
             _ part: PixelWindow, _ source: UnsafeRawPointer, _ strideBytes: Int, _ hasFloats: Bool
@@ -201,7 +200,9 @@ public final class SourceReader {
         let reader = try reader(of: band)
         let sampleBytes = reader.hasFloats ? 4 : band.sample.bytes
         for whole in blocks(of: reader, in: window) {
-            let block = try cache.block(key(of: whole, reader)) { try decode(whole, reader) }
+            let key = key(of: whole, reader)
+            let block = try cache.block(key) { try decode(whole, reader) }
+            usedBlocks.insert(key)
             let part = window.intersection(whole)
             let start = ((part.y - whole.y) * block.width + part.x - whole.x) * sampleBytes
             try withExtendedLifetime(block) {
@@ -213,7 +214,7 @@ public final class SourceReader {
     }
 
     /// The blocks that touch `window`, row by row; those at the edges reach beyond the raster.
-    private func blocks(of reader: BandReader, in window: PixelWindow) -> [PixelWindow] {
+    private func blocks(of reader: any BlockSource, in window: PixelWindow) -> [PixelWindow] {
         let (width, height) = (reader.blockWidth, reader.blockHeight)
         return (window.y / height...(window.endY - 1) / height).flatMap { row in
             (window.x / width...(window.endX - 1) / width).map { column in
@@ -222,13 +223,13 @@ public final class SourceReader {
         }
     }
 
-    private func key(of block: PixelWindow, _ reader: BandReader) -> BlockKey {
+    private func key(of block: PixelWindow, _ reader: any BlockSource) -> BlockKey {
         BlockKey(
             address: reader.band.file.address, band: reader.band.number, column: block.x / block.width,
             row: block.y / block.height, halvings: reader.band.halvings)
     }
 
-    private func decode(_ block: PixelWindow, _ reader: BandReader) throws -> DecodedBlock {
+    private func decode(_ block: PixelWindow, _ reader: any BlockSource) throws -> DecodedBlock {
         let (band, file) = (reader.band, reader.band.file)
         // It may have been opened anew for the block before.
         let reader = open[BandKey(band)]?.reader ?? reader
@@ -237,7 +238,7 @@ public final class SourceReader {
                 return try decodeOnce(block, reader)
             } catch let error as RasterError where error.failure?.isRefusal == true {
                 // A signature may end in the middle of a long job.
-                guard !givenUp.contains(file.address), try renew(reader.dataset.access, of: file) else {
+                guard !givenUp.contains(file.address), try renew(reader.access, of: file) else {
                     throw error
                 }
                 return try decodeOnce(block, self.reader(of: band))
@@ -248,7 +249,7 @@ public final class SourceReader {
         }
     }
 
-    private func decodeOnce(_ block: PixelWindow, _ reader: BandReader) throws -> DecodedBlock {
+    private func decodeOnce(_ block: PixelWindow, _ reader: any BlockSource) throws -> DecodedBlock {
         let jobWindow = try jobWindow(of: block, in: reader.band.grid)
         let read = {
             try reader.decode(
@@ -256,32 +257,53 @@ public final class SourceReader {
                 jobWindow: jobWindow, from: self.cache.pool)
         }
         let isHopeless = givenUp.contains(reader.band.file.address)
-        let decoded = try reader.dataset.access.use {
-            isHopeless ? try read() : try ServerFile.persisting(with: reader.dataset.path, read)
+        let decoded = try reader.access.use {
+            isHopeless ? try read() : try ServerFile.persisting(with: reader.access.path, read)
         }
-        bytesRead += decoded.bytesRead
+        reads.bytes += decoded.bytesRead
         return decoded.block
     }
 
-    private func reader(of band: Band) throws -> BandReader {
+    private func reader(of band: Band) throws -> any BlockSource {
         uses += 1
         let key = BandKey(band)
-        if let access = datasets[key.address]?.access, access.isEnding {
+        if let access = open[key]?.reader.access ?? datasets[key.address]?.access, access.isEnding {
             _ = try renew(access, of: band.file)
         }
-        if let found = open[key] {
-            open[key]?.lastUse = uses
-            return found.reader
-        }
-        if datasets.count >= Self.mostOpen { closeOldest() }
+        let reader = try open[key]?.reader ?? openedByLayout(band) ?? opened(band)
+        open[key]?.lastUse = uses
+        reads.files[band.file] = reader.access
+        return reader
+    }
+
+    /// nil where GDAL has to open the file.
+    private func openedByLayout(_ band: Band) throws -> (any BlockSource)? {
+        guard datasets[band.file.address] == nil, let layout = TiffLayout.known(band.file),
+            TiffBandReader.suits(band, layout)
+        else { return nil }
+        return try TiffBandReader(band, layout, by: sources.access(to: band.file)).map(keep)
+    }
+
+    private func opened(_ band: Band) throws -> BandReader {
         let companions = try (band.companions ?? []).map(dataset(of:))
-        let reader = try BandReader(dataset: dataset(of: band.file), band: band, companions: companions)
-        open[key] = Open(reader: reader, lastUse: uses)
+        return keep(try BandReader(dataset: dataset(of: band.file), band: band, companions: companions))
+    }
+
+    private func keep<Reader: BlockSource>(_ reader: Reader) -> Reader {
+        if max(open.count, datasets.count) >= Self.mostOpen,
+            Set(open.keys.map(\.address)).union(datasets.keys).count >= Self.mostOpen
+        {
+            closeOldest()
+        }
+        open[BandKey(reader.band)] = Open(reader: reader, lastUse: uses)
+        reads.opened += 1
         return reader
     }
 
     private func dataset(of file: SourceFile) throws -> Dataset {
-        try datasets[file.address] ?? opened(file, by: sources.open(file))
+        let dataset = try datasets[file.address] ?? sources.open(planned: file)
+        datasets[file.address] = dataset
+        return dataset
     }
 
     /// Opens a file anew where there is another access to it than one that is refused, or ends.
@@ -291,24 +313,23 @@ public final class SourceReader {
         let fresh = try sources.access(to: file, insteadOf: former)
         guard fresh != former else { return false }
         close(file.address)
-        _ = try opened(file, by: Dataset(opening: fresh))
+        datasets[file.address] = try Dataset(opening: fresh).checked(as: file)
         return true
     }
 
-    /// Keeps a file open, if it is the planned one.
-    private func opened(_ file: SourceFile, by dataset: Dataset) throws -> Dataset {
-        try dataset.access.use { try dataset.check(isStill: file) }
-        datasets[file.address] = dataset
-        return dataset
-    }
-
     private func close(_ address: String) {
-        open = open.filter { $0.key.address != address }
+        for key in open.keys where key.address == address { open[key] = nil }
         datasets[address] = nil
     }
 
     private func closeOldest() {
-        if let oldest = open.min(by: { $0.value.lastUse < $1.value.lastUse })?.key.address { close(oldest) }
+        guard let oldest = open.min(by: { $0.value.lastUse < $1.value.lastUse })?.value.reader.band else {
+            return
+        }
+        for file in oldest.files
+        where file == oldest.file || !open.keys.contains(where: { $0.address == file.address }) {
+            close(file.address)
+        }
     }
 }
 

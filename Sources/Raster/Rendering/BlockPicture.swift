@@ -88,36 +88,5 @@ struct BlockPicture {
     var planes: [FinishedPlane]
     var failures: [RasterError]
 
-    init(planes: [FinishedPlane], failures: [RasterError]) {
-        self.planes = planes
-        self.failures = failures
-    }
-
-    /// Strips of rows, from top to bottom, as one picture; their memory goes back.
-    init(joining strips: [(picture: BlockPicture, pixels: Int)]) {
-        let total = strips.reduce(0) { $0 + $1.pixels }
-        failures = strips.flatMap(\.picture.failures)
-        planes = strips[0].picture.planes.map {
-            FinishedPlane(depth: $0.depth, count: total, provenance: $0.scenes != nil, from: $0.pool)
-        }
-        var done = 0
-        for strip in strips {
-            for index in planes.indices {
-                let (whole, part) = (planes[index], strip.picture.planes[index])
-                planes[index].cutCount += part.cutCount
-                for plane in 0..<part.depth {
-                    (whole.values + plane * total + done).update(
-                        from: part.values + plane * strip.pixels, count: strip.pixels)
-                }
-                (whole.reasons + done).update(from: part.reasons, count: strip.pixels)
-                if let scenes = whole.scenes, let own = part.scenes {
-                    (scenes + done).update(from: own, count: strip.pixels)
-                }
-            }
-            done += strip.pixels
-            strip.picture.giveBack()
-        }
-    }
-
     func giveBack() { for plane in planes { plane.giveBack() } }
 }

@@ -12,7 +12,7 @@ public final class PaletteRenderer {
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public init(plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourcePlaces()) throws {
         self.plan = plan
-        blocks = try BlockRenderer(plan: plan, cache: cache, sources: sources)
+        blocks = try BlockRenderer(RenderContext(plan: plan, cache: cache, sources: sources))
     }
 
     /// Fills strip `number` (512 rows, fewer at the end) of the plan's grid.
@@ -26,7 +26,7 @@ public final class PaletteRenderer {
         let index = plan.indices[0]
         for x in stride(from: 0, to: grid.columns, by: edge) {
             let window = PixelWindow(x: x, y: number * edge, width: min(edge, grid.columns - x), height: rows)
-            let picture = blocks.render(window, scenes: Array(plan.scenes.indices))
+            let picture = blocks.render(window, scenes: Array(plan.scenes.indices), rows: 0..<rows)
             defer { picture.giveBack() }
             if let failure = picture.failures.first { throw failure }
             if index.isTrueColour {

@@ -63,14 +63,18 @@ public final class PixelProbe {
         rules.provenance = true
         var shown = plan
         shown.rules = rules
-        whole = try BlockRenderer(plan: shown, cache: cache, sources: sources)
+        // A pixel is no block, of which the mosaic would not read the bands.
+        func renderer(_ plan: MosaicPlan) throws -> BlockRenderer {
+            try BlockRenderer(
+                RenderContext(
+                    plan: plan, by: plan.reducer, cache: cache, sources: sources, resources: .probing,
+                    readsHidden: isQuick))
+        }
+        whole = try renderer(shown)
         (rules.select, rules.guide) = (.first, nil)
         rules.clip = nil
         shown.rules = rules
-        alone = try BlockRenderer(plan: shown, cache: cache, sources: sources)
-        // A pixel is no block, of which the mosaic would not read the bands.
-        whole.readsHidden = isQuick
-        alone.readsHidden = isQuick
+        alone = try renderer(shown)
     }
 
     /// What a mosaic shows at a pixel of the job grid, for each index.
@@ -79,7 +83,7 @@ public final class PixelProbe {
     public func verdicts(column: Int, row: Int, ofMosaic mosaic: Int = 0) -> [PixelVerdict] {
         let pixel = PixelWindow(x: column, y: row, width: 1, height: 1)
         let task = plan.tasks[plan.tasks(ofMosaic: mosaic)].first { $0.window.contains(pixel) }
-        return look(whole, pixel, task?.scenes ?? [], naming: plan.rules.select.composite.isOneScene).verdicts
+        return look(whole, pixel, task?.scenes ?? [], naming: plan.reducer.isOneScene).verdicts
     }
 
     /// What each scene that covers a pixel says about it, in plan order.
@@ -137,7 +141,7 @@ public final class PixelProbe {
             x: x, y: y, width: min(edge, grid.columns - x), height: min(edge, grid.rows - y))
         let block = isQuick ? pixel : whole
         let place = (pixel.y - block.y) * block.width + pixel.x - block.x
-        let picture = renderer.renderBlock(block, scenes: scenes)
+        let picture = renderer.render(block, scenes: scenes, rows: pixel.y - block.y..<pixel.endY - block.y)
         defer { picture.giveBack() }
         let verdicts = picture.planes.map { plane in
             let reason = Reason(rawValue: plane.reasons[place]) ?? .undefined

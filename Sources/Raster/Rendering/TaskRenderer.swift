@@ -23,34 +23,74 @@ public final class TaskRenderer {
     /// Of a job that makes tables.
     private let meter: FieldMeter?
 
-    /// - Parameter sources: says how files are read here.
+    /// Compressed bytes that its tasks have read from sources.
+    public private(set) var bytesRead = 0
+    /// How often they have opened a file.
+    public private(set) var filesOpened = 0
+
+    /// - Parameter ahead: fetches from servers what deep tasks read.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
-    public init(plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourcePlaces()) throws {
-        self.plan = plan
-        blocks = try BlockRenderer(plan: plan, cache: cache, sources: sources)
-        meter = plan.fields.map { FieldMeter($0, of: plan) }
+    public init(_ context: RenderContext, ahead: ReadAhead? = nil) throws {
+        plan = context.plan
+        blocks = try BlockRenderer(context, ahead: ahead)
+        meter = context.plan.fields.map { FieldMeter($0, of: context.plan) }
     }
 
-    /// Compressed bytes that this worker has read from sources.
-    public var bytesRead: Int { blocks.reader.bytesRead }
+    /// A renderer that works alone, on the calling thread.
+    ///
+    /// - Parameter sources: says how files are read here.
+    /// - Throws: `RasterError` when the plan's clip cannot be read.
+    public convenience init(
+        plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourcePlaces()
+    ) throws {
+        try self.init(RenderContext(plan: plan, cache: cache, sources: sources))
+    }
 
     /// Scenes that a block of its tasks has read on the average, at least 1: more where clouds are masked.
     public var scenesPerBlock: Double { blocks.scenesPerBlock }
 
-    /// Renders a task of the plan.
+    /// Renders a task of the plan. A deep one may first wait for memory.
     ///
-    /// - Parameter isCancelled: asked before each block.
+    /// - Parameters:
+    ///   - progress: gets the share that is done of a deep task, from time to time.
+    ///   - isCancelled: asked before each block, and in a deep task before each scene.
     /// - Returns: nil when it was cancelled.
-    public func render(_ task: MosaicTask, isCancelled: () -> Bool = { false }) -> RenderedTask? {
-        let parts = Self.blocks(of: task, in: plan)
-        let before = blocks.reader.uses
+    public func render(
+        _ task: MosaicTask, progress: (Double) -> Void = { _ in }, isCancelled: () -> Bool = { false }
+    ) -> RenderedTask? {
+        let (context, parts) = (blocks.context, plan.blocks(of: task))
+        let (resources, isDeep) = (context.resources, SweepPlanner.isDeep(task.scenes))
+        let wanted =
+            context.readsBySweep(task.scenes) ? context.sweeps.wantedBytes(of: parts, scenes: task.scenes) : 0
+        var loan = resources.borrow(wanted, isCancelled: isCancelled)
+        defer { resources.series.giveBack(&loan) }
+        let borrowed = loan.bytes
         blocks.decodeAhead(parts, scenes: task.scenes, isCancelled: isCancelled)
-        guard
-            let rendered = build(task, { isCancelled() ? nil : blocks.renderBlock($0, scenes: task.scenes) })
-        else {
-            return nil
+        let batches = context.sweeps.batches(of: parts, scenes: task.scenes, bytes: borrowed)
+        var (ready, begun) = (ArraySlice<BlockPicture>(), 0)
+        defer { for picture in ready { picture.giveBack() } }
+        let rendered = build(task) { _ in
+            guard !isCancelled() else { return nil }
+            if let picture = ready.popFirst() { return picture }
+            defer { begun += 1 }
+            let isLast = begun == batches.count - 1
+            let served = isLast ? [task.window] : batches[...begun].flatMap(\.blocks)
+            let pictures = blocks.render(batches[begun], scenes: task.scenes, served: served, in: &loan) {
+                share in
+                guard isDeep else { return true }
+                if borrowed > 0 { resources.series.advanced() }
+                progress((Double(begun) + share) / Double(batches.count))
+                return !isCancelled()
+            }
+            // The next task can begin while this one is compressed.
+            if isLast { resources.series.giveBack(&loan) }
+            ready = pictures?[...] ?? []
+            return ready.popFirst()
         }
-        let changed = blocks.reader.changedFiles(since: before)
+        let reads = blocks.takeReads()
+        (bytesRead, filesOpened) = (bytesRead + reads.bytes, filesOpened + reads.opened)
+        guard let rendered else { return nil }
+        let changed = reads.changedFiles
         return changed.isEmpty ? rendered : renderGivenUp(task, for: changed)
     }
 
@@ -65,7 +105,7 @@ public final class TaskRenderer {
 
     /// - Parameter picture: makes a block of the job grid; nil cancels the task.
     private func build(_ task: MosaicTask, _ picture: (PixelWindow) -> BlockPicture?) -> RenderedTask? {
-        if let meter { return meter.measure(task, Self.blocks(of: task, in: plan), into: sink, picture) }
+        if let meter { return meter.measure(task, plan.blocks(of: task), into: sink, picture) }
         let window = task.window
         sink.truncate()
         let reserved = Blob.directoryBytes(
@@ -75,8 +115,9 @@ public final class TaskRenderer {
         sink.advance(by: reserved)
         let layers = plan.indices.map { layer(of: $0, window) }
         var failures: [RasterError] = []
-        for part in Self.parts(of: window) {
-            guard let picture = picture(part.offset(x: window.x, y: window.y)) else { return nil }
+        for block in window.blocks {
+            guard let picture = picture(block) else { return nil }
+            let part = block.offset(x: -window.x, y: -window.y)
             defer { picture.giveBack() }
             for failure in picture.failures where !failures.contains(failure) { failures.append(failure) }
             for index in layers.indices {
@@ -103,43 +144,5 @@ public final class TaskRenderer {
                 memory: blocks.pool)
             : LayerBuilder(
                 index: index, coder: coder, columns: columns, rows: rows, taskEdge: edge, memory: blocks.pool)
-    }
-
-    /// The blocks of the job grid that a task reads, row by row: all, or those under fields.
-    static func blocks(of task: MosaicTask, in plan: MosaicPlan) -> [PixelWindow] {
-        let all = parts(of: task.window).map { $0.offset(x: task.window.x, y: task.window.y) }
-        return plan.fields.map { fields in all.filter(fields.touch) } ?? all
-    }
-
-    /// The blocks of a task's window, row by row, as parts of it.
-    private static func parts(of window: PixelWindow) -> [PixelWindow] {
-        let edge = MosaicPlan.blockEdge
-        return stride(from: 0, to: window.height, by: edge).flatMap { y in
-            stride(from: 0, to: window.width, by: edge).map { x in
-                PixelWindow(
-                    x: x, y: y, width: min(edge, window.width - x), height: min(edge, window.height - y))
-            }
-        }
-    }
-
-}
-
-extension BlockRenderer {
-    /// A block of the job grid; for many scenes under a rule that needs them together, made in strips of rows
-    /// so that memory stays bounded.
-    ///
-    /// - Parameter scenes: those of the block's task.
-    func renderBlock(_ window: PixelWindow, scenes: [Int]) -> BlockPicture {
-        let whole = Composite.mostStackedBlocks
-        let rows =
-            plan.rules.select.composite.isStacked && scenes.count > whole
-            ? max(1, whole * MosaicPlan.blockEdge / scenes.count) : window.height
-        guard rows < window.height else { return render(window, scenes: scenes) }
-        return BlockPicture(
-            joining: stride(from: 0, to: window.height, by: rows).map { first in
-                let height = min(rows, window.height - first)
-                let strip = PixelWindow(x: window.x, y: window.y + first, width: window.width, height: height)
-                return (render(strip, scenes: scenes), strip.count)
-            })
     }
 }

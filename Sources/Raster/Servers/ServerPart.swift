@@ -6,7 +6,7 @@ public struct ServerPart: Hashable, Sendable {
     let access: SourceAccess
     let bytes: Range<Int>
 
-    /// Bytes that are asked for at once, at most; a single block may have more.
+    /// Bytes that are asked for at once, at most; two large blocks may have more.
     static let longest = 1 << 20
     /// Bytes between two blocks that are fetched along: writers put a few there.
     static let gap = 4096
@@ -31,7 +31,8 @@ public struct ServerPart: Hashable, Sendable {
             var last = (place: sorted[0].offset, part: sorted[0].element)
             for (place, part) in sorted.dropFirst() {
                 let both = last.part.bytes.lowerBound..<max(last.part.bytes.upperBound, part.bytes.upperBound)
-                if part.bytes.lowerBound <= last.part.bytes.upperBound + gap, both.count <= longest {
+                let isShort = both.count <= max(longest, part.count * 5 / 2)
+                if part.bytes.lowerBound <= last.part.bytes.upperBound + gap, isShort {
                     last = (min(last.place, place), ServerPart(access: part.access, bytes: both))
                 } else {
                     joined.append(last)

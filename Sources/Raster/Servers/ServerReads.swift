@@ -1,6 +1,5 @@
 import CGDAL
 import Foundation
-import Synchronization
 import Threads
 
 /// How this process reads files at servers: nothing that is on its way is asked for again, and a host answers
@@ -11,15 +10,13 @@ import Threads
 public final class ServerReads: Sendable {
     /// Those of this process.
     public static let shared = ServerReads()
-    /// Bytes that GDAL keeps of servers' files.
-    static let memory = 48 << 20
+    /// Bytes that GDAL keeps of servers' files. A part counts as new again when it is read, so it takes twice
+    /// `mostAhead` and more to keep the parts that wait.
+    static let memory = 60 << 20
     /// Bytes that are fetched before they are read.
     static let mostAhead = 24 << 20
-    /// Requests that a host answers at a time, unless `limit` says otherwise.
-    public static let usualConnections = 12
-    /// What a process needs for all this, at most: GDAL's memory, and answers on their way, which GDAL holds
-    /// three times.
-    public static let mostBytes = memory + 3 * usualConnections * ServerPart.longest
+    /// What a process needs for all this, at most: GDAL's memory, and answers on their way.
+    public static let mostBytes = memory + mostAhead
 
     /// Who is going to read a part.
     private struct Reader: Equatable {
@@ -29,13 +26,6 @@ public final class ServerReads: Sendable {
 
     private struct State {
         var book: ChunkBook
-        var limits: [String: Int] = [:]
-        /// Requests of each host.
-        var busy: [String: Int] = [:]
-        /// Threads that wait for a host and have a reader behind them: what is fetched ahead comes after.
-        var urgent: [String: Int] = [:]
-        /// Threads whose request is counted: what it leads to on the way does not count again.
-        var asking: Set<pthread_t> = []
         var opening: Set<String> = []
         /// Parts that were announced and not read.
         var expected: [ServerPart: Reader] = [:]
@@ -58,14 +48,21 @@ public final class ServerReads: Sendable {
         }
         let chunk = max(1024, min(option("CPL_VSIL_CURL_CHUNK_SIZE", 16_384), 10 << 20))
         let kept = option("CPL_VSIL_CURL_CACHE_SIZE", Self.memory) / chunk
-        state = Monitor(State(book: ChunkBook(size: chunk, limit: max(1, kept * 3 / 4))))
+        state = Monitor(State(book: ChunkBook(size: chunk, limit: max(1, kept * 3 / 5))))
     }
 
     /// Bounds the requests that a host answers at a time.
     ///
     /// - Parameter host: with its port, when the address names one.
     public func limit(_ host: String, to connections: Int) {
-        state.change { $0.limits[host.lowercased()] = max(1, connections) }
+        HostRequests.shared.limit(host.lowercased(), to: connections)
+    }
+
+    /// The most requests that may be under way for these paths: as many as the host with the highest limit
+    /// takes. nil when none is at a server.
+    public func connections(for paths: some Sequence<String>) -> Int? {
+        let hosts = Set(paths.lazy.filter(ServerPart.isAtServer).map(Self.host))
+        return hosts.map { HostRequests.shared.limit(of: $0).maximum }.max()
     }
 
     /// Host and port of a path; for object storage, the file system and the bucket.
@@ -84,44 +81,23 @@ public final class ServerReads: Sendable {
     ///
     /// - Parameter isUrgent: whether it comes before all that is fetched ahead.
     func connected<T>(to path: String, isUrgent: Bool = true, _ body: () throws -> T) rethrows -> T {
-        let thread = pthread_self()
-        guard ServerPart.isAtServer(path), !state.withLock({ $0.asking.contains(thread) }) else {
-            return try body()
-        }
-        let host = Self.host(of: path)
-        if isUrgent { state.withLock { $0.urgent[host, default: 0] += 1 } }
-        state.wait { state -> Void? in
-            let isFull = state.busy[host, default: 0] >= state.limits[host] ?? Self.usualConnections
-            guard !isFull, isUrgent || state.urgent[host, default: 0] == 0 else { return nil }
-            state.busy[host, default: 0] += 1
-            state.asking.insert(thread)
-            return ()
-        }
-        if isUrgent { state.change { $0.urgent[host, default: 0] -= 1 } }
-        defer {
-            state.change { state in
-                state.busy[host, default: 0] -= 1
-                state.asking.remove(thread)
-            }
-        }
-        return try body()
+        guard ServerPart.isAtServer(path) else { return try body() }
+        return try HostRequests.shared.asking(Self.host(of: path), isUrgent: isUrgent, body)
     }
 
     /// Runs `body`, which makes GDAL open a file: where several threads want the same one, the first asks for
     /// its header, and the others find that in GDAL's memory.
     func opening<T>(_ path: String, _ body: () throws -> T) rethrows -> T {
         guard ServerPart.isAtServer(path) else { return try body() }
-        return try connected(to: path) {
-            state.wait { $0.opening.insert(path).inserted ? () : nil }
-            defer { state.change { _ = $0.opening.remove(path) } }
-            let opened = try body()
-            state.change { state in
-                for header in state.book.claim(0..<1, of: path) {
-                    state.book.ended(header, of: path, isHere: true)
-                }
+        state.wait { $0.opening.insert(path).inserted ? () : nil }
+        defer { state.change { _ = $0.opening.remove(path) } }
+        let opened = try connected(to: path, body)
+        state.change { state in
+            for header in state.book.claim(0..<1, of: path) {
+                state.book.ended(header, of: path, isHere: true)
             }
-            return opened
         }
+        return opened
     }
 
     /// Runs `body`, which reads a block of a server's file.
@@ -148,7 +124,7 @@ public final class ServerReads: Sendable {
         }
     }
 
-    /// Has GDAL ask for claimed bytes, once.
+    /// Has GDAL ask for claimed bytes: once, and again if the server is busy.
     ///
     /// - Returns: whether all are in its memory. Why not is for the reader of the bytes to find out, who asks
     ///   again and has patience.
@@ -184,7 +160,7 @@ public final class ServerReads: Sendable {
             return read == count
         }
         return access.use {
-            GDALRuntime.with("GDAL_HTTP_MAX_RETRY", "0") { GDALRuntime.capturing(read).value }
+            GDALRuntime.with("GDAL_HTTP_MAX_RETRY", "1") { GDALRuntime.capturing(read).value }
         }
     }
 
@@ -196,41 +172,12 @@ public final class ServerReads: Sendable {
     /// GDAL's memory has nothing of a file any more.
     func forgot(_ path: String) { state.withLock { $0.book.forget(path) } }
 
-    /// Runs `body`, which asks servers, for several things at once.
-    ///
-    /// - Returns: what it gave for each.
-    public static func atOnce<Item: Sendable, Answer: Sendable>(
-        _ items: [Item], _ body: @escaping @Sendable (Item) -> Answer
-    ) -> [Answer] {
-        let answers = Mutex([Int: Answer]())
-        let next = Mutex(0)
-        let group = DispatchGroup()
-        for _ in 0..<min(items.count, usualConnections) {
-            group.enter()
-            let thread = Thread {
-                while true {
-                    let number = next.withLock { next in
-                        next += 1
-                        return next - 1
-                    }
-                    guard number < items.count else { return group.leave() }
-                    let answer = body(items[number])
-                    answers.withLock { $0[number] = answer }
-                }
-            }
-            thread.stackSize = 4 << 20
-            thread.start()
-        }
-        group.wait()
-        return answers.withLock { answers in items.indices.map { answers[$0]! } }
-    }
-
     // MARK: Reading ahead
 
     /// Begins to have parts fetched before they are read.
     ///
     /// - Returns: the errand's number.
-    public func begin() -> Int {
+    func begin() -> Int {
         state.withLock { state in
             state.lastErrand += 1
             state.errands.insert(state.lastErrand)
@@ -241,10 +188,13 @@ public final class ServerReads: Sendable {
     /// Announces parts that tasks are going to read, as soon as there is room for them.
     ///
     /// - Returns: false when the errand has ended.
-    public func expect(_ parts: [(part: ServerPart, task: Int)], on errand: Int) -> Bool {
-        state.wait { state in
+    func expect(_ parts: [(part: ServerPart, task: Int)], on errand: Int) -> Bool {
+        let bytes = parts.reduce(0) { $0 + $1.part.count }
+        return state.wait { state in
             guard state.errands.contains(errand) else { return false }
-            guard state.expectedBytes <= Self.mostAhead else { return nil }
+            guard state.expectedBytes == 0 || state.expectedBytes + bytes <= Self.mostAhead else {
+                return nil
+            }
             for (part, task) in parts
             where state.expected.updateValue(Reader(errand: errand, task: task), forKey: part) == nil {
                 state.expectedBytes += part.count
@@ -254,7 +204,7 @@ public final class ServerReads: Sendable {
     }
 
     /// Fetches a part before it is read. Who was refused makes a pause.
-    public func fetchAhead(_ part: ServerPart) {
+    func fetchAhead(_ part: ServerPart) {
         let areHere = connected(to: part.access.path, isUrgent: false) {
             fetch(state.withLock { $0.book.claim(part.bytes, of: part.access.path) }, of: part.access)
         }
@@ -262,10 +212,10 @@ public final class ServerReads: Sendable {
     }
 
     /// What was announced for a task and not read makes room for others.
-    public func finished(_ task: Int, of errand: Int) { drop { $0 == Reader(errand: errand, task: task) } }
+    func finished(_ task: Int, of errand: Int) { drop { $0 == Reader(errand: errand, task: task) } }
 
     /// Nothing is read ahead on this errand any more.
-    public func end(_ errand: Int) {
+    func end(_ errand: Int) {
         state.change { _ = $0.errands.remove(errand) }
         drop { $0.errand == errand }
     }

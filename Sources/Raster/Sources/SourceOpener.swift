@@ -31,6 +31,11 @@ extension SourceOpener {
             return try Dataset(opening: fresh)
         }
     }
+
+    /// The same for a file of a plan.
+    ///
+    /// - Throws: `RasterError` also when it is not the planned one any more.
+    func open(planned file: SourceFile) throws -> Dataset { try open(file).checked(as: file) }
 }
 
 /// Where the files of a plan are, as planning found out. Whoever has it reads them there; a file that is

@@ -7,6 +7,8 @@ final class BandSampler {
     let scratch: Scratch
     /// Whether pixels in the corner of a raster take the value of the sample there (`CornerPixels`).
     var fillsCorners = false
+    /// Rows of a window that share the origin of their coordinates, which are floats (`SweepPlanner`).
+    var stripRows = MosaicPlan.blockEdge
     private let job: Grid
     private var transforms: [CRS: CoordinateTransform] = [:]
     /// Whose coordinates the scratch holds: the bands of a scene mostly share them.
@@ -95,7 +97,7 @@ final class BandSampler {
             try sampleAxis(band, x, y, method, hidden, target)
             settle(target, window, band)
         case .free(let xs, let ys):
-            try sampleFree(band, xs, ys, window.count, method, hidden, target)
+            try sampleFree(band, xs, ys, window.count, width: window.width, method, hidden, target)
             settle(target, window, band)
         }
     }
@@ -158,7 +160,7 @@ final class BandSampler {
                     ys[row * x.count + column] = y[row]
                 }
             }
-            return try sampleFree(band, xs, ys, count, method, hidden, target)
+            return try sampleFree(band, xs, ys, count, width: x.count, method, hidden, target)
         }
         let columns = x.map(Neighbours.init)
         let rows = y.map(Neighbours.init)
@@ -214,15 +216,17 @@ final class BandSampler {
 
     private func sampleFree(
         _ band: SampledBand, _ xs: UnsafeMutablePointer<Double>, _ ys: UnsafeMutablePointer<Double>,
-        _ count: Int, _ method: Resampling, _ hidden: HiddenSamples?, _ target: UnsafeMutablePointer<Float>
+        _ count: Int, width: Int, _ method: Resampling, _ hidden: HiddenSamples?,
+        _ target: UnsafeMutablePointer<Float>
     ) throws {
         let halo = method == .cubic ? 2 : 1
         let box = Self.box(xs, ys, count, in: band.grid, halo: halo)
         // The pixels of a coarse mosaic lie far apart: in two halves they need less at once.
         if method == .nearest, count > 1, let box, Double(box.width) * Double(box.height) > 0x1p21 {
             let half = count / 2
-            try sampleFree(band, xs, ys, half, method, hidden, target)
-            return try sampleFree(band, xs + half, ys + half, count - half, method, hidden, target + half)
+            try sampleFree(band, xs, ys, half, width: width, method, hidden, target)
+            return try sampleFree(
+                band, xs + half, ys + half, count - half, width: width, method, hidden, target + half)
         }
         guard let box,
             let source = try load(
@@ -240,10 +244,21 @@ final class BandSampler {
         }
         let x = scratch.floats(.rowValues, atLeast: count)
         let y = scratch.floats(.rowWeights, atLeast: count)
-        arb_from_centre(xs, Double(window.x), x, count)
-        arb_from_centre(ys, Double(window.y), y, count)
         let kernel = method == .cubic ? arb_cubic : arb_bilinear
-        kernel(pixels, window.width, Int32(window.width), Int32(window.height), x, y, target, count)
+        for first in stride(from: 0, to: count, by: stripRows * width) {
+            let length = min(stripRows * width, count - first)
+            let near =
+                length == count ? box : Self.box(xs + first, ys + first, length, in: band.grid, halo: halo)
+            guard let held = near?.intersection(window), !held.isEmpty else {
+                (target + first).update(repeating: .nan, count: length)
+                continue
+            }
+            arb_from_centre(xs + first, Double(held.x), x, length)
+            arb_from_centre(ys + first, Double(held.y), y, length)
+            kernel(
+                pixels + (held.y - window.y) * window.width + held.x - window.x, window.width,
+                Int32(held.width), Int32(held.height), x, y, target + first, length)
+        }
         guard fillsCorners else { return }
         for index in 0..<count where target[index].isNaN {
             guard let column = Self.edgeSample(xs[index], of: band.grid.columns),
@@ -287,7 +302,6 @@ final class BandSampler {
     /// Fills `target` (`window.count` bytes) with the classes at the pixel centres; 0 (no data) outside the
     /// band.
     func sampleClasses(_ band: Band, _ window: PixelWindow, into target: UnsafeMutablePointer<UInt8>) throws {
-        target.update(repeating: 0, count: window.count)
         switch try place(window, in: band.grid) {
         case .aligned(let source) where band.grid.window.contains(source):
             try reader.readClasses(band, source, into: target, stride: window.width)
@@ -297,6 +311,7 @@ final class BandSampler {
                 (source.y..<source.endY).map { Double($0) + 0.5 }, into: target)
         case .axis(let x, let y): try replicate(band, x, y, into: target)
         case .free(let xs, let ys):
+            target.update(repeating: 0, count: window.count)
             guard let box = Self.box(xs, ys, window.count, in: band.grid, halo: 1) else { return }
             let held = box.intersection(band.grid.window)
             guard !held.isEmpty else { return }
@@ -321,14 +336,26 @@ final class BandSampler {
             x: columns[0], y: rows[0], width: columns[columns.count - 1] - columns[0] + 1,
             height: rows[rows.count - 1] - rows[0] + 1)
         let held = wanted.intersection(band.grid.window)
+        if held != wanted { target.update(repeating: 0, count: x.count * y.count) }
         guard !held.isEmpty else { return }
         let pixels = scratch.octets(.classes, atLeast: held.count)
         try reader.readClasses(band, held, into: pixels, stride: held.width)
+        // Sentinel-2's classes have half the resolution of its finest bands.
+        let phase = columns.count > 1 && columns[1] != columns[0] ? 1 : 0
+        let isDoubled =
+            held.width == wanted.width
+            && columns.indices.allSatisfy { columns[$0] == held.x + ($0 + phase) / 2 }
         for (row, sourceRow) in rows.enumerated() where sourceRow >= held.y && sourceRow < held.endY {
             let line = pixels + (sourceRow - held.y) * held.width - held.x
             let out = target + row * x.count
-            for (column, sourceColumn) in columns.enumerated()
-            where sourceColumn >= held.x && sourceColumn < held.endX { out[column] = line[sourceColumn] }
+            if row > 0, rows[row - 1] == sourceRow {
+                out.update(from: out - x.count, count: x.count)
+            } else if isDoubled {
+                arb_double_classes(line + held.x, phase, out, x.count)
+            } else {
+                for (column, sourceColumn) in columns.enumerated()
+                where sourceColumn >= held.x && sourceColumn < held.endX { out[column] = line[sourceColumn] }
+            }
         }
     }
 

@@ -6,6 +6,7 @@ final class Scratch {
         case lost(Int)
         case filled(Int)
         case covered(Int)
+        case taken(Int)
         case plane(Int)
     }
 

@@ -32,16 +32,18 @@ extension RadiometryEvidence {
     /// Whether a file has the name of ESA's own images, as in `T33TWM_20230815T095031_B04_10m.jp2`, with a
     /// date since when all of them have the offset.
     static func isOriginalWithOffset(_ name: String) -> Bool {
-        let image =
+        let image = compiled(
             /(?:L[12][AC]_)?T[0-9]{2}[A-Z]{3}_([0-9]{8})T[0-9]{6}_B[0-9][0-9A](?:_[126]0m)?\.(?:jp2|tiff?)/
-        guard let match = name.wholeMatch(of: image.ignoresCase()) else { return false }
+                .ignoresCase())
+        guard let match = name.wholeMatch(of: image) else { return false }
         return match.1 >= "20220125"
     }
 
     /// Products whose makers have taken the offset out, or never had one: Earth Engine's harmonised
     /// collections, NASA's HLS, and Theia.
     private static func isWithoutOffset(_ name: String) -> Bool {
-        name.uppercased().firstMatch(of: /HARMONI[SZ]ED|^HLS\.[LS]30|^SENTINEL2[A-Z]_[0-9]{8}-[0-9]{6}-/)
+        name.uppercased().firstMatch(
+            of: compiled(/HARMONI[SZ]ED|^HLS\.[LS]30|^SENTINEL2[A-Z]_[0-9]{8}-[0-9]{6}-/))
             != nil
     }
 }

@@ -11,17 +11,17 @@ struct ListedDrafts {
     ///
     /// - Parameter lost: takes those that are gone or damaged.
     /// - Throws: `SceneError` for a path that is none; `RasterError` for a node that may answer later.
-    func drafts(_ lost: inout LostScenes) throws -> [SceneDraft] {
+    func drafts(_ lost: inout LostScenes, by work: PlanningWork) throws -> [SceneDraft] {
         let named = try Set(request.scenes.map(SourceAddress.virtualPath))
         // A folder may hold scenes of several dates, of which the search took some.
-        var known: [String: [SceneDraft]] = [:]
+        let places = Set((request.found ?? []).compactMap(\.address)).subtracting(named).sorted()
+        let found = try work.map(places, as: .finding, reading: places) { try self.drafts(at: $0) }
+        let known = Dictionary(uniqueKeysWithValues: zip(places, found))
         var drafts: [SceneDraft] = []
         for scene in request.found ?? [] {
-            guard let address = scene.address, !named.contains(address) else { continue }
+            guard let address = scene.address, let there = known[address] else { continue }
             do {
-                let there = try known[address] ?? self.drafts(at: address)
-                known[address] = there
-                let own = there.filter { $0.about.id == scene.id }
+                let own = try there.get().filter { $0.about.id == scene.id }
                 guard !own.isEmpty else {
                     throw SceneError(
                         "cannot read scene \(scene.id.onOneLine): it is no longer at \(address.onOneLine)")

@@ -148,7 +148,9 @@ struct BandInflaterTests {
         var output = [UInt8](repeating: 0, count: script.plain.count)
         try script.stream.withUnsafeBytes { input in
             #expect(BandInflater.suits(input.count, of: output.count, sampleBytes: 2))
-            try output.withUnsafeMutableBytes { try DecodingTools().inflate(input, into: $0, sampleBytes: 2) }
+            try output.withUnsafeMutableBytes {
+                try DecodingTools().inflate(input, into: $0, sampleBytes: 2, rowBytes: 100) { _ in }
+            }
         }
         #expect(output == script.plain)
     }

@@ -50,8 +50,12 @@ struct PixelKernelPairTests {
         var (sumA, sumB) = ([Double](repeating: 0.25, count: count), [Double](repeating: 0.25, count: count))
         var (countA, countB) = ([UInt16](repeating: 1, count: count), [UInt16](repeating: 1, count: count))
         var (reasonA, reasonB) = (had, had)
-        arb_accumulate_base(values, given, &sumA, &countA, &reasonA, count)
-        arb_accumulate_avx2(values, given, &sumB, &countB, &reasonB, count)
+        arb_accumulate_base(values, given, &sumA, count)
+        arb_accumulate_avx2(values, given, &sumB, count)
+        arb_count_base(given, &countA, count)
+        arb_count_avx2(given, &countB, count)
+        arb_merge_reasons_base(given, &reasonA, count, 0)
+        arb_merge_reasons_avx2(given, &reasonB, count, 0)
         #expect(sumA == sumB && countA == countB && reasonA == reasonB)
         for pixel in 0..<count {
             let worst =
@@ -62,6 +66,7 @@ struct PixelKernelPairTests {
                     : max(had[pixel], given[pixel])
             #expect(reasonA[pixel] == worst, "\(had[pixel]) then \(given[pixel])")
             #expect(sumA[pixel] == 0.25 + (given[pixel] == 0 ? Double(values[pixel]) : 0))
+            #expect(countA[pixel] == (given[pixel] == 0 ? 2 : 1))
         }
     }
 
@@ -79,41 +84,6 @@ struct PixelKernelPairTests {
         }
     }
 
-    @Test(arguments: lengths, [1, 2, 3, 6, 17]) func median(count: Int, layers: Int) {
-        var numbers = TestNumbers(state: UInt64(count * 32 + layers))
-        let stack = (0..<layers).map { _ in
-            (0..<count).map { _ in
-                UInt8.random(in: 0...3, using: &numbers) == 0
-                    ? Float.nan : .random(in: -1...1, using: &numbers)
-            }
-        }
-        var scratch = [Float](repeating: 0, count: layers * 16)
-        var (usedA, usedB) = ([UInt16](repeating: 0, count: count), [UInt16](repeating: 0, count: count))
-        let flat = stack.flatMap { $0 }
-        flat.withUnsafeBufferPointer { flat in
-            let planes = (0..<layers).map { Optional(flat.baseAddress! + $0 * count) }
-            let slow = floats(count) { arb_median_base(planes, layers, $0, &usedA, count, &scratch) }
-            let fast = floats(count) { arb_median_avx2(planes, layers, $0, &usedB, count, &scratch) }
-            #expect(slow == fast && usedA == usedB)
-            let sorted = (0..<count).map { pixel -> UInt32 in
-                let values = stack.map { $0[pixel] }.filter { !$0.isNaN }.sorted()
-                guard let last = values.indices.last else { return Float.nan.bitPattern }
-                let (low, high) = (values[last / 2], values[(last + 1) / 2])
-                return (last % 2 == 0 ? low : (low + high) * 0.5).bitPattern
-            }
-            #expect(slow == sorted)
-            #expect(usedA == (0..<count).map { pixel in UInt16(stack.count { !$0[pixel].isNaN }) })
-            let low = floats(count) { arb_quartile_base(planes, layers, $0, &usedA, count, &scratch) }
-            let same = floats(count) { arb_quartile_avx2(planes, layers, $0, &usedB, count, &scratch) }
-            #expect(low == same && usedA == usedB)
-            let quarters = (0..<count).map { pixel -> UInt32 in
-                let values = stack.map { $0[pixel] }.filter { !$0.isNaN }.sorted()
-                return (values.isEmpty ? Float.nan : values[values.count / 4]).bitPattern
-            }
-            #expect(low == quarters)
-        }
-    }
-
     @Test(arguments: lengths, [(1, 1), (2, 3), (5, 2), (18, 4)])
     func medoid(count: Int, size: (layers: Int, depth: Int)) {
         var numbers = TestNumbers(state: UInt64(count * 64 + size.layers))
@@ -124,19 +94,19 @@ struct PixelKernelPairTests {
             UInt8.random(in: 0...3, using: &numbers) == 0 ? Float.nan : Float(place)
         }
         let scratch = UnsafeMutableRawBufferPointer.allocate(
-            byteCount: layers * (depth + 1) * 64, alignment: 64)
+            byteCount: layers * (depth + 2) * 64, alignment: 64)
         defer { scratch.deallocate() }
-        let room = scratch.bindMemory(to: Float.self).baseAddress!
+        let room = scratch.baseAddress!
         var (chosenA, chosenB) = ([UInt16](repeating: 9, count: count), [UInt16](repeating: 9, count: count))
         values.withUnsafeBufferPointer { values in
             samples.withUnsafeBufferPointer { samples in
                 let planes = (0..<layers).map { Optional(values.baseAddress! + $0 * count) }
                 let bands = (0..<layers * depth).map { Optional(samples.baseAddress! + $0 * count) }
                 let slow = floats(count) {
-                    arb_medoid_base(planes, bands, layers, depth, $0, &chosenA, count, room)
+                    arb_medoid_base(planes, bands, layers, depth, 1, $0, &chosenA, count, room)
                 }
                 let fast = floats(count) {
-                    arb_medoid_avx2(planes, bands, layers, depth, $0, &chosenB, count, room)
+                    arb_medoid_avx2(planes, bands, layers, depth, 1, $0, &chosenB, count, room)
                 }
                 #expect(slow == fast && chosenA == chosenB)
                 for pixel in 0..<count {

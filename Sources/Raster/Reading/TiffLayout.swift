@@ -1,0 +1,58 @@
+import CGDAL
+import Mosaic
+import Synchronization
+
+/// All that is needed to read a deflate GeoTIFF raw, without GDAL opening it again (Reading.md, Raw blocks).
+///
+/// A long series has more files than can stay open, and opening one costs as much as decoding a small block;
+/// at a server it costs a request. So the process remembers what it learnt when it first opened the file.
+struct TiffLayout: Sendable {
+    let columns: Int
+    let rows: Int
+    let bandCount: Int
+    let format: RawBlocks.Format
+    let index: TiffBlockIndex
+    /// The first bytes of a server's file where blocks lie among them, as those of small bands do.
+    let beginning: [UInt8]
+
+    /// Blocks of a file whose layout is kept, at most: a granule has 1,849 of 256 × 256 pixels.
+    private static let maxBlocks = 4096
+    /// Bytes of all layouts, at most: some thousand dates.
+    private static let maxBytes = 24 << 20
+    private static let cache = Mutex<(layouts: [SourceFile: TiffLayout], bytes: Int)>(([:], 0))
+
+    /// nil for a file of another kind, with a mask, or with blocks that are left out or lost.
+    private init?(_ dataset: Dataset, _ known: TiffEntries?) {
+        guard dataset.bandCount > 0, !PeerAddress.isArchived(dataset.path),
+            case .success(let band) = Result(catching: { try dataset.band(1) }),
+            let format = RawBlocks.Format(dataset, band: band)
+        else { return nil }
+        (columns, rows) = dataset.size
+        (bandCount, self.format) = (dataset.bandCount, format)
+        let blocks = ((columns - 1) / format.width + 1) * ((rows - 1) / format.height + 1) * bandCount
+        guard blocks <= Self.maxBlocks, dataset.alpha == nil,
+            case .success(nil) = Result(catching: { try dataset.mask(of: 1) }),
+            let directory = known ?? TiffEntries(opening: dataset.path), directory.isLittleEndian,
+            let index = TiffBlockIndex(directory), index.has(blocks, of: format.width, by: format.height)
+        else { return nil }
+        self.index = index
+        let isSmall = ServerPart.isAtServer(dataset.path) && index.firstEnd <= ServerLook.length
+        beginning = isSmall ? directory.file.piece(at: 0, bytes: ServerLook.length) : []
+    }
+
+    private var bytes: Int { 512 + 16 * index.count + beginning.count }
+
+    /// The layout of a file in its planned state, if this process has seen it.
+    static func known(_ file: SourceFile) -> TiffLayout? { cache.withLock { $0.layouts[file] } }
+
+    /// Takes down the layout of an open file. Without a version nothing would tell that it has changed.
+    static func remember(_ dataset: Dataset, as file: SourceFile, _ directory: TiffEntries? = nil) {
+        guard file.version != nil else { return }
+        let layout = dataset.access.use { GDALRuntime.capturing { TiffLayout(dataset, directory) }.value }
+        cache.withLock { cache in
+            if cache.bytes > maxBytes { cache = ([:], 0) }
+            cache.bytes += (layout?.bytes ?? 0) - (cache.layouts[file]?.bytes ?? 0)
+            cache.layouts[file] = layout
+        }
+    }
+}

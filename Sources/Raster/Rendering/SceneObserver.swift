@@ -1,0 +1,410 @@
+import CKernels
+import Mosaic
+
+/// A band of a scene at the pixels of a window: digital numbers, and what they mean.
+struct ObservedBand {
+    let samples: UnsafePointer<Float>
+    let radiometry: Radiometry
+}
+
+/// What one scene shows of a block for one choice.
+struct SceneValues {
+    /// The choice's planes, one behind the other.
+    let values: UnsafePointer<Float>
+    let reasons: UnsafePointer<UInt8>
+    /// Those that the choice reads, in its order, where the reducer compares them.
+    let bands: [ObservedBand]
+}
+
+/// Reads, masks and computes what single scenes show of windows of the job grid, at most a block in size. One
+/// thread at a time.
+///
+/// A pixel depends on its place in the job grid, on the window and its strips where it is warped (in the last
+/// bit of its coordinate) and on the plan. Windows are the blocks of the job grid, whatever the thread or the
+/// memory, so neither changes a byte.
+final class SceneObserver {
+    /// What a scene offers, ready to be sampled.
+    struct Prepared {
+        let bands: [String: SampledBand]
+        let radiometry: [String: Radiometry]
+        /// The finest grid of the bands of each choice: what one covers does not depend on the others.
+        let grids: [Grid]
+        /// The mask buffer in pixels of the classification.
+        let maskReach: Double
+    }
+
+    /// A choice for which a scene is looked at, and what it does not need of it any more.
+    struct Target {
+        let choice: Int
+        /// Reasons so far, where a pixel with a value needs no further scene.
+        var settled: UnsafePointer<UInt8>?
+        /// 1 where another scene of the same pass has given a value; gets this scene's, too.
+        var taken: UnsafeMutablePointer<UInt8>?
+        /// Where its values are going to be kept, NaN without one: they may be written there at once.
+        var destination: UnsafeMutablePointer<Float>?
+    }
+
+    /// What a scene has for a choice. The planes last until the next one is made.
+    enum Finding {
+        case values(SceneValues)
+        /// No pixel has a value.
+        case reasons(UnsafePointer<UInt8>)
+    }
+
+    /// More than the tasks near each other have, and few beside a long series.
+    private static let maxPrepared = 1024
+
+    let plan: MosaicPlan
+    let reader: SourceReader
+    let scratch = Scratch()
+    let sampler: BandSampler
+    let masks: BlockMasks
+    /// What is decided at each pixel; scenes are laid over each other for these, not for indices.
+    let choices: SceneChoices
+    private let usedBands: [String]
+    private let comparesBands: Bool
+    private var prepared: [Int: Prepared] = [:]
+    /// Whether bands are read even where the classification hides all that is wanted of a scene.
+    var readsHidden = false
+
+    init(plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener) {
+        self.plan = plan
+        reader = SourceReader(cache: cache, sources: sources, job: plan.grid)
+        sampler = BandSampler(job: plan.grid, reader: reader, scratch: scratch)
+        (choices, usedBands, comparesBands) = (plan.choices, plan.usedBands, plan.reducer.pick == .bySpectrum)
+        masks = BlockMasks(plan.rules, of: choices, sampler: sampler)
+    }
+
+    /// Looks at a scene in a window.
+    ///
+    /// - Parameters:
+    ///   - stripRows: as `SweepPlanner` has them.
+    ///   - found: called for each target whose pixels the scene can change.
+    /// - Returns: why parts of the scene could not be read. They leave `readFailed` in the choices that need
+    ///   them.
+    func observe(
+        _ number: Int, in window: PixelWindow, stripRows: Int, for targets: [Target],
+        found: (_ choice: Int, Finding) -> Void
+    ) -> [RasterError] {
+        let scene: Prepared
+        let covers: [Cover]
+        do {
+            scene = try prepare(number)
+            covers = try self.covers(of: scene, window)
+        } catch {
+            for target in targets { found(target.choice, failed(target, where: nil, window)) }
+            return [RasterError(error)]
+        }
+        (sampler.fillsCorners, sampler.stripRows) = (plan.hasCornerPixels(of: number, in: window), stripRows)
+        let open = targets.filter {
+            covers[$0.choice].inside > 0 && isOpen($0, covers[$0.choice], but: nil, 0..<window.count)
+        }
+        guard !open.isEmpty else { return [] }
+        let groups = masks.groups(of: open.map(\.choice), plan.scenes[number], window, reach: scene.maskReach)
+        return groups.flatMap { group in
+            let views = open.filter { group.choices.contains($0.choice) }.map { target in
+                let cover = covers[target.choice]
+                return View(
+                    target: target, cover: cover, hidden: hiddenRows(target, cover, group.mask, window))
+            }
+            return observe(scene, views, group, window, found)
+        }
+    }
+
+    /// The same for the targets that share a mask.
+    private func observe(
+        _ scene: Prepared, _ views: [View], _ group: MaskGroup, _ window: PixelWindow,
+        _ found: (_ choice: Int, Finding) -> Void
+    ) -> [RasterError] {
+        let seen = views.filter { $0.hidden != [0..<window.height] }.map(\.target.choice)
+        var direct: [Int: DirectDifference] = [:]
+        for choice in seen where !comparesBands {
+            direct[choice] = DirectDifference(choices.all[choice], scene.bands, in: window, of: plan.grid)
+        }
+        let sampled = sample(scene, for: seen.filter { direct[$0] == nil }, group, window)
+        return views.compactMap { view -> RasterError? in
+            let choice = view.target.choice
+            guard seen.contains(choice) else {
+                let reasons = scratch.octets(.plane(2), atLeast: window.count)
+                close(reasons, view, group.mask, window)
+                found(choice, .reasons(reasons))
+                return nil
+            }
+            do {
+                if let problem = group.problem { throw problem }
+                let values =
+                    try direct[choice].map { try self.values(by: $0, view, group.mask, window) }
+                    ?? self.values(of: scene, sampled, view, group.mask, window)
+                found(choice, .values(values))
+                return nil
+            } catch {
+                found(choice, failed(view.target, where: view.cover, window))
+                return RasterError(error)
+            }
+        }
+    }
+
+    /// What a scene can give a target in a window.
+    private struct View {
+        let target: Target
+        let cover: Cover
+        /// Rows in which the classification hides every pixel that is still needed. The classes give the
+        /// reasons there, and no band is read for a window of such rows alone.
+        let hidden: [Range<Int>]
+    }
+
+    /// Whether the scene covers one of some pixels that the target still needs.
+    private func isOpen(
+        _ target: Target, _ cover: Cover, but hidden: UnsafeMutablePointer<UInt8>?, _ pixels: Range<Int>
+    ) -> Bool {
+        let first = pixels.lowerBound
+        return arb_any_open(
+            cover.plane + first, hidden.map { $0 + first }, target.taken.map { $0 + first },
+            target.settled.map { $0 + first }, pixels.count) != 0
+    }
+
+    private func hiddenRows(
+        _ target: Target, _ cover: Cover, _ mask: MaskGroup.Mask?, _ window: PixelWindow
+    ) -> [Range<Int>] {
+        guard let mask, !readsHidden else { return [] }
+        var hidden: [Range<Int>] = []
+        for top in stride(from: 0, to: window.height, by: sampler.stripRows) {
+            let end = min(top + sampler.stripRows, window.height)
+            if isOpen(target, cover, but: mask.plane, top * window.width..<end * window.width) { continue }
+            hidden.append((hidden.last?.upperBound == top ? hidden.removeLast().lowerBound : top)..<end)
+        }
+        return hidden
+    }
+
+    private func values(
+        by direct: DirectDifference, _ view: View, _ mask: MaskGroup.Mask?, _ window: PixelWindow
+    ) throws -> SceneValues {
+        let values = view.target.destination ?? scratch.floats(.plane(1), atLeast: window.count)
+        let reasons = scratch.octets(.plane(2), atLeast: window.count)
+        try direct.compute(from: reader, clamp: plan.rules.clamp, hidden: mask?.plane, into: values, reasons)
+        close(reasons, view, mask, window)
+        return SceneValues(values: values, reasons: reasons, bands: [])
+    }
+
+    private func values(
+        of scene: Prepared, _ sampled: SampledBands, _ view: View, _ mask: MaskGroup.Mask?,
+        _ window: PixelWindow
+    ) throws -> SceneValues {
+        let choice = choices.all[view.target.choice]
+        if let problem = choice.bands.lazy.compactMap({ sampled.problems[$0] }).first { throw problem }
+        let (names, planes) = (choice.bands, bands(of: choice, scene, sampled, window.count))
+        let (values, reasons) = compute(
+            choice, planes, without: sampled.planes, scene.radiometry, window.count)
+        if let mask { arb_hide(mask.plane, reasons, window.count) }
+        for name in names {
+            if let lost = sampled.lost[name] { arb_hide(lost, reasons, window.count) }
+        }
+        for name in names where names.count > 1 && scene.bands[name]?.band.zero == .dark {
+            arb_dark(sampled.planes[name]!, mask?.plane, reasons, window.count)
+        }
+        close(reasons, view, mask, window)
+        return SceneValues(
+            values: values, reasons: reasons,
+            bands: names.map { ObservedBand(samples: planes[$0]!, radiometry: scene.radiometry[$0]!) })
+    }
+
+    /// Gives the reasons of hidden rows, of pixels outside the scene, and of those that its pass has given.
+    private func close(
+        _ reasons: UnsafeMutablePointer<UInt8>, _ view: View, _ mask: MaskGroup.Mask?, _ window: PixelWindow
+    ) {
+        if let mask {
+            for row in view.hidden.joined() {
+                arb_class_reasons(
+                    mask.classes + row * mask.stride, reasons + row * window.width, window.width)
+            }
+        }
+        if view.cover.inside < window.count { arb_outside(view.cover.plane, reasons, window.count) }
+        if let taken = view.target.taken { arb_once(taken, reasons, window.count) }
+    }
+
+    /// - Parameter cover: nil: it is not known where the scene lies.
+    private func failed(_ target: Target, where cover: Cover?, _ window: PixelWindow) -> Finding {
+        let reasons = scratch.octets(.plane(2), atLeast: window.count)
+        for pixel in 0..<window.count {
+            let isNeeded = cover?.plane[pixel] != 0 && target.taken?[pixel] != 1
+            reasons[pixel] = (isNeeded ? Reason.readFailed : .outside).rawValue
+        }
+        return .reasons(reasons)
+    }
+
+    /// Computes the planes of a choice for a scene, and the reasons of its pixels: each needs all bands.
+    ///
+    /// - Parameters:
+    ///   - filled: the bands with their dark pixels, for reflectances.
+    ///   - samples: without them, for indices: in deep shadow, where red is 0, any NDVI would be 1.
+    private func compute(
+        _ choice: SceneChoice, _ filled: [String: UnsafeMutablePointer<Float>],
+        without samples: [String: UnsafeMutablePointer<Float>], _ radiometry: [String: Radiometry],
+        _ count: Int
+    ) -> (values: UnsafeMutablePointer<Float>, reasons: UnsafeMutablePointer<UInt8>) {
+        let values = scratch.floats(.plane(1), atLeast: choice.planes.count * count)
+        let reasons = scratch.octets(.plane(2), atLeast: count)
+        let spare = scratch.octets(.follower, atLeast: count)
+        for (place, formula) in choice.planes.enumerated() {
+            let isReflectance = if case .reflectance = formula { true } else { false }
+            IndexKernel.compute(
+                formula, planes: isReflectance ? filled : samples, radiometry: radiometry,
+                clamp: plan.rules.clamp, count: count, out: values + place * count,
+                reason: place == 0 ? reasons : spare)
+        }
+        guard choice.planes.count > 1 else { return (values, reasons) }
+        if choice.isGuided, case .byValue(let worst) = plan.reducer.pick {
+            for pixel in 0..<count where reasons[pixel] != Reason.valid.rawValue { values[pixel] = worst }
+        }
+        reasons.update(repeating: Reason.valid.rawValue, count: count)
+        for band in choice.bands { arb_nodata(filled[band]!, reasons, count) }
+        return (values, reasons)
+    }
+
+    /// The bands that a choice reads, for several outputs with their dark pixels (`DarkPixels`).
+    private func bands(
+        of choice: SceneChoice, _ scene: Prepared, _ sampled: SampledBands, _ count: Int
+    ) -> [String: UnsafeMutablePointer<Float>] {
+        guard choice.planes.count > 1 else { return sampled.planes }
+        var planes = sampled.planes
+        let observed = choice.bands.map { name in
+            (name, ObservedBand(samples: sampled.planes[name]!, radiometry: scene.radiometry[name]!))
+        }
+        for (place, (name, band)) in observed.enumerated() where scene.bands[name]?.band.zero == .dark {
+            let filled = scratch.floats(.filled(place), atLeast: count)
+            DarkPixels(others: observed.filter { $0.0 != name }.map(\.1)).fill(
+                band.samples, count: count, with: -Float(band.radiometry.offset), into: filled)
+            planes[name] = filled
+        }
+        return planes
+    }
+
+    /// The bands that some choices need of a scene in a window: none for those of which the classification
+    /// hides all of it.
+    ///
+    /// - Parameter isPatient: whether to wait for a classification that a server has; all bands without it.
+    func visibleBands(
+        of number: Int, in window: PixelWindow, for wanted: [Int], isPatient: Bool = true
+    ) throws -> [String] {
+        var visible = wanted
+        if plan.rules.mask != .none, let classification = plan.scenes[number].classification,
+            try isPatient || sampler.isNear(classification, window)
+        {
+            visible = try masks.visible(wanted, in: window, of: classification)
+        }
+        return Set(visible.flatMap { choices.all[$0].bands }).sorted()
+    }
+
+    /// Decodes the costly blocks of a scene that a window needs, where nobody is at it.
+    func decodeAhead(_ number: Int, in window: PixelWindow, isCancelled: () -> Bool) throws {
+        let slow = try prepare(number).bands.filter { try reader.isSlow($0.value.band) }
+        guard !slow.isEmpty else { return }
+        for name in try visibleBands(of: number, in: window, for: Array(choices.all.indices))
+        where !isCancelled() {
+            if let band = slow[name] { try sampler.decodeAhead(band, window) }
+        }
+    }
+
+    /// Where a scene has pixels for a choice: 1 where its bands reach, and how many there are.
+    private typealias Cover = (plane: UnsafeMutablePointer<UInt8>, inside: Int)
+
+    /// The cover of each choice.
+    private func covers(of scene: Prepared, _ window: PixelWindow) throws -> [Cover] {
+        var known: [Grid: Cover] = [:]
+        return try scene.grids.map { grid in
+            if let cover = known[grid] { return cover }
+            let plane = scratch.octets(.covered(known.count), atLeast: window.count)
+            let cover = (plane, try sampler.coverage(of: grid, window, into: plane))
+            known[grid] = cover
+            return cover
+        }
+    }
+
+    func prepare(_ number: Int) throws -> Prepared {
+        if let known = prepared[number] { return known }
+        let scene = plan.scenes[number]
+        var bands: [String: SampledBand] = [:]
+        var radiometry: [String: Radiometry] = [:]
+        for name in usedBands {
+            guard let band = scene.bands[name] else {
+                throw RasterError(
+                    "scene \(scene.id) has no band \(name); remove the scene, or choose another index")
+            }
+            let ratio = try sampler.ratio(to: band.grid)
+            bands[name] = SampledBand(
+                band, ratio: ratio, job: plan.grid, resampling: plan.rules.resampling,
+                halvings: try halvings(of: band, ratio))
+            radiometry[name] = band.radiometry
+        }
+        let grids = try choices.all.map { choice in
+            let grids = choice.bands.compactMap { scene.bands[$0]?.grid }
+            guard let finest = grids.min(by: { $0.pixelWidth < $1.pixelWidth }) else {
+                throw RasterError("scene \(scene.id) has none of the bands \(choice.bands)")
+            }
+            return finest
+        }
+        let buffer = plan.rules.maskBuffer
+        let ratio = buffer > 0 ? try scene.classification.map { try sampler.ratio(to: $0.grid) } : nil
+        let result = Prepared(
+            bands: bands, radiometry: radiometry, grids: grids, maskReach: buffer * (ratio ?? 0))
+        if prepared.count >= Self.maxPrepared { prepared.removeAll() }
+        prepared[number] = result
+        return result
+    }
+
+    /// How often a band may be halved before its samples are averaged.
+    private func halvings(of band: Band, _ ratio: Double) throws -> (times: Int, by: CoarserLevels)? {
+        let rule = plan.rules.averaging ?? .samples
+        guard rule != .samples, ratio > 1.9 else { return nil }
+        let found = try reader.halvings(of: band)
+        return found.by == .wavelet || rule == .overviews ? found : nil
+    }
+
+    /// Bands of a scene at the pixels of a window, by name.
+    private struct SampledBands {
+        /// DN, NaN without data.
+        var planes: [String: UnsafeMutablePointer<Float>] = [:]
+        /// 1 for pixels that hidden samples leave without a value: they are hidden in indices that read the
+        /// band, and in no other.
+        var lost: [String: UnsafeMutablePointer<UInt8>] = [:]
+        /// Why a band could not be read.
+        var problems: [String: RasterError] = [:]
+    }
+
+    private func sample(_ scene: Prepared, for wanted: [Int], _ group: MaskGroup, _ window: PixelWindow)
+        -> SampledBands
+    {
+        var sampled = SampledBands()
+        guard group.problem == nil else { return sampled }
+        let names = Set(wanted.flatMap { choices.all[$0].bands }).sorted()
+        for (place, name) in names.enumerated() {
+            do {
+                try sample(scene.bands[name]!, name, place, group.mask, window, into: &sampled)
+            } catch {
+                sampled.problems[name] = RasterError(error)
+            }
+        }
+        return sampled
+    }
+
+    /// - Parameter place: the band's among those that are sampled together; decides where its pixels lie.
+    private func sample(
+        _ band: SampledBand, _ name: String, _ place: Int, _ mask: MaskGroup.Mask?, _ window: PixelWindow,
+        into sampled: inout SampledBands
+    ) throws {
+        let method = plan.rules.resampling
+        let plane = scratch.floats(.band(place), atLeast: window.count)
+        try sampler.sample(band, window, method, without: mask?.samples, into: plane)
+        sampled.planes[name] = plane
+        guard let mask, mask.samples.takeMet() else { return }
+        let unmasked = scratch.floats(.unmasked, atLeast: window.count)
+        try sampler.sample(band, window, method, without: nil, into: unmasked)
+        let lost = scratch.octets(.lost(place), atLeast: window.count)
+        for pixel in 0..<window.count {
+            let isLost = plane[pixel].isNaN && !unmasked[pixel].isNaN
+            if isLost { plane[pixel] = unmasked[pixel] }
+            lost[pixel] = isLost ? 1 : 0
+        }
+        sampled.lost[name] = lost
+    }
+}

@@ -1,0 +1,60 @@
+import Raster
+import Synchronization
+import Threads
+
+/// How far the planning of a job is.
+public struct PlanningProgress: Hashable, Sendable, CustomStringConvertible {
+    /// What is counted, in the order in which it happens.
+    public enum Step: Sendable { case finding, opening, checking }
+
+    public let step: Step
+    public let done: Int
+    public let total: Int
+
+    public var description: String {
+        switch step {
+        case .finding: "found \(done) of \(total) scenes"
+        case .opening: "opened \(done) of \(total) files"
+        case .checking: "checked \(done) of \(total) scenes"
+        }
+    }
+}
+
+/// How scenes are planned: side by side, and with whose knowledge.
+public struct PlanningWork: Sendable {
+    private let threads: Int
+    private let progress: @Sendable (PlanningProgress) throws -> Void
+
+    /// - Parameters:
+    ///   - threads: for scenes on disks. Those at servers get as many as their host takes requests.
+    ///   - progress: called from any thread; what it throws ends the planning.
+    public init(threads: Int = 1, progress: @escaping @Sendable (PlanningProgress) throws -> Void = { _ in })
+    {
+        (self.threads, self.progress) = (threads, progress)
+    }
+
+    /// What `body` makes of each item, in their order.
+    ///
+    /// - Parameter addresses: of the files that it reads.
+    /// - Throws: what `progress` throws.
+    func map<Item: Sendable, Answer: Sendable>(
+        _ items: [Item], as step: PlanningProgress.Step, reading addresses: some Sequence<String>,
+        _ body: @escaping @Sendable (Item) throws -> Answer
+    ) throws -> [Result<Answer, any Error>] {
+        let state = Mutex<(done: Int, stop: (any Error)?)>((0, nil))
+        let count = max(threads, ServerReads.shared.connections(for: addresses) ?? 1)
+        let answers = items.mapSideBySide(threads: count) { item -> Result<Answer, any Error> in
+            if let stop = state.withLock({ $0.stop }) { return .failure(stop) }
+            let answer = Result { try body(item) }
+            state.withLock { state in
+                state.done += 1
+                do {
+                    try progress(PlanningProgress(step: step, done: state.done, total: items.count))
+                } catch { state.stop = error }
+            }
+            return answer
+        }
+        if let stop = state.withLock({ $0.stop }) { throw stop }
+        return answers
+    }
+}

@@ -1,0 +1,107 @@
+import Foundation
+import Mosaic
+import Synchronization
+import Testing
+
+@testable import Engine
+@testable import Raster
+
+/// A date costs the same among many as among few, counted in what does not depend on a machine's speed.
+@Suite(.serialized) struct SeriesCostTests {
+    enum Job: CaseIterable {
+        case median, mean, medoid, eachDate, eachMonth, table, colourByMedian, colourByNdvi
+
+        var isColour: Bool { self == .colourByMedian || self == .colourByNdvi }
+        var bands: Int { self == .colourByMedian ? 4 : self == .colourByNdvi ? 5 : 3 }
+
+        func ask(_ request: inout MosaicRequest) {
+            if isColour { request.indices = ["truecolor"] }
+            switch self {
+            case .median, .colourByMedian: request.select = .median
+            case .mean: request.select = .mean
+            case .medoid: request.select = .medoid
+            case .colourByNdvi: request.select = .highest("ndvi")
+            case .eachDate: request.each = .date
+            case .eachMonth: (request.each, request.select) = (.month, .median)
+            case .table:
+                request.each = .date
+                request.fields = FieldTests.fields([("a", FieldTests.box(5000, 0, 5200, 100))])
+            }
+        }
+    }
+
+    /// Two blocks of the job grid lie on the one block of each file.
+    private func trial(_ job: Job, dates: Int) throws -> Trial {
+        let trial = try Trial.series(
+            dates: dates, images: 3, columns: 528, rows: 16, tile: (1024, 16), colours: job.isColour)
+        job.ask(&trial.request)
+        return trial
+    }
+
+    private func run(_ trial: Trial) throws -> (opened: Int, decoded: Int) {
+        let runner = JobRunner(
+            job: try trial.job(edge: 1024), store: try trial.store(),
+            limits: MachineLimits(threads: 2, memory: 1 << 30))
+        let summary = try runner.run(into: trial.folder + "/out")
+        #expect(summary.failures == [])
+        return (runner.progress.filesOpened, summary.blocksDecoded)
+    }
+
+    @Test(arguments: Job.allCases) func eachFileIsOpenedOnceAndEachBlockDecodedOnce(job: Job) throws {
+        for dates in [17, 170] {
+            let (opened, decoded) = try run(try trial(job, dates: dates))
+            #expect(decoded == dates * job.bands)
+            // A task of few scenes may go on with the open files of the other thread.
+            let files = dates * job.bands
+            #expect((files...(job == .eachDate || job == .table ? 2 : 1) * files).contains(opened))
+        }
+    }
+
+    /// The source blocks reach beyond the grid, and beyond the field.
+    @Test(arguments: [false, true]) func aSweepKeepsNoDecodedBlock(isTable: Bool) throws {
+        let trial = try trial(.mean, dates: 18)
+        if isTable { trial.request.fields = FieldTests.fields([("a", FieldTests.box(0, 0, 100, 100))]) }
+        let job = try trial.job(edge: 1024)
+        let open = OpenTasks(job.plan)
+        let cache = BlockCache(limit: 1 << 30) { open.read($0, in: $1) }
+        let resources = RenderResources(seriesBytes: 1 << 28)
+        let context = RenderContext(plan: job.plan, cache: cache, sources: job.sources, resources: resources)
+        #expect(try TaskRenderer(context).render(job.plan.tasks[0])?.failures == [])
+        #expect(cache.decoded == 18 * 3)
+        #expect(!job.plan.files.contains { cache.has(BlockKey(address: $0, band: 1, column: 0, row: 0)) })
+    }
+
+    @Test(arguments: [Job.median, .table]) func tenTimesTheDatesAreTenTimesTheRequests(job: Job) throws {
+        for dates in [17, 170] {
+            let trial = try trial(job, dates: dates)
+            let server = try FileServer(trial.folder)
+            trial.read(from: server)
+            _ = try run(trial)
+            // Date and size, the header, and what that leaves of the block.
+            let asked = Dictionary(
+                grouping: server.requests.filter { $0.target.hasSuffix(".tif") }, by: \.target)
+            #expect(asked.count == dates * 3)
+            #expect(
+                asked.values.allSatisfy { $0.count <= 3 }, "\(asked.values.filter { $0.count > 3 }.prefix(2))"
+            )
+        }
+    }
+
+    /// The first twenty requests for files are refused; there are too few others to bring the limit back.
+    @Test(arguments: [429, 503]) func aBusyServerGetsFewerRequestsAtOnce(status: Int) throws {
+        let trial = try trial(.median, dates: 18)
+        let local = try trial.run(into: "local")
+        let refused = Mutex<Set<String>>([])
+        let server = try FileServer(trial.folder) { request in
+            let isBusy =
+                request.target.hasSuffix(".tif")
+                && refused.withLock { $0.count < 20 && $0.insert(request.target).inserted }
+            return isBusy ? .refuse(status) : .good
+        }
+        trial.read(from: server)
+        let remote = try trial.run(threads: 2)
+        #expect(try remote.summary.failures == [] && remote.bytes("ndvi.tif") == local.bytes("ndvi.tif"))
+        let limit = HostRequests.shared.limit(of: String(server.address.dropFirst("http://".count)))
+        #expect(limit.maximum == 32 && limit.current <= 16, "\(limit)")
+    }
+}
