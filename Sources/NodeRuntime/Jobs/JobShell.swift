@@ -68,10 +68,7 @@ final class JobShell: Sendable {
     /// Each job has one of these, so that what is written of it keeps its order. Together they wait for one
     /// sync of the disk.
     private let disks = (0..<16).map { DispatchQueue(label: "arbutus journal \($0)") }
-    /// One plan at a time; jobs that are handed in meanwhile come first.
-    private let planning = TransferQueue("planning", count: 1, givesWay: true) { next in
-        while let plan = next() { plan() }
-    }
+    private let planning = PlanningThreads()
     let assembling = DispatchQueue(label: "arbutus assembly")
     let transfers: TransferQueue
     let copies = CopiesUnderWay()
@@ -104,7 +101,7 @@ final class JobShell: Sendable {
                 state[job, default: Work()].planning += 1
                 return state[job]?.planning
             }
-            planning.add { self.plan(job, run, fingerprint, number: number) }
+            planning.start(job) { self.plan(job, run, fingerprint, number: number) }
         case .fetchPlan(let job, let digest, let nodes): fetchPlan(digest, job, nodes, attempt: 0)
         case .start(let job, let task, let plan, let isolated): start(task, job, plan, isolated: isolated)
         case .stop(let job, let task): stop(task, job)
@@ -248,7 +245,9 @@ final class JobShell: Sendable {
         _ job: JobID, _ run: RunID, _ fingerprint: Digest, number: Int?, patience: Patience = Patience()
     ) {
         // While it plans, the job may become another's, with another request.
-        let isWanted = { !self.isClosing.isSet && self.state.withLock { $0[job]?.planning == number } }
+        let isWanted = { @Sendable in
+            !self.isClosing.isSet && self.state.withLock { $0[job]?.planning == number }
+        }
         guard isWanted() else { return }
         let began = ContinuousClock.now
         var asked = SceneOwners()
@@ -266,16 +265,17 @@ final class JobShell: Sendable {
             let request = try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
             let order = SheetJobs.Order(
                 job: job, run: run, request: request, members: parts.scenes.members(), isWanted: isWanted)
+            let work = work(on: job, run, isWanted)
             let content =
                 try sheet(order)
-                ?? sheets.content(order) { try self.content(of: job, request, asking: &asked) }
+                ?? sheets.content(order) { try self.content(of: job, request, work, asking: &asked) }
             let known = try contents.keep(content, of: job)
             if isWanted() { post(.planned(job, run, known.plan)) }
         } catch let wait as SheetsUnderWay {
             guard isWanted() else { return }
             post(.planWaits(job, run, reason: "\(wait)"))
             DispatchQueue.global().asyncAfter(deadline: .now() + 1) {
-                self.planning.add { self.plan(job, run, fingerprint, number: number) }
+                self.planning.start(job) { self.plan(job, run, fingerprint, number: number) }
             }
         } catch {
             guard isWanted() else { return }
@@ -285,8 +285,20 @@ final class JobShell: Sendable {
             else { return post(.planFailed(job, run, reason: "\(error)")) }
             post(.planWaits(job, run, reason: reason))
             DispatchQueue.global().asyncAfter(deadline: .now() + 2) { [patience] in
-                self.planning.add { self.plan(job, run, fingerprint, number: number, patience: patience) }
+                self.planning.start(job) {
+                    self.plan(job, run, fingerprint, number: number, patience: patience)
+                }
             }
+        }
+    }
+
+    /// Plans on all cores, says how far it is when that takes long, and ends when nobody wants the plan.
+    private func work(on job: JobID, _ run: RunID, _ isWanted: @escaping @Sendable () -> Bool) -> PlanningWork
+    {
+        let reports = PlanningReports()
+        return PlanningWork(threads: parts.limits.threads) { [post] progress in
+            guard isWanted() else { throw JobCancelled() }
+            if reports.isDue() { post(.planWaits(job, run, reason: "\(progress)")) }
         }
     }
 
@@ -294,14 +306,14 @@ final class JobShell: Sendable {
     ///
     /// - Parameter asked: gets the nodes on whose disks the scenes lie, also when it fails.
     private func content(
-        of job: JobID, _ request: MosaicRequest, asking asked: inout SceneOwners
+        of job: JobID, _ request: MosaicRequest, _ work: PlanningWork, asking asked: inout SceneOwners
     ) throws -> JobContent {
         asked = try parts.scenes.owners(of: request)
         let settled = try settled(request, of: job, asked)
         if settled.hasListedScenes { asked = try parts.scenes.owners(of: settled) }
         let (plan, sources) = try JobPlanner(
             settled, owners: asked, signer: parts.scenes.services
-        ).planned()
+        ).planned(work: work)
         let owners = try plan.owners(own: "\(parts.own)", sources.places)
         parts.scenes.warnOfUnshared(owners, logger: parts.logger)
         return JobContent(

@@ -1,0 +1,19 @@
+import Synchronization
+
+/// Says when a long planning tells the cluster how far it is: ever more rarely, since each report is gossiped
+/// and kept in the job's history.
+final class PlanningReports: Sendable {
+    private static let firstPause = Duration.seconds(2)
+    private static let longestPause = Duration.seconds(30)
+
+    private let state = Mutex((next: ContinuousClock.now + firstPause, pause: firstPause))
+
+    func isDue() -> Bool {
+        state.withLock { state in
+            guard .now >= state.next else { return false }
+            let pause = min(Self.longestPause, state.pause * 1.5)
+            state = (.now + pause, pause)
+            return true
+        }
+    }
+}

@@ -1,0 +1,32 @@
+import Cluster
+import Testing
+import Threads
+
+@testable import NodeRuntime
+
+@Suite struct PlanningThreadsTests {
+    /// The long plans end only after the short one.
+    @Test func longPlansHoldNobodyUp() {
+        let (threads, ended) = (PlanningThreads(turn: .milliseconds(1)), Monitor<[Int]>([]))
+        for job in 1...8 {
+            threads.start(JobID(high: 0, low: UInt64(job))) {
+                ended.wait { $0.isEmpty ? nil : () }
+                ended.change { $0.append(job) }
+            }
+        }
+        threads.start(JobID(high: 0, low: 0)) { ended.change { $0.append(0) } }
+        #expect(ended.wait { $0.count == 9 ? $0[0] : nil } == 0)
+        threads.shutDown()
+    }
+
+    @Test func attemptsAtOneJobComeOneAfterTheOther() {
+        let (threads, events) = (PlanningThreads(turn: .zero), Monitor<[Int]>([]))
+        for attempt in 0..<20 {
+            threads.start(JobID(high: 0, low: 0)) {
+                for _ in 0..<2 { events.change { $0.append(attempt) } }
+            }
+        }
+        #expect(events.wait { $0.count == 40 ? $0 : nil } == (0..<40).map { $0 / 2 })
+        threads.shutDown()
+    }
+}
