@@ -38,7 +38,8 @@ struct ExplainCommand: ParsableCommand {
         let wanted = try request.validated()
         let place = try field == nil ? place() : nil
         let found = try request.search.settled(wanted, on: cluster)
-        let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned()
+        let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
+            threads: MachineSize.cores, showing: .fitting(json: json))
         guard let place else {
             let row = try FieldExplanation(plan, from: sources, field: field ?? "", period: period)
             return try Terminal.print(json ? JSONText.of(row) : row.text)

@@ -27,7 +27,8 @@ struct PlanCommand: ParsableCommand {
         let wanted = try request.validated()
         let limits = try machine.limits()
         let found = try request.search.settled(wanted, on: cluster)
-        let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned()
+        let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
+            threads: limits.threads, showing: .fitting(json: json))
         try machine.verify(plan, from: sources)
         let job = RenderPlan(request: found.request, plan: plan, fingerprint: try EngineFingerprint().text)
         let store = BlobStore(reading: try machine.place.folder())

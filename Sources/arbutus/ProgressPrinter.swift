@@ -1,5 +1,7 @@
 import Engine
 import Foundation
+import Mosaic
+import Scenes
 import Synchronization
 
 /// Shows a job's progress on stderr: one redrawn line on a terminal, at most ten times a second; plain lines
@@ -37,18 +39,39 @@ final class ProgressPrinter: Sendable {
         state.withLock { state in
             guard !state.isFinished else { return }
             state.line.update(progress, at: now)
-            switch style {
-            case .silent: break
-            case .lines where due(state.lastShown, now, every: 5):
-                Terminal.say(state.line.plain)
-                state.lastShown = now
-            case .redrawn(let colour) where due(state.lastShown, now, every: 0.1):
-                let text = state.line.bar(columns: Terminal.columns, colour: colour)
-                Terminal.write("\r\u{1B}[2K" + text, to: .standardError)
-                state.lastShown = now
-                state.isDrawn = true
-            case .lines, .redrawn: break
+            let line = state.line
+            show(at: now, &state) {
+                line.bar(columns: Terminal.columns, colour: $0)
+            } or: {
+                line.plain
             }
+        }
+    }
+
+    /// The same of the planning, once that has taken a second.
+    func report(_ progress: PlanningProgress) {
+        let now = (ContinuousClock.now - started) / .seconds(1)
+        state.withLock { state in
+            guard !state.isFinished, now >= 1 else { return }
+            show(at: now, &state) { _ in
+                String("planning: \(progress)".prefix(max(0, Terminal.columns - 1)))
+            } or: {
+                "planning: \(progress)"
+            }
+        }
+    }
+
+    /// - Parameter drawn: the line for a terminal, in colour or not.
+    private func show(at now: Double, _ state: inout State, drawn: (Bool) -> String, or plain: () -> String) {
+        switch style {
+        case .lines where due(state.lastShown, now, every: 5):
+            Terminal.say(plain())
+            state.lastShown = now
+        case .redrawn(let colour) where due(state.lastShown, now, every: 0.1):
+            Terminal.write("\r\u{1B}[2K" + drawn(colour), to: .standardError)
+            state.lastShown = now
+            state.isDrawn = true
+        case .silent, .lines, .redrawn: break
         }
     }
 
@@ -69,5 +92,16 @@ final class ProgressPrinter: Sendable {
 
     private func due(_ last: Double?, _ now: Double, every seconds: Double) -> Bool {
         last.map { now - $0 >= seconds } ?? true
+    }
+}
+
+extension JobPlanner {
+    /// Makes the plan and shows how far that is.
+    func planned(threads: Int, showing style: ProgressPrinter.Style) throws -> (
+        plan: MosaicPlan, sources: PlanSources
+    ) {
+        let printer = ProgressPrinter(style)
+        defer { printer.finish() }
+        return try planned(work: PlanningWork(threads: threads) { printer.report($0) })
     }
 }

@@ -39,7 +39,8 @@ struct RunCommand: ParsableCommand {
         }
         let limits = try machine.limits()
         let found = try request.search.settled(wanted, on: cluster)
-        let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned()
+        let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
+            threads: limits.threads, showing: .fitting(json: json))
         for warning in plan.warnings { Terminal.say("arbutus: warning: " + Terminal.sentence(warning)) }
         try machine.verify(plan, from: sources)
         let job = RenderPlan(
