@@ -1,6 +1,5 @@
 """The raster engine beside its peers."""
 import json
-import os
 import pathlib
 import shutil
 import statistics
@@ -8,16 +7,14 @@ import subprocess
 import tempfile
 
 from files import FileServer
+from inputs import PEERS, Inputs
 from measuring import Figures, Verdicts, contest, run
 
 
 class Bench:
     def __init__(self, options):
         self.options = options
-        self.data = options.data.resolve()
-        self.peers = options.peers.resolve()
-        self.python = os.environ.get("PEER_PY") or str(self.data / "venv/bin/python")
-        self.has_peers = self.peers.is_dir() and os.access(self.python, os.X_OK)
+        self.inputs = Inputs(options.data)
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="bench.", dir=options.scratch))
         self.verdicts = Verdicts()
 
@@ -30,12 +27,12 @@ class Bench:
             return command, None, {"tif": out / f"{index[0]}.tif", "png": out / f"{index[0]}.png"}
         return Figures(name, make)
 
-    def peer(self, name, script, data, *more, environment=None):
+    def peer(self, name, script, data, *more):
         def make(folder):
-            path = self.peers / script
-            head = [self.python, path] if path.suffix == ".py" else ["bash", path]
+            path = PEERS / script
+            head = [self.inputs.python, path] if path.suffix == ".py" else ["bash", path]
             out = folder / "out"
-            return ([*head, data, out, "ndvi", *more], {"PEER_PY": self.python, **(environment or {})},
+            return ([*head, data, out, "ndvi", *more], None,
                     {"tif": out.with_suffix(".tif"), "png": out.with_suffix(".png")})
         return Figures(name, make)
 
@@ -49,17 +46,12 @@ class Bench:
     def present(self, name):
         if self.options.only and name not in self.options.only:
             return None
-        folder = self.data / name
-        if folder.is_dir():
-            return folder
-        print(f"\n{name}: skipped, {folder} is not there (peers/README.md says how to make it)")
-        return None
+        return self.inputs.granules(name)
 
     def whole_granules(self, part):
-        """W-full for another part than its own; None when that is not wanted or the data are missing."""
-        data = self.data / "W-full"
+        """W-full for another part than its own; None when that is not wanted."""
         wanted = not self.options.only or part in self.options.only
-        return data if wanted and data.is_dir() else None
+        return self.inputs.granules("W-full") if wanted else None
 
     # --- the parts ---
 
@@ -72,16 +64,14 @@ class Bench:
         both = self.ours("arbutus ndvi+ndsi", scenes, index=("ndvi", "ndsi"))
         alike = self.ours("arbutus ndvi+savi", scenes, index=("ndvi", "savi"))
         contenders = [ours, both, alike]
-        if self.has_peers:
-            tuned = self.peer("rasterio tuned", "peer_rasterio.py", data, "--level", "1", "--pnglevel", "1")
-            default = self.peer("rasterio default", "peer_rasterio.py", data)
-            contenders += [tuned, default]
+        tuned = self.peer("rasterio tuned", "granules.py", data, "--level", "1", "--pnglevel", "1")
+        default = self.peer("rasterio default", "granules.py", data)
+        contenders += [tuned, default]
         contest(contenders, self.options.runs, self.scratch)
         self.table("W-full, NDVI: two granules of 10980 px, COG + PNG", contenders)
-        if self.has_peers:
-            self.verdicts.most("CPU / tuned rasterio", ours.cpu / tuned.cpu, 0.22)
-            self.verdicts.most("wall / tuned rasterio", ours.wall / tuned.wall, 0.40)
-            print(f"  CPU / default rasterio: {ours.cpu / default.cpu:.2f}, wall: {ours.wall / default.wall:.2f}")
+        self.verdicts.most("CPU / tuned rasterio", ours.cpu / tuned.cpu, 0.22)
+        self.verdicts.most("wall / tuned rasterio", ours.wall / tuned.wall, 0.40)
+        print(f"  CPU / default rasterio: {ours.cpu / default.cpu:.2f}, wall: {ours.wall / default.wall:.2f}")
         self.verdicts.most("peak memory", ours.peak / 1e6, 600, " MB")
         self.verdicts.most("TIFF", ours.sizes["tif"] / 1e6, 870, " MB")
         self.verdicts.most("PNG", ours.sizes["png"] / 1e6, 106, " MB")
@@ -89,8 +79,7 @@ class Bench:
         self.verdicts.most("NDVI and NDSI / NDVI alone, wall", both.wall / ours.wall, 1.8)
         self.verdicts.most("NDVI and NDSI / NDVI alone, CPU", both.cpu / ours.cpu, 1.6)
         self.verdicts.most("NDVI and SAVI, of the same bands / NDVI alone, CPU", alike.cpu / ours.cpu, 1.2)
-        if self.has_peers:
-            self.compare(ours, tuned)
+        self.compare(ours, tuned)
 
     def masked(self):
         """Two indices that share the classification and no band, with much memory and with little."""
@@ -115,20 +104,18 @@ class Bench:
         both = self.ours("arbutus ndvi+ndsi", scenes, index=("ndvi", "ndsi"))
         alike = self.ours("arbutus ndvi+savi", scenes, index=("ndvi", "savi"))
         contenders = [ours, both, alike]
-        if self.has_peers:
-            whole = self.peer("rasterio, whole bands", pathlib.Path(__file__).with_name("whole_bands.py"), data)
-            windows = self.peer("rasterio, windows", "peer_rasterio.py", data)
-            contenders += [whole, windows]
+        whole = self.peer("rasterio, whole bands", pathlib.Path(__file__).with_name("whole_bands.py"), data)
+        windows = self.peer("rasterio, windows", "granules.py", data)
+        contenders += [whole, windows]
         contest(contenders, self.options.runs, self.scratch)
         self.table("W-full-jp2, NDVI: the same from JPEG 2000", contenders)
         self.verdicts.most("NDVI and NDSI / NDVI alone, wall", both.wall / ours.wall, 1.8)
         self.verdicts.most("NDVI and NDSI / NDVI alone, CPU", both.cpu / ours.cpu, 1.6)
         self.verdicts.most("NDVI and SAVI, of the same bands / NDVI alone, CPU", alike.cpu / ours.cpu, 1.2)
-        if self.has_peers:
-            self.verdicts.most("CPU / rasterio, whole bands", ours.cpu / whole.cpu, 0.65)
-            self.verdicts.most("CPU / rasterio, windows", ours.cpu / windows.cpu, 0.30)
-            self.compare(ours, whole)
-            self.compare(ours, windows)
+        self.verdicts.most("CPU / rasterio, whole bands", ours.cpu / whole.cpu, 0.65)
+        self.verdicts.most("CPU / rasterio, windows", ours.cpu / windows.cpu, 0.30)
+        self.compare(ours, whole)
+        self.compare(ours, windows)
         # Blocks of 1024 in 10980 px: 11 x 11, two bands of two granules.
         self.verdicts.most("JP2 blocks decoded, each once", blocks_decoded(ours), 4 * 121)
 
@@ -139,8 +126,8 @@ class Bench:
         # The peer's grid: EPSG:32610 at 10 m, both granules.
         ours = self.ours("arbutus", [data / "T10UDB", data / "T10UEB"], "--crs", "EPSG:32610", "--resolution", "10")
         contenders = [ours]
-        if self.has_peers and shutil.which("gdalwarp"):
-            warp = self.peer("gdalwarp", "peer_warp_gdal.sh", data)
+        if shutil.which("gdalwarp"):
+            warp = self.peer("gdalwarp", "warp.sh", data)
             contenders.append(warp)
         contest(contenders, self.options.runs, self.scratch)
         self.table("W-warp, NDVI: two UTM zones", contenders)
@@ -193,8 +180,8 @@ class Bench:
         item = next(p for p in sample.glob("*/*.json") if p.name != "labels.json").relative_to(sample)
         programs = {"arbutus": self.item_by_us}
         for name, module in (("rasterio", "rasterio"), ("odc-stac", "odc.stac")):
-            known = [self.python, "-c", f"import {module}"]
-            if os.access(self.python, os.X_OK) and subprocess.run(known, capture_output=True).returncode == 0:
+            known = [self.inputs.python, "-c", f"import {module}"]
+            if subprocess.run(known, capture_output=True).returncode == 0:
                 programs[name] = lambda place, name=name: self.item_by_peer(name, place)
         with FileServer(sample, 0.05) as near, FileServer(sample, 0.2) as far:
             places = {"disk": f"{sample}/{item}", "50 ms": f"{near.address}/{item}", "200 ms": f"{far.address}/{item}"}
@@ -224,32 +211,13 @@ class Bench:
     def item_by_peer(self, name, item):
         def make(folder):
             script = pathlib.Path(__file__).with_name("items.py")
-            return [self.python, script, name, item, folder / "ndvi.tif"], None, {"tif": folder / "ndvi.tif"}
+            return [self.inputs.python, script, name, item, folder / "ndvi.tif"], None, {"tif": folder / "ndvi.tif"}
         return make
 
     def compare(self, ours, peer):
-        """Our pixels against the peer's, bit for bit; the peer writes nodata as -9999."""
-        code = """
-import sys, numpy as np, rasterio
-from rasterio.windows import Window
-a, b = (rasterio.open(p) for p in sys.argv[1:])
-if a.shape != b.shape or not a.transform.almost_equals(b.transform):
-    sys.exit(f'the grids differ: {a.shape} {a.transform[:6]} and {b.shape} {b.transform[:6]}')
-differ = masks = valid = 0
-for row in range(0, a.height, 1024):
-    w = Window(0, row, a.width, min(1024, a.height - row))
-    x, y = a.read(1, window=w), b.read(1, window=w)
-    vx, vy = ~np.isnan(x), y != -9999
-    masks += int((vx != vy).sum()); m = vx & vy; valid += int(m.sum())
-    differ += int((x[m].view('u4') != y[m].view('u4')).sum())
-print(f'{valid} pixels valid in both, {masks} in one only, {differ} with other bits')
-sys.exit(0 if masks == differ == 0 and valid > 0 else 1)
-"""
-        done = subprocess.run([self.python, "-c", code, str(ours.outputs["tif"]), str(peer.outputs["tif"])],
-                              capture_output=True, text=True)
-        self.verdicts.note(done.returncode == 0)
-        text = (done.stdout + done.stderr).strip().splitlines()[-1:]
-        print(f"  pixels against {peer.name}: {'equal' if done.returncode == 0 else 'DIFFERENT'} ({' '.join(text)})")
+        is_equal, words = self.inputs.compare(ours.outputs["tif"], peer.outputs["tif"])
+        self.verdicts.note(is_equal)
+        print(f"  pixels against {peer.name}: {words}")
 
 
 def blocks_decoded(figures):
@@ -272,11 +240,9 @@ def render_seconds(summary):
 
 
 def raster(options):
-    """Measures every input that is there; whether the goals hold."""
+    """Measures every input; whether the goals hold."""
     bench = Bench(options)
     try:
-        if not bench.has_peers:
-            print(f"the peers are not installed ({bench.peers}, {bench.python}): ours alone")
         bench.full()
         bench.masked()
         bench.jp2()

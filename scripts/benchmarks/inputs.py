@@ -1,0 +1,74 @@
+"""The inputs of the benchmarks and the Python that runs their peers: made in DATA when first needed."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+from functools import cached_property
+from pathlib import Path
+
+PEERS = Path(__file__).with_name("peers")
+# Pinned, so that a ratio changes with our program and the machine alone.
+PACKAGES = [
+    "numpy==2.4.6",
+    "rasterio==1.4.4",
+    "odc-stac==0.5.3",
+    "xarray==2026.9.0",
+    "pillow==13.0.0",
+    "scipy",
+    "numba",
+    "dask",
+    "rioxarray",
+]
+GRANULES = {"W-full": [], "W-full-jp2": ["--jp2"], "W-warp": ["--warp"]}
+
+
+class Inputs:
+    def __init__(self, data: Path) -> None:
+        self.data = data.resolve()
+
+    @cached_property
+    def python(self) -> str:
+        """PEER_PY, or an environment in DATA."""
+        if named := os.environ.get("PEER_PY"):
+            return named
+        folder = self.data / "venv"
+        if not (folder / "installed").exists():
+            print(f"bench: installing the peers in {folder}", file=sys.stderr)
+            subprocess.run([sys.executable, "-m", "venv", folder], check=True)
+            subprocess.run(
+                [folder / "bin/pip", "install", "-q", "--disable-pip-version-check", *PACKAGES], check=True
+            )
+            (folder / "installed").touch()
+        return str(folder / "bin/python")
+
+    def stack(self, dates: int, size: int = 2048) -> Path:
+        """One place on so many dates."""
+        return self.made(
+            f"W-stack-{size}-{dates}", "make_stack.py", "--dates", str(dates), "--size", str(size)
+        )
+
+    def granules(self, name: str) -> Path:
+        """Two whole granules."""
+        return self.made(name, "make_granules.py", *GRANULES[name])
+
+    def made(self, name: str, script: str, *options: str) -> Path:
+        folder, unfinished = self.data / name, self.data / f"{name}.unfinished"
+        if unfinished.exists() or not folder.is_dir():
+            print(f"bench: making {folder}", file=sys.stderr)
+            shutil.rmtree(folder, ignore_errors=True)
+            self.data.mkdir(parents=True, exist_ok=True)
+            unfinished.touch()
+            subprocess.run([self.python, PEERS / script, folder, *options], check=True)
+            unfinished.unlink()
+        return folder
+
+    def compare(self, ours: Path, theirs: Path) -> tuple[bool, str]:
+        """Whether two rasters have the same bits, and a line that says so."""
+        done = subprocess.run(
+            [self.python, PEERS / "compare.py", ours, theirs], capture_output=True, text=True
+        )
+        said = " ".join((done.stdout + done.stderr).strip().splitlines()[-1:])
+        return done.returncode == 0, f"{'equal' if done.returncode == 0 else 'DIFFERENT'} ({said})"

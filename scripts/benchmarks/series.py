@@ -1,0 +1,226 @@
+"""Long series: one place on many dates, from a disk, from a server and in a cluster."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import statistics
+import tempfile
+import time
+from pathlib import Path
+from typing import Any
+
+from cluster import is_complete
+from files import FileServer
+from inputs import PEERS, Inputs
+from measuring import Figures, Verdicts, contest, touch_memory
+from nodes import Cluster
+
+PARTS = ["disk", "deep", "growth", "server", "field", "cores", "overhead", "scaling", "wide"]
+# Five kilometres, and a field of 200 m in them.
+BOX, FIELD = "15.01,46.90,15.07,46.94", (15.030, 46.920, 15.033, 46.922)
+MEDIAN = ("--index", "ndvi", "--select", "median", "--no-png")
+Command = tuple[list[Any], None, dict[str, Path]]
+
+
+def scenes(stack: Path) -> list[Path]:
+    return sorted(stack.glob("S2*"))
+
+
+def outline(path: Path) -> Path:
+    west, south, east, north = FIELD
+    ring = [[west, south], [east, south], [east, north], [west, north], [west, south]]
+    field = {
+        "type": "Feature",
+        "properties": {"name": "a"},
+        "geometry": {"type": "Polygon", "coordinates": [ring]},
+    }
+    path.write_text(json.dumps({"type": "FeatureCollection", "features": [field]}))
+    return path
+
+
+class SeriesBench:
+    def __init__(self, options: argparse.Namespace, scratch: Path) -> None:
+        self.options, self.scratch = options, scratch
+        self.inputs, self.verdicts = Inputs(options.data), Verdicts()
+
+    def ours(self, name: str, *words: object, before: tuple[str, ...] = ()) -> Figures:
+        def make(folder: Path) -> Command:
+            places = ["--store", folder / "store", "--out", folder / "out"]
+            return (
+                [*before, self.options.arbutus, "run", *words, *places],
+                None,
+                {"tif": folder / "out/ndvi.tif"},
+            )
+
+        return Figures(name, make)
+
+    def peer(self, name: str, way: str, items: Path, *more: str) -> Figures:
+        def make(folder: Path) -> Command:
+            return (
+                [self.inputs.python, PEERS / "stack.py", way, items, folder / "out", *more],
+                None,
+                {"tif": folder / "out.tif"},
+            )
+
+        return Figures(name, make)
+
+    def measure(self, title: str, *contenders: Figures) -> None:
+        contest(list(contenders), self.options.runs, self.scratch)
+        print(f"\n{title}")
+        for one in contenders:
+            print(f"  {one.name}: {one.wall:.1f} s, CPU {one.cpu:.2f} s, {one.peak / 1e6:.0f} MB")
+
+    def compare(self, ours: Figures, peer: Figures) -> None:
+        is_equal, words = self.inputs.compare(ours.outputs["tif"], peer.outputs["tif"])
+        self.verdicts.note(is_equal)
+        print(f"  pixels against {peer.name}: {words}")
+
+    def disk(self) -> None:
+        for dates in (24, 73, 150, 365):
+            stack = self.inputs.stack(dates)
+            ours, peer = (
+                self.ours("arbutus", *scenes(stack), *MEDIAN),
+                self.peer("numpy", "numpy", stack / "items.json"),
+            )
+            self.measure(f"Median NDVI of {dates} dates of 2048 px, from the disk", ours, peer)
+            self.verdicts.most("CPU / rasterio and numpy's sort", ours.cpu / peer.cpu, 0.25)
+            self.compare(ours, peer)
+
+    def deep(self) -> None:
+        limited = ("bash", "-c", 'ulimit -n 1024 && exec "$@"', "-")
+        few, many = (
+            self.ours(
+                f"{dates} dates",
+                *scenes(self.inputs.stack(dates, 128)),
+                *MEDIAN,
+                "--memory",
+                "500MB",
+                before=limited,
+            )
+            for dates in (365, 3650)
+        )
+        self.measure("Median NDVI of 128 px with --memory 500MB and 1,024 open files", few, many)
+        self.verdicts.most("memory", many.peak / 1e6, 500, " MB")
+        self.verdicts.most("CPU a date, 3650 / 365", many.cpu / few.cpu / 10, 1.1)
+
+    def growth(self) -> None:
+        kinds: dict[str, list[Any]] = {
+            "each date": ["--each", "date", "--no-png"],
+            "each month": ["--each", "month", *MEDIAN],
+            "a table": ["--each", "date", "--fields", outline(self.scratch / "field.geojson")],
+            "true colour by median": ["--index", "truecolor", "--select", "median"],
+            "true colour by max:ndvi": ["--index", "truecolor", "--select", "max:ndvi"],
+            "medoid": ["--select", "medoid", "--no-png"],
+        }
+        for kind, words in kinds.items():
+            few, many = (
+                self.ours(f"{n} dates", *scenes(self.inputs.stack(n, 1024)), *words) for n in (36, 360)
+            )
+            self.measure(f"Ten times the dates of 1024 px: {kind}", few, many)
+            if kind == "medoid":
+                print(
+                    f"  CPU a date, 360 / 36: {many.cpu / few.cpu / 10:.2f}; it compares all pairs of dates"
+                )
+            else:
+                self.verdicts.most("CPU a date, 360 / 36", many.cpu / few.cpu / 10, 1.1)
+
+    def far(self, title: str, dates: int, words: list[Any], way: str, box: str) -> tuple[Figures, Figures]:
+        """Us and odc-stac, from a server that answers after 80 ms."""
+        stack, items = self.inputs.stack(dates), self.scratch / "far.json"
+        ours, peer = (
+            self.ours("arbutus", items, *words),
+            self.peer("odc-stac", way, items, "--bbox", box, "--threads", "32"),
+        )
+        counts: dict[str, dict[str, int]] = {}
+        with FileServer(stack, 0.08) as server:
+            items.write_text((stack / "items.json").read_text().replace(str(stack), server.address))
+            for _ in range(self.options.runs):
+                for one in (ours, peer):
+                    one.measure(self.scratch / one.name)
+                    counts[one.name] = server.counts()
+        print(f"\n{title}, from a server 80 ms away")
+        for one in (ours, peer):
+            asked = counts[one.name]
+            traffic = f"{asked['requests']} requests, {asked['bytes'] / 1e6:.0f} MB"
+            print(f"  {one.name}: {one.wall:.1f} s, CPU {one.cpu:.1f} s, {traffic}")
+        mine, theirs = counts[ours.name], counts[peer.name]
+        self.verdicts.most("wall / odc-stac", ours.wall / peer.wall, 1 / 3)
+        self.verdicts.most("bytes / odc-stac", mine["bytes"] / theirs["bytes"], 1.1)
+        self.verdicts.most("requests / odc-stac", mine["requests"] / theirs["requests"], 1)
+        self.verdicts.most("requests at once", mine["most at once"], 32)
+        return ours, peer
+
+    def server(self) -> None:
+        self.compare(*self.far("Median NDVI of 5 km on 73 dates", 73, [*MEDIAN, "--bbox", BOX], "odc", BOX))
+
+    def field(self) -> None:
+        words = ["--each", "date", "--fields", outline(self.scratch / "field.geojson")]
+        self.far("A table of one field on 365 dates", 365, words, "field", ",".join(map(str, FIELD)))
+
+    def cores(self) -> None:
+        stack = scenes(self.inputs.stack(365))
+        for rule in ("median", "mean"):
+            one = self.ours("one task", *stack, "--select", rule, "--no-png", "--bbox", BOX, "--threads", "2")
+            self.measure(f"The {rule} of 5 km on 365 dates, on two threads", one)
+            self.verdicts.least("cores at work", one.cpu / one.wall, 1.7)
+
+    def overhead(self) -> None:
+        stack = scenes(self.inputs.stack(73, 4096))
+        alone, together = self.ours("arbutus run", *stack, "--index", "ndvi", "--select", "median"), []
+        for _ in range(self.options.runs):
+            alone.measure(self.scratch / "alone")
+            with Cluster(self.options.arbutus, self.scratch / "three", 3, "--slots", 1) as cluster:
+                touch_memory()
+                before, node = cluster.cpu(), cluster.nodes[1]
+                node.wait(f"/jobs/{node.submit(stack, select='median')}", is_complete, 1800)
+                together.append(cluster.cpu() - before)
+        three = statistics.median(together)
+        print("\nMedian NDVI of 73 dates of 4096 px")
+        print(f"  CPU of three nodes {three:.1f} s, of arbutus run {alone.cpu:.1f} s")
+        self.verdicts.most("CPU of three nodes / arbutus run", three / alone.cpu, 1.10)
+
+    def scaling(self) -> None:
+        """Needs root, for the control groups. Questions are rare, as they cost a slow node time."""
+        stack, took = scenes(self.inputs.stack(73, 4096)), {}
+        for count in (1, 8):
+            with Cluster(
+                self.options.arbutus, self.scratch / f"slow-{count}", count, "--slots", 1, share=0.1
+            ) as cluster:
+                touch_memory()
+                node = cluster.nodes[0]
+                job = f"/jobs/{node.submit(stack, select='median')}"
+                node.wait(job, lambda status: status["phase"] == "running", 300, 0.25)
+                begin = time.monotonic()
+                node.wait(job, lambda status: status["phase"] != "running", 3600, 0.5)
+                rendered = time.monotonic() - begin
+                node.wait(job, is_complete, 3600, 0.25)
+                took[count] = (rendered, time.monotonic() - begin)
+        print("\nMedian NDVI of 73 dates of 4096 px, each node held to a tenth of a core")
+        for count, (rendered, whole) in took.items():
+            print(f"  {count} of them: {rendered:.1f} s, with outputs {whole:.1f} s")
+        print(f"  efficiency of eight nodes without outputs: {took[1][0] / took[8][0] / 8:.2f}")
+        self.verdicts.least("with outputs", took[1][1] / took[8][1] / 8, 0.85)
+
+    def wide(self) -> None:
+        """What is good for long series must not cost wide mosaics."""
+        data = self.inputs.granules("W-full")
+        ours = self.ours("arbutus", data / "T10UDB", data / "T10UEB", "--mask", "none", "--offset", "0")
+
+        def tuned(folder: Path) -> Command:
+            words = [data, folder / "out", "--level", "1", "--pnglevel", "1"]
+            return [self.inputs.python, PEERS / "granules.py", *words], None, {"tif": folder / "out.tif"}
+
+        peer = Figures("tuned rasterio", tuned)
+        self.measure("W-full, NDVI: two granules of 10980 px, COG and PNG", ours, peer)
+        self.verdicts.most("CPU / tuned rasterio", ours.cpu / peer.cpu, 0.22)
+        self.compare(ours, peer)
+
+
+def series(options: argparse.Namespace) -> bool:
+    """Measures the parts; whether the goals hold."""
+    with tempfile.TemporaryDirectory(prefix="bench.", dir=options.scratch) as scratch:
+        bench = SeriesBench(options, Path(scratch))
+        for part in options.only or PARTS:
+            getattr(bench, part)()
+    return bool(bench.verdicts.end())
