@@ -1,10 +1,12 @@
 // The first hand of cards: as many contiguous ranges of equal predicted cost as there are nodes, but never so
-// many that a range is shorter than four tasks. Whatever is unequal afterwards is stealing's business
-// (Stealing.md, The first tasks).
+// many that a range is both shorter than four tasks and cheap. Whatever is unequal afterwards is stealing's
+// business (Stealing.md, The first tasks).
 
 /// The ranges that a coordinator offers when a run starts.
 public enum Offers {
     static let tasksARange = 4
+    /// Predicted seconds that are worth a range of fewer tasks, as those of long series are.
+    static let costOfARange = 1.0
 
     /// A range for a node.
     public struct Offer: Equatable, Sendable {
@@ -20,10 +22,11 @@ public enum Offers {
         }
     }
 
-    /// Splits `open` into min(nodes, tasks/4) ranges of equal cost; the first nodes get one each. `nodes`
-    /// come in the order of preference: those that hold the inputs first.
+    /// Splits `open` into ranges of equal cost; the first nodes get one each. `nodes` come in the order of
+    /// preference: those that hold the inputs first.
     public static func split(_ open: TaskSet, of plan: JobPlan, among nodes: [NodeID]) -> [Offer] {
-        let count = min(nodes.count, max(1, open.count / tasksARange))
+        let costly = Int(min(Double(open.count), plan.cost(open) / costOfARange))
+        let count = min(nodes.count, max(1, open.count / tasksARange, costly))
         guard count > 0, !open.isEmpty else { return [] }
         var rest = open
         var offers: [Offer] = []

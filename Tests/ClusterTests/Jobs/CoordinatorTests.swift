@@ -60,9 +60,10 @@ import Testing
         #expect(!planned.contains { if case .start = $0 { true } else { false } })
         let shared = machine.received(kept(machine, plan: plan.digest), from: node(2), now: at(0.4))
         #expect(shared.contains(.start(job(1), TaskID(0), plan: plan.digest, isolated: false)))
+        let offered = Offers.split(plan.all, of: plan, among: (1...3).map { node($0) })[1].tasks
         #expect(
             sent(shared, to: node(2)).contains {
-                if case .order(.grant(let grant)) = $0 { grant.tasks == set(4..<8) } else { false }
+                if case .order(.grant(let grant)) = $0 { grant.tasks == offered } else { false }
             })
     }
 

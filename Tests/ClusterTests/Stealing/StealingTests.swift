@@ -66,12 +66,14 @@ import Testing
             Offers.split(costly.all, of: costly, among: [node(1), node(2)]).map(\.tasks) == [
                 set(0..<3), set(3..<12),
             ])
-        // Not more than a range for four tasks, and at least one.
-        #expect(Offers.split(testPlan(9).all, of: testPlan(9), among: (1...5).map { node($0) }).count == 2)
-        #expect(
-            Offers.split(testPlan(2).all, of: testPlan(2), among: (1...5).map { node($0) }).map(\.tasks) == [
-                set(0..<2)
-            ])
+        // Not more than a range for four cheap tasks, and at least one.
+        let (nine, two) = (testPlan(9) { _ in 0.2 }, testPlan(2) { _ in 0.2 })
+        let five = (1...5).map { node($0) }
+        #expect(Offers.split(nine.all, of: nine, among: five).count == 2)
+        #expect(Offers.split(two.all, of: two, among: five).map(\.tasks) == [set(0..<2)])
+        // Costly ones go to all nodes.
+        let deep = testPlan(5) { _ in 4 }
+        #expect(Offers.split(deep.all, of: deep, among: five).map(\.tasks.count) == [1, 1, 1, 1, 1])
         #expect(
             Offers.preference([node(1), node(2), node(3)], holdingInputs: [node(2)]) == [
                 node(2), node(1), node(3),
