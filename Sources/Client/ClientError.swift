@@ -11,10 +11,17 @@ public enum ClientError: Error, Equatable, Sendable, CustomStringConvertible {
     /// A file could not be fetched or written; the whole sentence.
     case file(String)
 
-    /// One node refuses, and another may not: it lacks something, or something failed there.
+    /// One node refuses, and another may not: it lacks something, is set up otherwise, or something failed
+    /// there.
     var isOfOneNode: Bool {
-        if case .refused(let status, _) = self { status == 404 || status >= 500 } else { false }
+        switch self {
+        case .refused, .notUnderstood: true
+        case .badAddress, .noNode, .file: false
+        }
     }
+
+    /// The node knows no such thing.
+    public var isNotFound: Bool { if case .refused(404, _) = self { true } else { false } }
 
     /// The same refusal with what each of several nodes said.
     func joined(with reasons: [String]) -> ClientError {

@@ -45,6 +45,13 @@ public final class ClusterClient: Sendable {
 
         /// A `GET` of the path.
         public init(_ path: String) { self.path = path }
+
+        /// A `GET` of what any node may have, or get from others.
+        public static func anywhere(_ path: String) -> Call {
+            var call = Call(path)
+            (call.isSlow, call.goesRound) = (true, true)
+            return call
+        }
     }
 
     /// An answer whose body has not been read.
@@ -115,7 +122,11 @@ public final class ClusterClient: Sendable {
                 skip(node)
             }
             guard isOpen, ContinuousClock.now < end else {
-                throw refusals.first.map { $0.joined(with: reasons) } ?? ClientError.noNode(reasons)
+                // That one node lacks a thing says less than the trouble of another that may have it.
+                let first = refusals.first { !$0.isNotFound } ?? refusals.first
+                guard let first else { throw ClientError.noNode(reasons) }
+                let isUnanimous = refusals.count { $0 == first } == reasons.count
+                throw isUnanimous ? first : first.joined(with: reasons)
             }
             try await Task.sleep(for: .seconds(1))
         }
@@ -140,8 +151,20 @@ public final class ClusterClient: Sendable {
 
     /// A JSON answer.
     public func value<T: Decodable>(_ type: T.Type, _ call: Call) async throws -> T {
-        let (body, node) = try await data(call)
-        return try Self.read(type, body, of: node)
+        try await answer(type, call).value
+    }
+
+    /// The same with its bytes. A call that goes round also passes a node that answers something else.
+    func answer<T: Decodable>(_ type: T.Type, _ call: Call) async throws -> (value: T, json: Data) {
+        var left = call.goesRound ? nodes.count : 1
+        while true {
+            let (body, node) = try await data(call)
+            do { return (try Self.read(type, body, of: node), body) } catch {
+                left -= 1
+                guard left > 0 else { throw error }
+                skip(node)
+            }
+        }
     }
 
     package static func read<T: Decodable>(_ type: T.Type, _ body: Data, of node: NodeURL) throws(ClientError)

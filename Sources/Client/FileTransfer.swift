@@ -61,8 +61,7 @@ struct FileTransfer {
         var vain = 0
         while true {
             let had = try Self.size(part) ?? 0
-            var call = ClusterClient.Call(output.href)
-            (call.isSlow, call.goesRound) = (true, true)
+            var call = ClusterClient.Call.anywhere(output.href)
             if had > 0 { call.fields["Range"] = "bytes=\(had)-" }
             let answer = try await client.send(call)
             if answer.status == 416 {
@@ -74,7 +73,7 @@ struct FileTransfer {
                 return answer.node
             } catch let silent as ClusterClient.Silence {
                 vain = try Self.size(part) ?? 0 > had ? 0 : vain + 1
-                guard vain < Self.vainAttempts else {
+                guard vain < max(Self.vainAttempts, client.nodes.count) else {
                     throw ClientError.noNode(["\(answer.node): \(silent.reason)"])
                 }
                 client.skip(answer.node)

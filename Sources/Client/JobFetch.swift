@@ -36,6 +36,9 @@ public struct JobFetch: Sendable {
     /// Called with the name of a file before it takes its place in the folder, where another may lie.
     public var makeRoom: @Sendable (String) -> Void = { _ in }
 
+    /// Whether the file of a name is fetched.
+    public var isWanted: @Sendable (String) -> Bool = { _ in true }
+
     /// - Parameters:
     ///   - job: its whole id.
     ///   - folder: made when it is missing.
@@ -49,9 +52,8 @@ public struct JobFetch: Sendable {
     /// - Throws: `ClientError`: no outputs yet, nobody answers, a file that does not match its checksum, a
     ///   disk that is full; `CancellationError`.
     public func run(_ report: @Sendable (Progress) -> Void) async throws -> [File] {
-        var call = ClusterClient.Call("/jobs/\(job)/results")
-        (call.isSlow, call.goesRound) = (true, true)
-        var offered = try await client.value([String: OutputReport].self, call)
+        var offered = try await client.value([String: OutputReport].self, .anywhere("/jobs/\(job)/results"))
+            .filter { isWanted($0.key) }
         for name in offered.keys where !Self.isSound(name) {
             throw ClientError.file(
                 "job \(job) has an output with the invalid file name '\(name)'")
