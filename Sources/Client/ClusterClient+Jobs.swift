@@ -27,7 +27,7 @@ extension ClusterClient {
         return accepted.copies
     }
 
-    /// A new job's id. Its last four digits number the sheets of a mosaic that is cut into some.
+    /// A new job's id. Nodes of release 0.3.0 cut only jobs into sheets whose ids end with four zeros.
     public static func newJobID() -> String {
         (0..<14).map { _ in String(format: "%02x", UInt8.random(in: 0 ... .max)) }.joined() + "0000"
     }
@@ -37,8 +37,10 @@ extension ClusterClient {
         struct List: Decodable {
             let jobs: [JobReport]
         }
-        let (body, node) = try await data(Call("/jobs"))
-        return (try Self.read(List.self, body, of: node).jobs, body)
+        var call = Call("/jobs")
+        call.goesRound = true
+        let (list, json) = try await answer(List.self, call)
+        return (list.jobs, json)
     }
 
     /// One job, and the JSON that said so.
@@ -72,7 +74,7 @@ extension ClusterClient {
 
     /// The sheets of a mosaic that is cut into some; none of others, and from nodes of older versions.
     public func sheets(of id: String) async throws -> SheetsReport {
-        do { return try await value(SheetsReport.self, Call("/jobs/\(id)/sheets")) } catch let error
+        do { return try await value(SheetsReport.self, .anywhere("/jobs/\(id)/sheets")) } catch let error
             as ClientError
         {
             guard case .refused(404, _) = error else { throw error }
@@ -110,8 +112,8 @@ extension ClusterClient {
     }
 
     private func report(_ call: Call) async throws -> (job: JobReport, json: Data) {
-        let (body, node) = try await data(call)
-        return (try Self.read(JobReport.self, body, of: node), body)
+        let (job, json) = try await answer(JobReport.self, call)
+        return (job, json)
     }
 
     /// The id that a user means: whole, or its beginning of at least four digits when only one job begins so.
@@ -127,7 +129,12 @@ extension ClusterClient {
                     + "digits, as listed by arbutus jobs")
         }
         guard text.utf8.count < 32 else { return text }
-        let found = try await jobs().jobs.map(\.jobID).filter { $0.hasPrefix(text) }
+        var found: [String] = []
+        // A node that has just started, or is cut off, may not know the job.
+        for _ in nodes where found.isEmpty {
+            found = try await jobs().jobs.map(\.jobID).filter { $0.hasPrefix(text) }
+            if found.isEmpty { skip(node) }
+        }
         switch found.count {
         case 1: return found[0]
         case 0:

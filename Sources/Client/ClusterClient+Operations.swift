@@ -76,9 +76,20 @@ extension ClusterClient {
     }
 
     /// Has a node hand its work on and leave; returns when it has begun.
-    public func drain(_ node: String, forced: Bool) async throws {
+    ///
+    /// - Returns: whether the node was dead, and is removed already.
+    @discardableResult
+    public func drain(_ node: String, forced: Bool) async throws -> Bool {
+        struct Answer: Decodable { let state: String }
         var call = Call("/members/\(Self.part(node))/drain?forced=\(forced)")
         (call.method, call.isSlow) = ("POST", true)
+        return try await value(Answer.self, call).state == "removed"
+    }
+
+    /// Has a node that is being drained stay.
+    public func cancelDrain(of node: String) async throws {
+        var call = Call("/members/\(Self.part(node))/drain")
+        (call.method, call.isSlow) = ("DELETE", true)
         _ = try await data(call)
     }
 

@@ -82,6 +82,11 @@ public struct SheetReport: Codable, Equatable, Sendable {
     public var row: Int
     /// As that of a job.
     public var state: String
+    /// Why it stands so; nil when all is well.
+    public var message: String?
+
+    /// It has outputs, or is making them again.
+    public var hasFiles: Bool { !["failed", "cancelled"].contains(state) }
 }
 
 /// What was deleted of a job.
@@ -118,6 +123,8 @@ public struct MemberReport: Codable, Equatable, Sendable {
     /// Tasks at a time.
     public var slots: Int?
     public var hasRoom: Bool?
+    /// It is being drained; nil for others, and for a node of an older version.
+    public var isDraining: Bool?
     /// Why it is in this state, in a sentence.
     public var why: String?
     /// What it says of itself; nil while it was not heard.
@@ -130,6 +137,8 @@ public struct MemberFacts: Codable, Equatable, Sendable {
     public var name: String?
     /// Of its program.
     public var version: String?
+    /// What it waits for before it leaves; nil unless it is being drained.
+    public var drain: String?
 }
 
 /// The membership in one node's view.

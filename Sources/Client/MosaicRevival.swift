@@ -18,17 +18,29 @@ public struct MosaicRevival: Sendable {
     /// - Throws: `ClientError`; `CancellationError`.
     public func run(saying tell: @Sendable (String) -> Void) async throws -> JobReport {
         let end = ContinuousClock.now + .seconds(patience)
-        var now = try await client.job(job).job
+        var now = try await look()
         if now.lacksHolders {
             tell("arbutus: no reachable node has the mosaic of job \(job); waiting for one")
         }
         while now.lacksHolders, ContinuousClock.now < end {
             try await Task.sleep(for: .seconds(period))
-            now = try await client.job(job).job
+            now = try await look()
         }
         guard now.lacksHolders else { return now }
         tell("arbutus: assembling the mosaic of job \(job) again from its tasks")
         _ = try await client.resume(job)
         return try await JobWatch(client, job: job).run { _ in }
+    }
+
+    /// The job as the first node sees it that can reach its mosaic: one may be cut off, or behind.
+    private func look() async throws -> JobReport {
+        let first = try await client.job(job).job
+        guard first.holders.isEmpty else { return first }
+        for _ in client.nodes.dropFirst() {
+            client.skip(client.node)
+            let other = try await client.job(job).job
+            if !other.holders.isEmpty, other.run >= first.run { return other }
+        }
+        return first
     }
 }

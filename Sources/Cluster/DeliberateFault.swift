@@ -62,6 +62,10 @@
 /// | `speculationUncapped` | speculation takes any share of the CPU | S13 |
 /// | `tooManyCopies` | a task is copied to every idle node | S13 |
 /// | `idleNeverAsks` | an idle node does not ask for work | L7 |
+/// | `contentsNeverCopied` | outputs move to new nodes without their request and plan | L9 |
+/// | `leaversCountOnLeavers` | a node leaves because another that leaves has the files | S15 |
+/// | `sheetGapsIgnored` | a mosaic is complete though one of its sheets is not | L9 |
+/// | `sheetsOutliveDeletion` | the sheets of a deleted mosaic stay | L10 |
 public enum DeliberateFault: String, CaseIterable, Sendable {
     case lowerVersionAccepted, epochReused, recordMadeForAnother, deadRevivedBySync, frameRevivesTheDead
     case datagramOverfull, rumourToItsSubject, relayUnbounded, selfInTable, replayedAckAccepted
@@ -76,4 +80,5 @@ public enum DeliberateFault: String, CaseIterable, Sendable {
     case lostBlobsIgnored, mismatchAccepted, assembledWithHoles
     case claimNeverExpires, releasedTasksLost, lateGrantAccepted, oldHeartbeatObeyed
     case pullsUnbounded, speculationUncapped, tooManyCopies, idleNeverAsks
+    case contentsNeverCopied, leaversCountOnLeavers, sheetGapsIgnored, sheetsOutliveDeletion
 }

@@ -90,6 +90,8 @@ public enum Input: Equatable, Sendable {
     case persistFailed(UInt64)
     case keys(KeyRequest)
     case job(JobEvent)
+    /// An operator says that this dead member will not come back.
+    case remove(NodeID)
     case shutDown(Farewell)
     /// `nextDeadline` is reached. Inputs that wait are handed in before it.
     case timer

@@ -65,11 +65,7 @@ extension Node {
             port.nextComparison = now + JobsPort.compareEvery
         }
         var actions: [JobAction] = []
-        if case .engineChanged(let engine)? = event {
-            membership.engine = engine
-            membership.raiseIncarnation(above: membership.version.incarnation)
-            port.seenChanges = -1
-        }
+        if case .engineChanged(let engine)? = event { offer(engine) }
         let viewChanged = port.seenChanges != membership.changes
         if viewChanged {
             port.seenChanges = membership.changes
@@ -77,6 +73,11 @@ extension Node {
         }
         for note in notes { actions += take(note, now) }
         if let event { actions += take(event, now) }
+        if case .drain? = event, let engine = membership.engine, engine.isDraining != isDraining {
+            offer(engine)
+            port.seenChanges = membership.changes
+            actions += port.jobs?.viewChanged(membership.view, now: now) ?? []
+        }
         if event != nil || viewChanged || !actions.isEmpty || notes.contains(where: \.isWork) {
             port.stir(now)
         }
@@ -89,6 +90,18 @@ extension Node {
         }
         for action in actions { perform(action, now) }
         if isTimer { tick(now) }
+    }
+
+    /// An operator drains this node.
+    public var isDraining: Bool { port.jobs?.drain != nil }
+
+    /// Signs anew what this node offers to jobs.
+    private mutating func offer(_ engine: EngineState) {
+        var engine = engine
+        engine.isDraining = isDraining
+        membership.engine = engine
+        membership.raiseIncarnation(above: membership.version.incarnation)
+        port.seenChanges = -1
     }
 
     private mutating func take(_ note: Membership.Note, _ now: Instant) -> [JobAction] {
@@ -138,7 +151,7 @@ extension Node {
             let age = port.jobs?.book.age(ofEnded: header.id, now: now) ?? .zero
             membership.outbox.append(.job(.persist(header, contentFrom: source, finishedFor: age)))
         case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble, .copyOutputs,
-            .pin,
+            .keepContents, .prepareSheet, .drained, .pin,
             .acknowledged, .refused, .answered, .changed, .forget, .erase, .conflict, .drop:
             membership.outbox.append(.job(action))
         }

@@ -66,6 +66,7 @@ public struct Node: Sendable {
         case .persisted(let ticket): membership.persisted(ticket)
         case .persistFailed(let ticket): membership.persistFailed(ticket)
         case .keys(let request): membership.decide(request)
+        case .remove(let id): membership.remove(id)
         case .shutDown(let farewell): membership.shutDown(farewell)
         case .timer: membership.timer()
         case .job: break

@@ -58,6 +58,9 @@ public struct FormerOutputs: Sendable {
         return checksum.hasSuffix("\(ContentHash(of: Array(content)))")
     }
 
+    /// Removes the file `name`, if an earlier job wrote it.
+    public func remove(_ name: String) { if wrote(name) { unlink("\(folder)/\(name)") } }
+
     /// Gives the file `name` another name when it is somebody's own, so that an output can take its place.
     ///
     /// - Returns: the new name; nil when there is nothing to keep.

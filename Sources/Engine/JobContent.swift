@@ -17,6 +17,9 @@ public struct JobContent: Codable, Sendable {
     /// The signed paths of files on servers, by their addresses; nil without any. No part of any key.
     private let signed: [String: String]?
 
+    /// Of a mosaic in sheets, whose overview `plan` is; nil for others.
+    public internal(set) var cut: SheetCut?
+
     /// The most bytes of a plan that are read; a plan of 50,000 tasks takes about a tenth.
     public static let byteLimit = 64 << 20
 
@@ -34,9 +37,10 @@ public struct JobContent: Codable, Sendable {
 
     /// What a job needs that makes a part of this one's mosaic.
     ///
+    /// - Parameter fingerprint: of the engine that makes the part; nil: this one's.
     /// - Throws: `PlanError` when there is no such part.
-    public func part(_ part: SheetPart) throws -> JobContent {
-        let plan = try plan.part(part, each: request.each)
+    public func part(_ part: SheetPart, fingerprint: String? = nil) throws -> JobContent {
+        let plan = try (cut?.whole(of: plan) ?? plan).part(part, each: request.each)
         let files = Set(
             plan.scenes.flatMap { Array($0.bands.values) + [$0.classification].compactMap(\.self) }
                 .flatMap(\.files).map(\.address))
@@ -44,7 +48,7 @@ public struct JobContent: Codable, Sendable {
         request.sheet = part
         request.found = request.found?.filter { $0.address != nil || $0.has(oneOf: files) }
         return JobContent(
-            request: request, plan: plan, fingerprint: fingerprint,
+            request: request, plan: plan, fingerprint: fingerprint ?? self.fingerprint,
             owners: owners.filter { files.contains($0.key) }, signed: signed ?? [:])
     }
 
@@ -72,6 +76,7 @@ public struct JobContent: Codable, Sendable {
         }
         do {
             try plan.check(answering: request)
+            guard cut?.isSound != false else { throw EngineError("its sheets are invalid") }
         } catch {
             throw EngineError("cannot use a plan: \(error); the node that made it may run another version")
         }

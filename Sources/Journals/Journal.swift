@@ -167,6 +167,14 @@ public final class Journal: Sendable {
         }.map(Array.init)
     }
 
+    /// Whether `content` would give them, without reading them.
+    public func hasContent(_ digest: [UInt8]) throws -> Bool {
+        try read {
+            try Int.fetchOne(
+                $0, sql: "SELECT 1 FROM content WHERE digest = ? LIMIT 1", arguments: [Data(digest)])
+        } != nil
+    }
+
     /// Stores a job's content before there is a header for it.
     public func setContent(_ digest: [UInt8], _ bytes: [UInt8], of job: [UInt8]) throws {
         try write {

@@ -3,6 +3,22 @@ public struct SheetPlace: Hashable, Sendable {
     public let column: Int
     public let row: Int
     public let window: PixelWindow
+
+    init(column: Int, row: Int, in whole: PixelWindow, side: Int) {
+        (self.column, self.row) = (column, row)
+        window = PixelWindow(x: column * side, y: row * side, width: side, height: side).intersection(whole)
+    }
+
+    /// The sheet of a number, which counts them row by row from 1.
+    public init(number: Int, in whole: PixelWindow, side: Int) {
+        let columns = (whole.width + side - 1) / side
+        self.init(column: (number - 1) % columns, row: (number - 1) / columns, in: whole, side: side)
+    }
+
+    /// Its number in a mosaic.
+    public func number(in whole: PixelWindow, side: Int) -> Int {
+        row * ((whole.width + side - 1) / side) + column + 1
+    }
 }
 
 extension MosaicPlan {
@@ -19,11 +35,9 @@ extension MosaicPlan {
         }
         return (0..<rows).flatMap { row in
             (0..<columns).compactMap { column in
-                let window = PixelWindow(x: column * side, y: row * side, width: side, height: side)
-                    .intersection(grid.window)
-                let bounds = grid.bounds(of: window)
-                return extents.contains { $0.intersects(bounds) }
-                    ? SheetPlace(column: column, row: row, window: window) : nil
+                let place = SheetPlace(column: column, row: row, in: grid.window, side: side)
+                let bounds = grid.bounds(of: place.window)
+                return extents.contains { $0.intersects(bounds) } ? place : nil
             }
         }
     }
@@ -43,8 +57,13 @@ extension MosaicPlan {
         (own.pixelWidth, own.pixelHeight) = (grid.pixelWidth * scale, grid.pixelHeight * scale)
         own.columns = (part.window.width + part.scale - 1) / part.scale
         own.rows = (part.window.height + part.scale - 1) / part.scale
-        let touching = scenes.indices.filter { extents[$0].intersects(own.bounds) }
+        var touching = scenes.indices.filter { extents[$0].intersects(own.bounds) }
         guard !touching.isEmpty else { throw PlanError("no scene touches the sheet") }
+        if rules.provenance {
+            // `provenance.tif` numbers the scenes of a period: alike in all sheets, if all have all of them.
+            let (near, all) = (Set(touching), periods?.map(\.scenes) ?? [Array(scenes.indices)])
+            touching = all.filter { $0.contains(where: near.contains) }.joined().sorted()
+        }
         var rules = rules
         if part.scale > 1 {
             rules.averaging = .overviews

@@ -47,6 +47,9 @@ extension JobPlan {
         self.init(
             digest: digest, fingerprint: Digest(of: Array(content.fingerprint.utf8)), tasks: tasks,
             inputHolders: Set(content.owners.values).sorted().map(NodeID.init(short:)),
-            allowsHoles: content.request.onError == .partial)
+            allowsHoles: content.request.onError == .partial,
+            sheets: (content.cut?.sheets ?? []).compactMap { sheet in
+                Digest(hexadecimal: sheet.key).map { PlannedSheet(number: sheet.number, key: $0) }
+            })
     }
 }

@@ -53,6 +53,16 @@ public struct RunOptions: Sendable {
         return configuration
     }
 
+    /// The same with the jobs in sheets, where the schedule says so.
+    var cut: RunOptions {
+        guard kinds.contains(.sheets) else { return self }
+        var (options, chance) = (self, SeededGenerator(seed: seed ^ 0x7368_6565_7473))
+        for number in jobs.indices {
+            options.jobs[number].sheets = min(jobs[number].tasks.count - 1, 1 + chance.below(8))
+        }
+        return options
+    }
+
     /// What a seed of the mixed runs means: 1–64 nodes, half of the runs 1–5 (Simulation.md); with
     /// the first minutes among the faults, two or three.
     public static func mixed(seed: UInt64) -> RunOptions {

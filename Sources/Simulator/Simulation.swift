@@ -41,7 +41,7 @@ public struct Simulation {
 
     public init(_ options: Options) {
         self.options = options
-        world = World(options: options)
+        world = World(options: options.cut)
     }
 
     /// Runs to the end, or to the first violation.
@@ -127,6 +127,9 @@ public struct Simulation {
         while world.checks.violation == nil {
             world.run(until: world.time + interval.nanoseconds)
             guard world.checks.violation == nil else { return nil }
+            // When all nodes that run are drained, the operator calls it off.
+            let running = world.checks.counted(world)
+            if running.allSatisfy(\.node.isDraining), let last = running.last { world.drain(last, .cancel) }
             let waited = Span(nanoseconds: world.time - start)
             let unrest = world.checks.unrest(world)
             guard let found = unrest ?? world.checks.unfinishedJob(world) else { return waited }

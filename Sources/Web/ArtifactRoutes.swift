@@ -10,18 +10,25 @@ import Raster
 extension WebServer {
     func addArtifactRoutes(to router: Router<BasicRequestContext>) {
         router.get("artifacts/:id/:file") { request, context in
-            let job = try await self.job(context)
-            let name = try context.parameters.require("file")
-            guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
-            let files = try await self.reaching { try await self.node.outputs(of: job) }
-            guard let file = files.first(where: { $0.name == name }) else {
-                throw Problem(.notFound, "job \(job.id) has no file \(name)")
-            }
-            if let side = request.uri.queryParameters["side"] {
-                return try await self.smallPicture(file, of: job, String(side), request)
-            }
-            return try await self.response(file, of: job, request, context)
+            try await self.artifact(of: try await self.job(context), request, context)
         }
+    }
+
+    /// The file of a job that the address names.
+    func artifact(
+        of job: JobView, _ request: Request, _ context: some RequestContext
+    ) async throws -> Response {
+        let name = try context.parameters.require("file")
+        guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
+        let files = try await reaching { try await node.outputs(of: job) }
+        guard let file = files.first(where: { $0.name == name }) else {
+            if let joined = try await reaching({ try await joinedFile(name, of: job) }) { return joined }
+            throw Problem(.notFound, "job \(job.id) has no file \(name)")
+        }
+        if let side = request.uri.queryParameters["side"] {
+            return try await smallPicture(file, of: job, String(side), request)
+        }
+        return try await response(file, of: job, request, context)
     }
 
     /// A picture at most `side` pixels wide and high: the mosaic's own may have hundreds of megapixels.

@@ -22,6 +22,8 @@ struct MemberAnswer: Codable, Equatable {
     let slots: Int?
     /// Whether it takes new work; nil when it is gone.
     let hasRoom: Bool?
+    /// It is being drained; nil for others.
+    let isDraining: Bool?
     /// It is the node that answers.
     let isSelf: Bool
     /// Seconds from a question to its answer.
@@ -36,20 +38,23 @@ struct MemberAnswer: Codable, Equatable {
         address = view.address.text
         (epoch, incarnation) = (view.version.epoch, view.version.incarnation)
         let engine = view.standing.isPresent ? view.engine : nil
-        (slots, hasRoom) = (engine?.slots, engine?.hasRoom)
+        (slots, hasRoom) = (engine?.slots, engine?.takesWork)
+        isDraining = engine?.isDraining == true ? true : nil
         hasShutDown = view.standing == .dead ? view.hasShutDown : nil
-        why = Self.reason(view)
+        why = Self.reason(view, facts)
         self.roundTrip = view.isSelf ? nil : roundTrip
         self.facts = facts
     }
 
-    private static func reason(_ view: MemberView) -> String {
+    private static func reason(_ view: MemberView, _ facts: NodeFacts?) -> String {
         let silence = "no answer for \(duration(view.silence))"
         switch view.standing {
         case .alive:
             let place = view.isSelf ? "this node" : "reachable"
-            let isFull = view.engine?.hasRoom == false
-            return isFull ? "\(place); takes no new work: its disk is full, or it is being drained" : place
+            guard let engine = view.engine, !engine.takesWork else { return place }
+            if engine.isDraining { return "\(place); draining" + (facts?.drain.map { ", \($0)" } ?? "") }
+            return "\(place); takes no new work: its disk is full"
+                + (engine.isLegacy ? ", or it is being drained" : "")
         case .suspect: return silence
         case .dead where view.hasShutDown: return "shut down"
         case .dead: return view.isRefused ? "\(silence); its machine is up, the node is not" : silence

@@ -25,7 +25,17 @@ extension WebServer {
             try await self.verify(request, context)
         }
         router.post("members/:node/drain") { request, context in
-            try await self.drain(request, context)
+            let (id, forced) = (try Self.node(context), request.uri.queryParameters["forced"] == "true")
+            var response = try await self.tell(id) { try await self.node.drain(id, forced: forced).rawValue }
+            response.status = .accepted
+            return response
+        }
+        router.delete("members/:node/drain") { _, context in
+            let id = try Self.node(context)
+            return try await self.tell(id) {
+                try await self.node.cancelDrain(of: id)
+                return "alive"
+            }
         }
         router.post("members/:node/deny") { request, context in
             let id = try Self.node(context)
@@ -126,18 +136,15 @@ extension WebServer {
         return ByteBuffer(bytes: try encoder.encode(value) + [0x0A])
     }
 
-    private func drain(_ request: Request, _ context: some RequestContext) async throws -> Response {
-        let id = try Self.node(context)
+    /// Answers with the state that an order leaves a node in.
+    private func tell(_ id: NodeID, _ order: () async throws -> String) async throws -> Response {
         do {
-            try await node.drain(id, forced: request.uri.queryParameters["forced"] == "true")
+            return try Self.json(["node": "\(id)", "state": try await order()])
         } catch let error as RuntimeError {
             throw Problem(.conflict, "\(error)")
         } catch let error as BulkFailure {
             throw Problem(.badGateway, "\(error)")
         }
-        var response = try Self.json(["node": "\(id)", "state": "draining"])
-        response.status = .accepted
-        return response
     }
 
     private static func node(_ context: some RequestContext) throws -> NodeID {

@@ -9,14 +9,12 @@ import SwiftProtobuf
 
 /// What a user of one node wants of another; the answer are bytes, or a refusal in a sentence.
 public enum PeerInstruction: Hashable, Sendable {
-    /// Hand the work on and leave the cluster; forced: also when outputs are on that node alone.
-    case drain(forced: Bool)
+    /// Hand the work on and leave the cluster, or call that off.
+    case drain(DrainOrder)
     /// Which tasks of the job were rendered there?
     case made(JobID)
     /// Render a task again, without what the store holds, and tell the digest.
     case render(JobID, plan: Digest, TaskID)
-    /// Take a job, whose request the asker has, and coordinate it.
-    case submit(JobID, request: Digest)
 }
 
 extension ProtoInstruction {
@@ -24,7 +22,8 @@ extension ProtoInstruction {
         self.init()
         does =
             switch instruction {
-            case .drain(let forced): .drain(forced)
+            case .drain(.begin(let forced)): .drain(forced)
+            case .drain(.cancel): .stay(true)
             case .made(let job): .made(Data(job))
             case .render(let job, let plan, let task):
                 .render(
@@ -33,29 +32,20 @@ extension ProtoInstruction {
                         $0.plan = Data(plan)
                         $0.task = UInt32(clamping: task.index)
                     })
-            case .submit(let job, let request):
-                .submit(
-                    .with {
-                        $0.job = Data(job)
-                        $0.request = Data(request)
-                    })
             }
     }
 
     /// The instruction as a value.
     func instruction() throws(WireError) -> PeerInstruction {
         switch try Field.known(does, "instruction") {
-        case .drain(let forced): return .drain(forced: forced)
+        case .drain(let forced): return .drain(.begin(forced: forced))
+        case .stay: return .drain(.cancel)
         case .made(let job): return .made(try Field.job(job, "made"))
         case .render(let rendering):
             return .render(
                 try Field.job(rendering.job, "render.job"),
                 plan: try Field.digest(rendering.plan, "render.plan"),
                 try Field.task(rendering.task, "render.task"))
-        case .submit(let submission):
-            return .submit(
-                try Field.job(submission.job, "submit.job"),
-                request: try Field.digest(submission.request, "submit.request"))
         }
     }
 }

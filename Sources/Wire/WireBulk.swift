@@ -142,6 +142,14 @@ public enum WireBulk {
         }
     }
 
+    /// Why no node can be asked for a path; nil when one can.
+    public static func flaw(ofPath path: String) -> String? {
+        do { _ = try Self.path(path) } catch {
+            return path.utf8.count > BulkRequest.pathLimit ? "it is too long" : "it contains `..`"
+        }
+        return nil
+    }
+
     /// A path that stays below where it starts. Links and roots are the owner's to check.
     private static func path(_ path: String) throws(WireError) -> String {
         if path.isEmpty { throw .missing("path") }

@@ -49,6 +49,15 @@ extension ProtoJobHeader {
         note = header.note
         outputHolders = header.outputHolders.map(\.short)
         holderChanges = header.holderChanges
+        if let origin = header.sheet {
+            sheet = .with {
+                ($0.whole, $0.number) = (Data(origin.whole), UInt32(clamping: origin.number))
+                $0.run = origin.run.number
+                if let key = origin.key { $0.key = Data(key) }
+            }
+        } else {
+            isNoSheet = SheetOrigin(legacy: header.id, title: header.title) != nil
+        }
     }
 }
 
@@ -57,12 +66,21 @@ extension JobHeader {
         guard proto.hasReign else { throw .missing("header.reign") }
         guard proto.hasState else { throw .missing("header.state") }
         try Field.count(proto.outputHolders.count, most: JobHeader.holderLimit, "header.outputHolders")
+        let id = try Field.job(proto.id, "header.id")
+        let title = proto.fullTitle.isEmpty ? proto.title : proto.fullTitle
+        var sheet = proto.isNoSheet ? nil : SheetOrigin(legacy: id, title: title)
+        if proto.hasSheet {
+            sheet = SheetOrigin(
+                whole: try Field.job(proto.sheet.whole, "sheet.whole"), number: Int(proto.sheet.number),
+                key: try Field.digest(proto.sheet.hasKey, proto.sheet.key, "sheet.key"),
+                run: RunID(proto.sheet.run))
+        }
         self.init(
-            id: try Field.job(proto.id, "header.id"),
-            title: proto.fullTitle.isEmpty ? proto.title : proto.fullTitle,
+            id: id, title: title,
             request: try Field.digest(proto.request, "header.request"), reign: try Reign(proto.reign),
             state: try RunState(proto.state), note: proto.note,
-            outputHolders: proto.outputHolders.map(NodeID.init(short:)), holderChanges: proto.holderChanges)
+            outputHolders: proto.outputHolders.map(NodeID.init(short:)), holderChanges: proto.holderChanges,
+            sheet: sheet)
         if let flaw { throw .refused("header", flaw) }
     }
 }
@@ -77,6 +95,8 @@ extension ProtoReign {
         if let digest = reign.plan { plan = Data(digest) }
         if let digest = reign.fingerprint { fingerprint = Data(digest) }
         reason = reign.reason
+        sheetCount = UInt32(clamping: reign.sheets?.count ?? 0)
+        sheetsEnded = UInt32(clamping: reign.sheets?.ended ?? 0)
     }
 }
 
@@ -88,6 +108,10 @@ extension Reign {
         keepers = proto.keepers.map(NodeID.init(short:))
         phase = try proto.phase.core()
         reason = proto.reason
+        try Field.count(Int(proto.sheetCount), most: SheetOrigin.maxCount, "reign.sheetCount")
+        if proto.sheetCount > 0 {
+            sheets = SheetTally(ended: Int(proto.sheetsEnded), count: Int(proto.sheetCount))
+        }
         plan = try Field.digest(proto.hasPlan, proto.plan, "reign.plan")
         fingerprint = try Field.digest(proto.hasFingerprint, proto.fingerprint, "reign.fingerprint")
     }

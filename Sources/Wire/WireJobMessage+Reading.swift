@@ -69,7 +69,30 @@ extension JobMessage.Body {
             self = .talk(
                 .answer(
                     try UserAnswer(Field.known(answer.says, "answer to a user")), number: answer.number))
+        case .takeSheet(let order): self = try Self.takeSheet(order)
+        case .leaving(let promise): self = try Self.leaving(promise)
+        case .staying(let promise):
+            self = .talk(.staying(try Field.digest(promise.files, "staying.files"), drain: promise.drain))
         }
+    }
+
+    private static func takeSheet(_ proto: ProtoTakeSheet) throws(WireError) -> Self {
+        guard (1...SheetOrigin.maxCount).contains(Int(proto.number)) else {
+            throw .refused("takeSheet.number", "there is no sheet \(proto.number)")
+        }
+        let sheet = PlannedSheet(number: Int(proto.number), key: try Field.digest(proto.key, "takeSheet.key"))
+        return .order(
+            .takeSheet(
+                try Field.job(proto.job, "takeSheet.job"), sheet,
+                plan: try Field.digest(proto.plan, "takeSheet.plan")))
+    }
+
+    private static func leaving(_ proto: ProtoPromise) throws(WireError) -> Self {
+        try Field.count(proto.missing.count, most: 2, "leaving.missing")
+        var missing: [Digest] = []
+        for content in proto.missing { missing.append(try Field.digest(content, "leaving.missing")) }
+        return .talk(
+            .leaving(try Field.digest(proto.files, "leaving.files"), missing: missing, drain: proto.drain))
     }
 
     private static func kept(_ proto: ProtoKept) throws(WireError) -> Self {

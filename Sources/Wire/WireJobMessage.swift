@@ -55,7 +55,28 @@ extension ProtoJobMessage.OneOf_Body {
         case .report(.outputsKept(let outputs)): self = .outputsKept(Data(outputs))
         case .talk(.request(let kind, let number)): self = .request(ProtoUserRequest(kind, number))
         case .talk(.answer(let answer, let number)): self = .answer(ProtoUserAnswer(answer, number))
+        // Sheets and leaving.
+        case .order(.takeSheet(let job, let sheet, let plan)):
+            self = .takeSheet(ProtoTakeSheet(job, sheet, plan))
+        case .talk(.leaving(let files, let missing, let drain)):
+            self = .leaving(ProtoPromise(files, drain, missing))
+        case .talk(.staying(let files, let drain)): self = .staying(ProtoPromise(files, drain, []))
         }
+    }
+}
+
+extension ProtoTakeSheet {
+    init(_ job: JobID, _ sheet: PlannedSheet, _ plan: Digest) {
+        self.init()
+        (self.job, self.plan) = (Data(job), Data(plan))
+        (number, key) = (UInt32(clamping: sheet.number), Data(sheet.key))
+    }
+}
+
+extension ProtoPromise {
+    init(_ files: Digest, _ drain: UInt64, _ missing: [Digest]) {
+        self.init()
+        (self.files, self.drain, self.missing) = (Data(files), drain, missing.map { Data($0) })
     }
 }
 

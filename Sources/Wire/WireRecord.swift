@@ -5,11 +5,13 @@ public import Cluster
 // the first fields still hands on all of them.
 //
 // - record: public key 32, signature 64, claim
-// - claim: format 1, id 8, start 8, epoch 4, incarnation 4, length 1, address, count 1, key ids 4 each,
-//   flags 1; with an engine: fingerprint 32, slots 4, memory 8; if it has a name: length 1, name; then what
-//   later versions add
+// - claim: format 1, id 8, start 8, epoch 4, incarnation 4, length 1, address, count 1, key ids 4 each, flags
+//   1; with an engine: fingerprint 32, slots 4, memory 8; if it has a name: length 1, name; if it names scene
+//   roots, the name's length is always there, and then: count 1, hashes 4 each; then what later versions
+//   add
 //
-// Numbers are big endian. Flags: 1 an engine follows, 2 it has room. Key ids ascend.
+// Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
+// is being drained, 16 scene roots follow. Key ids ascend.
 
 extension AliveClaim {
     /// What the subject signs: the canonical bytes of the claim. The address has at most 255 bytes, and at
@@ -27,12 +29,20 @@ extension AliveClaim {
         bytes.append(UInt8(keys.count))
         for key in keys { bytes.append(number: key.bits) }
         guard let engine else { return bytes + [0] + signedName }
-        bytes.append(WireRecord.engineFlag | (engine.hasRoom ? WireRecord.roomFlag : 0))
+        let flags = [
+            (engine.takesWork, WireRecord.roomFlag), (!engine.isLegacy, WireRecord.currentFlag),
+            (engine.isDraining, WireRecord.drainFlag), (engine.sceneRoots != nil, WireRecord.rootsFlag),
+        ]
+        bytes.append(flags.reduce(WireRecord.engineFlag) { $1.0 ? $0 | $1.1 : $0 })
         let print = engine.fingerprint.words
         for word in [print.0, print.1, print.2, print.3] { bytes.append(number: word) }
         bytes.append(number: UInt32(clamping: engine.slots))
         bytes.append(number: UInt64(clamping: engine.memory))
-        return bytes + signedName
+        guard let roots = engine.sceneRoots else { return bytes + signedName }
+        precondition(roots.count <= EngineState.maxSceneRoots, "too many scene roots to tell: \(self)")
+        bytes += (name.isEmpty ? [0] : signedName) + [UInt8(roots.count)]
+        for root in roots { bytes.append(number: root) }
+        return bytes
     }
 
     private var signedName: [UInt8] {
@@ -47,6 +57,9 @@ public enum WireRecord {
     static let format: UInt8 = 1
     static let engineFlag: UInt8 = 1
     static let roomFlag: UInt8 = 2
+    static let currentFlag: UInt8 = 4
+    static let drainFlag: UInt8 = 8
+    static let rootsFlag: UInt8 = 16
     static let keyByteCount = 32
     static let signatureByteCount = 64
     /// Bytes of a record at most, so that one always fits into a datagram.
@@ -131,10 +144,21 @@ private struct ClaimReader {
             keys.append(key)
         }
         let flags = try number(UInt8.self)
-        let engine = flags & WireRecord.engineFlag == 0 ? nil : try engine(flags)
+        var engine = flags & WireRecord.engineFlag == 0 ? nil : try engine(flags)
+        let name = name()
+        if engine != nil, flags & WireRecord.rootsFlag != 0 { engine?.sceneRoots = try sceneRoots() }
         return AliveClaim(
             id: id, start: start, version: version, address: Address(address), keys: keys, engine: engine,
-            name: name())
+            name: name)
+    }
+
+    private mutating func sceneRoots() throws(WireError) -> [UInt32] {
+        _ = try bytes(Int(try number(UInt8.self)))
+        let count = Int(try number(UInt8.self))
+        try Field.count(count, most: EngineState.maxSceneRoots, "record.sceneRoots")
+        var roots: [UInt32] = []
+        for _ in 0..<count { roots.append(try number(UInt32.self)) }
+        return roots
     }
 
     /// What people call the node; empty where the record ends before it, or holds something else there.
@@ -152,10 +176,13 @@ private struct ClaimReader {
             try number(UInt64.self), try number(UInt64.self), try number(UInt64.self),
             try number(UInt64.self))
         let slots = Int(try number(UInt32.self))
-        return EngineState(
+        var engine = EngineState(
             fingerprint: fingerprint, slots: slots,
             memory: try Field.int(number(UInt64.self), "record.memory"),
             hasRoom: flags & WireRecord.roomFlag != 0)
+        engine.isLegacy = flags & WireRecord.currentFlag == 0
+        engine.isDraining = flags & WireRecord.drainFlag != 0
+        return engine
     }
 }
 

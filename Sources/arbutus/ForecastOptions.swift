@@ -88,16 +88,15 @@ struct ForecastOptions: ParsableArguments {
         options.configuration.link = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 0)
         options.checks = options.nodes <= 64
         let all = try costs().tasks(tasks, seed: options.seed)
-        let count = sheets ?? 1
-        guard (1...tasks).contains(count) else {
-            throw RequestError("invalid value \(count) for --sheets: use 1 to the number of tasks")
+        guard (1...min(tasks, SheetOrigin.maxCount)).contains(sheets ?? 1) else {
+            throw RequestError("invalid value \(sheets ?? 1) for --sheets: use 1 to the number of tasks")
         }
-        options.jobs = (0..<count).map { sheet in
-            Workload(
-                at: .seconds(3), machine: sheet % options.nodes,
-                tasks: Array(all[sheet * tasks / count..<(sheet + 1) * tasks / count]),
-                inputsAt: link == nil ? nil : scenesAt)
-        }
+        // The overview of a mosaic in sheets is one more task.
+        var job = Workload(
+            at: .seconds(3), machine: 0, tasks: Array(all.prefix(sheets == nil ? 0 : 1)) + all,
+            inputsAt: link == nil ? nil : scenesAt)
+        job.sheets = sheets ?? 0
+        options.jobs = [job]
     }
 
     /// The command that gives the same forecast, every option named.
@@ -190,7 +189,7 @@ extension SimulateCommand {
         let limit = Span.seconds(100) + .seconds(3 * forecast.alone(options))
         if options.kinds.isEmpty { options.faultSpan = .seconds(2) }
         if forecast.sheets != nil {
-            let facts = SheetFacts(Simulation.runSheets(options, atOnce: options.nodes + 1, limit: limit))
+            let facts = SheetFacts(Simulation.runSheets(options, limit: limit))
             try Terminal.print(json ? JSONText.of(facts) : facts.text)
             guard facts.violation == nil, facts.makespanSeconds != nil else {
                 throw ExitCode(ExitStatus.failed)
@@ -205,7 +204,7 @@ extension SimulateCommand {
 
 /// What the forecast of a mosaic in sheets shows.
 struct SheetFacts: Codable {
-    /// From the submission to the last sheet; nil when not all ended in time.
+    /// From the submission to the complete mosaic; nil when it did not end in time.
     var makespanSeconds: Double?
     /// What the computing alone takes on all cores.
     var computingSeconds: Double

@@ -79,11 +79,15 @@ import Testing
         #expect(try !NodeURL("http://vm1:8480").keepsSecrets)
     }
 
-    @Test(.timeLimit(.minutes(3))) func aDrainedCoordinatorHandsItsJobOn() async throws {
+    @Test(.timeLimit(.minutes(3)), arguments: [nil, 512])
+    func aDrainedCoordinatorHandsItsJobOn(sheets: Int?) async throws {
         let stations = try await Stations(3)
         let asking = client([try stations.all[1].url, try stations.all[2].url])
         let request = try JSONSerialization.data(
-            withJSONObject: ["scenes": try stations.scenes(size: 300), "indices": ["ndvi", "ndsi"]])
+            withJSONObject: [
+                "scenes": try stations.scenes(size: 300), "indices": ["ndvi", "ndsi"],
+                "sheets": sheets ?? NSNull(),
+            ] as [String: Any])
         let direct = client([try stations.all[0].url])
         let id = ClusterClient.newJobID()
         _ = try await direct.submit(request, id: id)

@@ -27,6 +27,9 @@ extension TestWorld {
             guard disks[from]?.outputs.contains(outputs) == true, alive.contains(from) else { return }
             shell(id, 0.1) { $0.outputsStored(job, outputs: outputs, now: $1) }
             disks[id]?.outputs.insert(outputs)
+        case .keepContents(let header, _):
+            guard let files = header.files else { return }
+            shell(id, 0.01) { $0.contentsKept(header.id, files, missing: [], now: $1) }
         case .acknowledged(let job, _, let copies): acknowledged[job] = max(acknowledged[job] ?? 0, copies)
         case .answered(_, let number, let answer): answers[number] = answer
         case .changed(let header): changed(header, id)
@@ -34,7 +37,7 @@ extension TestWorld {
             trouble.append("conflict at \(id) in \(job): \(task) \(a) \(b)")
         case .drop(let peer, let reason): trouble.append("\(id) drops \(peer): \(reason)")
         case .erase(let header): disks[id]?.headers[header.id] = header
-        case .pin, .forget, .stop, .refused: break
+        case .pin, .forget, .stop, .refused, .prepareSheet, .drained: break
         }
     }
 

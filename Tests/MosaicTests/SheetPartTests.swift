@@ -42,6 +42,15 @@ import Testing
         }
     }
 
+    /// `provenance.tif` numbers the scenes of its plan.
+    @Test func withProvenanceEachSheetKeepsAllScenes() throws {
+        var whole = try whole()
+        let window = sheet(PixelWindow(x: 512, y: 0, width: 512, height: 512))
+        #expect(try whole.part(window, each: nil).scenes != whole.scenes)
+        whole.rules.provenance = true
+        #expect(try whole.part(window, each: nil).scenes == whole.scenes)
+    }
+
     @Test func smallSheetsHaveTheTasksOfTheWhole() throws {
         let small = try whole()
         let whole = MosaicPlan(

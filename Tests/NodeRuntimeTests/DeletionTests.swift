@@ -35,11 +35,13 @@ import Testing
         }
     }
 
-    @Test(.timeLimit(.minutes(3))) func aNodeThatWasAwayDeletesTheJobWhenItIsBack() async throws {
+    @Test(.timeLimit(.minutes(3)), arguments: [nil, 1024])
+    func aNodeThatWasAwayDeletesTheJobWhenItIsBack(sheets: Int?) async throws {
         let group = try NodeGroup()
         let (a, b) = (try await group.start("a"), try await group.start("b"))
         try await eventually("they see each other") { await a.members().count == 1 }
-        let request = try ndvi(group)
+        var request = try ndvi(group)
+        request.sheets = sheets
         let (job, _) = try await a.submit(request)
         try await complete(job, group)
         let (own, theirs) = (group.folder + "/a", group.folder + "/b")
@@ -51,6 +53,7 @@ import Testing
         #expect(await a.job(job) == nil)
         #expect(await a.jobs().isEmpty)
         #expect(files(own + "/mosaics/files") == [] && files(own + "/mosaics/manifests") == [])
+        #expect(files(own + "/mosaics/records") == [])
         #expect(a.shell.parts.store.usage().blobs == 0)
         #expect(!files(theirs + "/mosaics/files").isEmpty)
 

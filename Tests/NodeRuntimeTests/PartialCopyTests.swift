@@ -73,7 +73,7 @@ struct PartialCopyTests {
     }
 
     @Test func anInstructionIsGivenOnce() {
-        #expect(!PartialCopy(.instruction(.drain(forced: false)), limit: 10).canGoOn)
+        #expect(!PartialCopy(.instruction(.drain(.begin(forced: false))), limit: 10).canGoOn)
         #expect(PartialCopy(.question(.node), limit: 10).canGoOn)
     }
 }

@@ -1,4 +1,5 @@
 import Cluster
+import Engine
 import Mosaic
 import Testing
 
@@ -23,7 +24,7 @@ import Testing
         #expect(size > 10_000_000, "all sheets count")
         _ = try await node.delete(job, forced: false)
         #expect(await node.jobs().isEmpty)
-        #expect(await node.sheetJobs(of: id).isEmpty)
+        #expect(await node.sheetJobs(of: [id]).isEmpty)
         await group.stop()
     }
 
@@ -37,7 +38,7 @@ import Testing
             let plan = MosaicPlan(
                 grid: grid, scenes: [], extents: [], indices: try SpectralIndex.resolve(MosaicRequest()),
                 rules: RenderRules(), taskEdge: 1024)
-            return SheetJobs.side(for: plan) { _ in room }
+            return SheetCut.side(for: plan) { _ in room }
         }
         #expect(try side(room: 4000 * mebibyte) == nil)
         #expect(try side(room: 3000 * mebibyte) == 8192)

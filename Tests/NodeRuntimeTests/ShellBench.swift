@@ -61,7 +61,10 @@ final class ShellBench: @unchecked Sendable {
                 scenes: SceneLocator(
                     own: id, roots: roots, sees: { _ in sees }, peers: peers,
                     members: { members.map(NodeID.init(short:)) },
-                    missing: { missing.map(NodeID.init(short:)) }, files: files,
+                    missing: {
+                        SceneAbsentees(
+                            absentees: missing.map { Absentee(id: NodeID(short: $0)) }, liveRoots: [])
+                    }, files: files,
                     source: PeerFileSystem.begin(files, cacheBytes: 8 << 20), services: services),
                 isolation: TaskIsolation(command: child, store: store, files: files),
                 ledger: try TaskLedger(folder: self.folder), room: room, encode: { Array($0.title.utf8) },

@@ -10,9 +10,8 @@ extension FaultScenarios {
             return [job(fault, nodes: 3, tasks: 24)]
         case .pullsUnbounded: return [job(fault, nodes: 24, tasks: 240)]
         case .idleNeverAsks:
-            var options = job(fault, nodes: 5, tasks: 8, of: 6)
-            options.jobs[0].at = .seconds(20)
-            return [options]
+            // A node that was away when the tasks were dealt out.
+            return [job(fault, nodes: 5, tasks: 60, of: 6, [(2, .crash(4)), (15, .start(4))])]
         case .nobodyTakesOver, .doneForgottenAtTakeOver:
             return [job(fault, nodes: 3, tasks: 60, [(9, .crash(0)), (40, .start(0))])]
         case .claimNeverExpires, .releasedTasksLost:
@@ -66,6 +65,26 @@ extension FaultScenarios {
                     return options
                 }
             }
+        default: return mosaicRuns(for: fault)
+        }
+    }
+
+    /// How finished mosaics were lost while sheets and leaving were decided beside the protocol.
+    private static func mosaicRuns(for fault: DeliberateFault) -> [Simulation.Options]? {
+        switch fault {
+        case .contentsNeverCopied:
+            var options = job(fault, nodes: 3, tasks: 6, [(15, .replace(1)), (30, .replace(2))])
+            options.jobSpan = .seconds(30)
+            return [options]
+        case .leaversCountOnLeavers:
+            return [job(fault, nodes: 4, tasks: 6, (0..<4).map { (20, .drain($0, isReplaced: false)) })]
+        case .sheetGapsIgnored, .sheetsOutliveDeletion:
+            let event: (Double, Fault) =
+                fault == .sheetGapsIgnored
+                ? (0, .trouble(job: 0, task: 5, .isPoison)) : (40, .delete(job: 0, 1))
+            var options = job(fault, nodes: 3, tasks: 13, [event])
+            (options.jobs[0].sheets, options.jobSpan) = (4, .seconds(30))
+            return [options]
         default: return nil
         }
     }

@@ -28,7 +28,7 @@ import Testing
 
         run { world.machines.contains(where: isComplete) }
         let coordinator = try #require(world.machines.first(where: isComplete))
-        #expect(world.machines.count { !$0.work.outputs.isEmpty } == 1, "the second copy was quicker")
+        #expect(world.machines.count { !$0.work.outputsByJob.isEmpty } == 1, "the second copy was quicker")
         let before = world.meter.runs
         world.crash(coordinator)
         let left = world.machines.filter(\.isRunning).map { machine in
@@ -38,7 +38,7 @@ import Testing
         let other = try #require(world.machines.first { $0.isRunning })
         world.strike(.ask(job: 0, other.index, .resume))
         simulation.go(on: .seconds(1))
-        run { world.machines.count { $0.isRunning && !$0.work.outputs.isEmpty } >= 2 }
+        run { world.machines.count { $0.isRunning && !$0.work.outputsByJob.isEmpty } >= 2 }
 
         #expect(isComplete(other))
         #expect(world.meter.runs.count == 32)

@@ -10,13 +10,12 @@ import Testing
         (options.cores, options.slots, options.link) = (2, 3, .gigabits(1))
         options.faultSpan = .seconds(2)
         let task = VirtualTask(seconds: 1, predicted: 1, inputBytes: 0, resultBytes: 1_000_000)
-        options.jobs = (0..<12).map { sheet in
-            Workload(at: .seconds(3), machine: sheet % 4, tasks: Array(repeating: task, count: 32))
-        }
-        let outcome = Simulation.runSheets(options, atOnce: 5, limit: .seconds(600))
+        options.jobs = [Workload(at: .seconds(3), machine: 0, tasks: Array(repeating: task, count: 385))]
+        options.jobs[0].sheets = 12
+        let outcome = Simulation.runSheets(options, limit: .seconds(600))
         #expect(outcome.violation == nil)
         let time = try #require(outcome.makespan)
-        #expect(outcome.ideal == .seconds(48))
+        #expect(outcome.ideal == .seconds(48.125))
         #expect(time > outcome.ideal && time < .seconds(96))
         // All mosaics have 384 MB, and each lies on two disks.
         let largest = try #require(outcome.disks.max())

@@ -8,8 +8,8 @@ import Testing
 
 /// Deleting over HTTP, which a late request to cancel never does.
 @Suite(.serialized, .timeLimit(.minutes(2))) struct DeletionRoutesTests {
-    @Test func aJobIsDeletedByItsOwnRouteAlone() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+    @Test(arguments: FinishedMosaic.cuts) func aJobIsDeletedByItsOwnRouteAlone(sheets: Int?) async throws {
+        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let path = "/jobs/\(mosaic.job)"
             let size = try #require(try await client.json(path)["size"]?.number)
             #expect(size > 1000)

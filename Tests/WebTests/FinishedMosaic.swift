@@ -20,7 +20,7 @@ final class FinishedMosaic: Sendable {
     private let folder: String
 
     init(
-        origins: [String] = [], granules: Int = 1, store: StoreSettings? = nil,
+        sheets: Int? = nil, origins: [String] = [], granules: Int = 1, store: StoreSettings? = nil,
         change: @Sendable (inout MosaicRequest) -> Void = { _ in }
     ) async throws {
         folder = NSTemporaryDirectory() + "arbutus-web-" + UUID().uuidString
@@ -41,6 +41,7 @@ final class FinishedMosaic: Sendable {
         _ = try await node.start()
         var request = MosaicRequest()
         (request.scenes, request.indices) = (scenes, ["ndvi"])
+        request.sheets = sheets
         change(&request)
         job = "\(try await node.submit(request).id)"
         let end = ContinuousClock.now + .seconds(60)
@@ -51,14 +52,17 @@ final class FinishedMosaic: Sendable {
         Issue.record("the mosaic was not made within a minute")
     }
 
+    /// What holds for a mosaic in one piece holds for one in sheets: the arguments of such tests.
+    static let cuts: [Int?] = [nil, 512]
+
     /// Hands `body` a client of the API; then the node ends.
     static func withClient(
-        origins: [String] = [], granules: Int = 1, store: StoreSettings? = nil,
+        sheets: Int? = nil, origins: [String] = [], granules: Int = 1, store: StoreSettings? = nil,
         change: @Sendable (inout MosaicRequest) -> Void = { _ in },
         _ body: @escaping @Sendable (RouterClient, FinishedMosaic) async throws -> Void
     ) async throws {
         let mosaic = try await FinishedMosaic(
-            origins: origins, granules: granules, store: store, change: change)
+            sheets: sheets, origins: origins, granules: granules, store: store, change: change)
         try await body(RouterClient(mosaic.server), mosaic)
         await mosaic.node.shutDown()
         try FileManager.default.removeItem(atPath: mosaic.folder)

@@ -18,8 +18,8 @@ import Testing
         }
     }
 
-    @Test func theScenesOfAJobHaveDatesAndPlaces() async throws {
-        try await FinishedMosaic.withClient(granules: 2) { client, mosaic in
+    @Test(arguments: FinishedMosaic.cuts) func theScenesOfAJobHaveDatesAndPlaces(sheets: Int?) async throws {
+        try await FinishedMosaic.withClient(sheets: sheets, granules: 2) { client, mosaic in
             let scenes = try #require(
                 try await client.json("/jobs/\(mosaic.job)/scenes")["scenes"]?.list)
             #expect(scenes.count == 2)

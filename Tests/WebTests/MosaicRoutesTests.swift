@@ -31,8 +31,8 @@ import Testing
         }
     }
 
-    @Test func tilesTakeARangeAndAColourMap() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+    @Test(arguments: FinishedMosaic.cuts) func tilesTakeARangeAndAColourMap(sheets: Int?) async throws {
+        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let center = try await place(client, mosaic.job)
             let latitude = center[1] * .pi / 180
             let (column, row) = (center[0] / 360 + 0.5, 0.5 - asinh(tan(latitude)) / (2 * .pi))
@@ -51,8 +51,8 @@ import Testing
         }
     }
 
-    @Test func aHistogramCountsWhatIsSeen() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+    @Test(arguments: FinishedMosaic.cuts) func aHistogramCountsWhatIsSeen(sheets: Int?) async throws {
+        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let path = "/jobs/\(mosaic.job)/histogram"
             let whole = try await client.json(path)
             let seen = try #require(whole["counts"]?.numbers).reduce(0, +)
@@ -67,8 +67,8 @@ import Testing
         }
     }
 
-    @Test func aPointHasAValueADateAndAReason() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+    @Test(arguments: FinishedMosaic.cuts) func aPointHasAValueADateAndAReason(sheets: Int?) async throws {
+        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let center = try await place(client, mosaic.job)
             let path = "/jobs/\(mosaic.job)/point/"
             let answer = try await client.json("\(path)\(center[0]),\(center[1])")
@@ -91,8 +91,10 @@ import Testing
         }
     }
 
-    @Test func filesComeWholeAndByRangeAndNoOtherOnes() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+    @Test(arguments: FinishedMosaic.cuts) func filesComeWholeAndByRangeAndNoOtherOnes(sheets: Int?)
+        async throws
+    {
+        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let folder = "/artifacts/\(mosaic.job)"
             let size = try #require(
                 try await client.json("/jobs/\(mosaic.job)/results")["ndvi.tif"]?["file:size"]?.number)
@@ -154,8 +156,8 @@ import Testing
         }
     }
 
-    @Test func theMosaicIsAnItemOfTheStacAPI() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+    @Test(arguments: FinishedMosaic.cuts) func theMosaicIsAnItemOfTheStacAPI(sheets: Int?) async throws {
+        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let landing = try await client.json("/stac")
             let relations = landing["links"]?.list?.compactMap { $0["rel"]?.text } ?? []
             for needed in ["self", "root", "data", "search", "conformance", "service-desc"] {
@@ -187,11 +189,11 @@ import Testing
         }
     }
 
-    @Test func aMosaicForEachDateIsAnItemForEach() async throws {
+    @Test(arguments: FinishedMosaic.cuts) func aMosaicForEachDateIsAnItemForEach(sheets: Int?) async throws {
         let change: @Sendable (inout MosaicRequest) -> Void = { request in
             (request.each, request.indices) = (.date, ["ndvi", "ndwi"])
         }
-        try await FinishedMosaic.withClient(granules: 3, change: change) { client, mosaic in
+        try await FinishedMosaic.withClient(sheets: sheets, granules: 3, change: change) { client, mosaic in
             #expect(try await client.json("/stac/search")["numberMatched"]?.number == 1)
             let series = try await client.json("/stac/collections/\(mosaic.job)/items?sortby=datetime")
             let items = try #require(series["features"]?.list)
@@ -234,8 +236,10 @@ import Testing
         }
     }
 
-    @Test func theGridTilesTheMosaicAndAllOfItIsDone() async throws {
-        try await FinishedMosaic.withClient { client, mosaic in
+    @Test(arguments: FinishedMosaic.cuts) func theGridTilesTheMosaicAndAllOfItIsDone(sheets: Int?)
+        async throws
+    {
+        try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let grid = try await client.json("/jobs/\(mosaic.job)/tasks")
             let tasks = try #require(grid["tasks"]?.list)
             let pixels = tasks.compactMap { $0["window"]?.numbers }.reduce(0) { $0 + $1[2] * $1[3] }

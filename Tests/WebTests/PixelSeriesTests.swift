@@ -31,8 +31,10 @@ import Testing
         return found
     }
 
-    @Test func eachSceneSaysWhatItHasAndWhichWasChosen() async throws {
-        try await FinishedMosaic.withClient(granules: Self.granules) { client, mosaic in
+    @Test(arguments: FinishedMosaic.cuts) func eachSceneSaysWhatItHasAndWhichWasChosen(sheets: Int?)
+        async throws
+    {
+        try await FinishedMosaic.withClient(sheets: sheets, granules: Self.granules) { client, mosaic in
             let places = try await self.values(client, mosaic, index: "ndvi")
             #expect(!places.isEmpty)
             for (query, value) in places {

@@ -20,6 +20,12 @@ extension Samples {
         reign.plan = maybe { $0.digest() }
         reign.fingerprint = maybe { $0.digest() }
         reign.reason = text(areExtreme ? 1024 : 80)
+        reign.sheets = maybe { SheetTally(ended: $0.number(300), count: 300 + $0.number(65_000)) }
+        let sheet = maybe {
+            SheetOrigin(
+                whole: JobID(high: 77, low: 78), number: 1 + $0.number(65_534), key: $0.maybe { $0.digest() },
+                run: $0.run())
+        }
         let manifests: [Manifest] = [
             .running, .cancelled, .partial(done: task().index, outputs: maybe { $0.digest() }),
             .complete(outputs: digest()),
@@ -27,7 +33,8 @@ extension Samples {
         return JobHeader(
             id: job(), title: text(areExtreme ? 800 : 40), request: digest(), reign: reign,
             state: RunState(run: run(), manifest: manifests[number(4)], author: term()),
-            note: text(areExtreme ? 1024 : 80), outputHolders: some(JobHeader.holderLimit) { $0.node() })
+            note: text(areExtreme ? 1024 : 80), outputHolders: some(JobHeader.holderLimit) { $0.node() },
+            sheet: sheet)
     }
 
     /// Every kind of message about the book, once.
@@ -125,6 +132,10 @@ extension Samples {
             .order(.damaged(plan: digest(), task())),
             .order(.keepOutputs(digest())),
             .report(.outputsKept(digest())),
+            .order(
+                .takeSheet(job(), PlannedSheet(number: 1 + number(65_534), key: digest()), plan: digest())),
+            .talk(.leaving(digest(), missing: some(2) { $0.digest() }, drain: word())),
+            .talk(.staying(digest(), drain: word())),
             .talk(.request(.cancel, number: counter(1000))),
             .talk(.request(.resume, number: counter(1000))),
             .talk(.answer(answer(), number: counter(1000))),
@@ -142,7 +153,8 @@ extension Samples {
                 offset: number(areExtreme ? Int.max - BulkRequest.rangeLimit : 1 << 40),
                 count: 1 + number(BulkRequest.rangeLimit)),
             .sceneFolder(path: path),
-            .instruction(.drain(forced: flag())), .instruction(.made(job())),
+            .instruction(.drain(.begin(forced: flag()))), .instruction(.drain(.cancel)),
+            .instruction(.made(job())),
             .instruction(.render(job(), plan: digest(), TaskID(number(WireLimit.tasks - 1)))),
             .question(.events(job(), term: word(), number: word())), .question(.tasks(job())),
             .question(.tile(job(), index: number(7), MapTileName(zoom: 5, column: 31, row: 0)!)),

@@ -83,11 +83,16 @@ struct Samples {
     mutating func record() -> AliveRecord {
         let address = areExtreme ? text(255) : "node-\(number(1000)).example:7480"
         let keys = Set(some(areExtreme ? KeyTable.mostKeys : 3) { KeyID(bits: UInt32($0.word() >> 32)) })
-        let engine = maybe {
+        var engine = maybe {
             EngineState(
                 fingerprint: $0.digest(), slots: $0.number($0.areExtreme ? 1 << 32 : 128),
                 memory: $0.flag() ? .max : $0.number(1 << 40), hasRoom: $0.flag())
         }
+        let (isLegacy, isDraining) = (flag(), flag() && engine?.hasRoom == false)
+        let roots = maybe { $0.some(EngineState.maxSceneRoots) { UInt32($0.word() >> 32) } }
+        engine?.isLegacy = isLegacy
+        engine?.isDraining = isDraining
+        engine?.sceneRoots = roots
         let claim = AliveClaim(
             id: node(), start: StartID(bits: word()), version: version(), address: Address(address),
             keys: keys.sorted(), engine: engine,

@@ -14,10 +14,11 @@ extension Coordinator {
     ///
     /// - Parameter isAtWork: whether run k went on before this node began a reign to answer.
     mutating func resume(
-        _ run: RunID, isAtWork: Bool, _ view: PeerView, now: Instant
+        _ run: RunID, isAtWork: Bool, lacksSheets: Bool = false, _ view: PeerView, now: Instant
     ) -> (UserAnswer, [JobAction]) {
         if let known = header.answer(to: .resume, of: run, isAtWork: isAtWork) { return (known, []) }
-        let refusal = header.nothingToResume(view, hasObjectStore: record.hasObjectStore)
+        let refusal = header.nothingToResume(
+            view, hasObjectStore: record.hasObjectStore, lacksSheets: lacksSheets)
         if let refusal { return (refusal, []) }
         switch header.state.manifest {
         case .partial:
@@ -46,7 +47,7 @@ extension Coordinator {
             $0.note = ""
             ($0.outputHolders, $0.holderChanges) = ([], 0)
             $0.reign.phase = .accepted
-            if !keeps { ($0.reign.plan, $0.reign.fingerprint) = (nil, nil) }
+            if !keeps { ($0.reign.plan, $0.reign.fingerprint, $0.reign.sheets) = (nil, nil, nil) }
         }
         phase = isStored ? .accepted(legacy) : .storing(legacy)
         if keeps, let digest = header.reign.plan, legacy.results == nil {

@@ -45,13 +45,8 @@ public struct Coordinator: Sendable {
     }
 
     /// A new job, accepted here.
-    init(
-        accepting id: JobID, title: String, request: Digest, me: NodeID, start: UInt64, hasObjectStore: Bool,
-        now: Instant
-    ) {
-        let term = Term(counter: 1, node: me, start: start)
-        let header = JobHeader(id: id, title: title, request: request, term: term)
-        record = KeptRecord(of: header, start: start, hasObjectStore: hasObjectStore, now: now)
+    init(accepting header: JobHeader, hasObjectStore: Bool, now: Instant) {
+        record = KeptRecord(of: header, start: header.term.start, hasObjectStore: hasObjectStore, now: now)
         phase = .storing(Legacy())
         since = now
     }
@@ -344,6 +339,15 @@ public struct Coordinator: Sendable {
         case .planning, .working: break
         }
         return []
+    }
+
+    /// Hands out the plan's sheets; when all have ended, the job's own tasks begin.
+    ///
+    /// - Parameter replaced: gets the sheets of earlier runs that are to be deleted.
+    mutating func dealSheets(
+        _ book: JobBook, _ view: PeerView, replaced: inout [JobID], now: Instant
+    ) -> [JobAction] {
+        work { $0.dealSheets(book, &$1, view, replaced: &replaced, now: now) }
     }
 
     // MARK: Workers and thieves

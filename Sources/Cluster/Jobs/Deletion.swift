@@ -15,7 +15,7 @@ extension JobHeader {
     public var isDeleted: Bool { state.run >= .deleted }
 
     /// The header as it stands after the job's deletion; the same from every node.
-    var deleted: JobHeader {
+    public var deleted: JobHeader {
         isDeleted ? settled : with(RunState(run: .deleted, manifest: .cancelled, author: term))
     }
 
@@ -44,6 +44,9 @@ extension NodeJobs {
         guard let header = book[id] else {
             return [.answered(id, number: number, .refused(reason: "job \(id) is not known here"))]
         }
+        if let refusal = refusal(toTouch: header, verb: "delete"), !header.isDeleted {
+            return [.answered(id, number: number, refusal)]
+        }
         guard forced || !header.isLive else {
             let reason = "job \(id) is running; cancel it first"
             return [.answered(id, number: number, .refused(reason: reason))]
@@ -57,6 +60,7 @@ extension NodeJobs {
         let awaited = coordinators[id].flatMap { $0.diskCount == 0 ? $0.header.request : nil }
         (records[id], watches[id], coordinators[id]) = (nil, nil, nil)
         outputCopies.folded(id)
+        contentCopies.forget(id)
         return work(worker.end(id), now) + [.erase(header)]
             + (awaited.map { [.refused(id, request: $0, .deleted(id))] } ?? [])
     }
@@ -76,7 +80,7 @@ extension NodeJobs {
             return [.answered(header.id, number: number, answer)]
         case .report, .order, .talk(.header), .talk(.probe), .talk(.coordinating), .talk(.results),
             .talk(.ask),
-            .talk(.nothing):
+            .talk(.nothing), .talk(.leaving), .talk(.staying):
             let isBehind = message.run < header.state.run || message.body.header?.isLive == true
             return isBehind && peer != me
                 ? [.send(self.message(header, .talk(.header(header))), to: peer)] : []

@@ -35,6 +35,14 @@ public enum JobAction: Equatable, Sendable {
     /// Copy a run's outputs and manifest from this node; then `outputsStored`. It may be said again while the
     /// copy is under way, which changes nothing, and after it failed.
     case copyOutputs(JobID, Digest, from: NodeID)
+    /// Keep the request and the plan of an ended run, fetched from the first of these nodes that has them;
+    /// where its outputs are here, with them, so that they outlive the journal. Then `contentsKept`, always.
+    case keepContents(JobHeader, from: [NodeID])
+    /// Make the request of a sheet from the plan of its whole, which that node has; then `sheetPrepared`. No
+    /// answer when it fails: another node is asked.
+    case prepareSheet(JobID, SheetOrigin, plan: Digest, from: NodeID)
+    /// The drain is over: shut down with the farewell `left`. Unless it was forced, it `isWhole`.
+    case drained(isWhole: Bool)
     /// Keep (or no longer keep) the blobs of this plan whatever the store's bound says.
     case pin(JobID, plan: Digest, Bool)
     /// The job of this request is on so many disks; said for each number at most once by one coordinator.

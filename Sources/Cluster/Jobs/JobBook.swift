@@ -59,6 +59,9 @@ public struct JobBook: Sendable {
     }
 
     private var headers: [JobID: JobHeader] = [:]
+    /// The jobs that make sheets, by the job of their whole.
+    private var sheetIDs: [JobID: Set<JobID>] = [:]
+    private var sheetCount = 0
     private var asked: [JobID: Asked] = [:]
     private var finishedAt: [JobID: Instant] = [:]
     /// Ended jobs of which nobody has said yet when that was: those who know better are believed.
@@ -81,6 +84,23 @@ public struct JobBook: Sendable {
     /// All headers, by id.
     public var all: [JobHeader] { headers.keys.sorted().compactMap { headers[$0] } }
 
+    /// The jobs that make or made sheets of a mosaic, by id.
+    public func sheets(of whole: JobID, includingDeleted: Bool = false) -> [JobHeader] {
+        sheetIDs[whole]?.sorted().compactMap { headers[$0] }.filter { includingDeleted || !$0.isDeleted }
+            ?? []
+    }
+
+    /// Whether any job makes a sheet.
+    var hasSheets: Bool { sheetCount > 0 }
+
+    /// The job of the mosaic that a job makes a sheet of; nil for other jobs, and while that one is unknown.
+    public func whole(of header: JobHeader) -> JobHeader? {
+        header.sheet.flatMap { headers[$0.whole] }.flatMap { $0.sheet == nil ? $0 : nil }
+    }
+
+    /// Ended jobs that count towards `finishedLimit`, at least: a mosaic counts once.
+    var foldable: Int { finishedAt.count - sheetCount }
+
     /// When `advance` has something to fold or to delete.
     public var nextDeadline: Instant? { [earliestFolding, lifetime?.due].compactMap(\.self).min() }
 
@@ -101,7 +121,7 @@ public struct JobBook: Sendable {
         guard let merged = merge(header, finishedFor: finishedFor, isGuess: isGuess, now: now) else {
             return []
         }
-        return [.changed(merged), .rumour(merged.rumour)] + fold(now)
+        return announce(merged, now)
     }
 
     /// A rumour came in with gossip from `peer`.
@@ -174,7 +194,7 @@ public struct JobBook: Sendable {
         guard let merged = merge(aged.header, finishedFor: age, isGuess: isGuess, now: now) else {
             return answered(aged.header.id, now: now)
         }
-        return [.changed(merged), .rumour(merged.rumour)] + fold(now) + answered(merged.id, now: now)
+        return announce(merged, now) + answered(merged.id, now: now)
     }
 
     /// Folds away what was kept long enough, and deletes what has had its time.
@@ -194,12 +214,28 @@ public struct JobBook: Sendable {
         return update(header.deleted, now: now)
     }
 
+    /// A header changed. Sheets go with their whole: on every node by itself, also those that the node which
+    /// deleted the whole never heard of.
+    private mutating func announce(_ header: JobHeader, _ now: Instant) -> [Action] {
+        let news: [Action] = [.changed(header), .rumour(header.rumour)]
+        guard fault != .sheetsOutliveDeletion else { return news + fold(now) }
+        if header.isDeleted {
+            return news + sheets(of: header.id).flatMap { delete($0.id, now: now) } + fold(now)
+        }
+        return whole(of: header)?.isDeleted == true ? delete(header.id, now: now) : news + fold(now)
+    }
+
+    /// A sheet stays as long as its whole, however long ago it ended itself.
+    private func agesWithItsWhole(_ id: JobID) -> Bool {
+        headers[id].map { !$0.isDeleted && whole(of: $0) != nil } ?? false
+    }
+
     /// From now on jobs are deleted when they ended so long ago: in the whole cluster, by the first node that
     /// finds it.
     public mutating func keepEnded(for span: Span, now: Instant) { lifetime = JobLifetime(span, now: now) }
 
     private mutating func deleteTheOld(_ now: Instant, _ view: PeerView?) -> [Action] {
-        let ends = finishedAt.filter { headers[$0.key]?.isDeleted == false }
+        let ends = finishedAt.filter { headers[$0.key]?.isDeleted == false && !agesWithItsWhole($0.key) }
         let isAlone = (view?.peers.count ?? 1) == 1
         guard let verdict = lifetime?.judge(ends, most: Self.chunk, isAlone: isAlone, now: now) else {
             return []
@@ -245,7 +281,9 @@ public struct JobBook: Sendable {
         _ header: JobHeader, finishedFor age: Span, isGuess: Bool, now: Instant
     ) -> JobHeader? {
         let old = headers[header.id]
-        if old == nil, !header.isLive, age >= Self.keptFor { return nil }
+        if old == nil, !header.isLive, age >= Self.keptFor, header.isDeleted || whole(of: header) == nil {
+            return nil
+        }
         var merged = old?.merged(with: header) ?? header.settled
         if fault == .termsByCounter, let old, old.term.counter == header.term.counter, old.term != header.term
         {
@@ -260,16 +298,29 @@ public struct JobBook: Sendable {
         if let old {
             if !merged.isLive, isSameEnd { note(finished: merged, at: now - age, isGuess) }
             guard old != merged else { return nil }
-            bucketSums[bucket(old.id)] &-= old.rumour.word
+            unlist(old)
         }
         headers[header.id] = merged
-        bucketSums[bucket(merged.id)] &+= merged.rumour.word
+        bucketSums[bucket(merged.id)] &+= merged.word
+        if let whole = merged.sheet?.whole {
+            sheetIDs[whole, default: []].insert(merged.id)
+            sheetCount += 1
+        }
         if merged.isLive {
             forgetEnd(of: merged.id)
         } else if isSameEnd {
             note(finished: merged, at: now - age, isGuess)
         }
         return merged
+    }
+
+    /// Takes a header out of the sums and the lists of sheets.
+    private mutating func unlist(_ header: JobHeader) {
+        bucketSums[bucket(header.id)] &-= header.word
+        guard let whole = header.sheet?.whole else { return }
+        sheetIDs[whole]?.remove(header.id)
+        if sheetIDs[whole]?.isEmpty == true { sheetIDs[whole] = nil }
+        sheetCount -= 1
     }
 
     private mutating func forgetEnd(of job: JobID) {
@@ -288,16 +339,22 @@ public struct JobBook: Sendable {
     }
 
     private mutating func fold(_ now: Instant) -> [Action] {
-        let excess = finishedAt.count - Self.finishedLimit
+        let excess = foldable - Self.finishedLimit
         guard excess > 0 || earliestFolding.map({ $0 <= now }) == true else { return [] }
-        let oldestFirst = finishedAt.sorted { ($0.value, $0.key) < ($1.value, $1.key) }
+        let oldestFirst = finishedAt.filter { !agesWithItsWhole($0.key) }.sorted {
+            ($0.value, $0.key) < ($1.value, $1.key)
+        }
         let folded = oldestFirst.enumerated()
-            .filter { $0.offset < excess || $0.element.value + Self.keptFor <= now }.map(\.element.key)
+            .filter { $0.offset < excess || $0.element.value + Self.keptFor <= now }.flatMap {
+                [$0.element.key] + sheets(of: $0.element.key).filter { !$0.isLive }.map(\.id)
+            }
         for id in folded {
-            if let old = headers.removeValue(forKey: id) { bucketSums[bucket(id)] &-= old.rumour.word }
+            if let old = headers.removeValue(forKey: id) { unlist(old) }
             forgetEnd(of: id)
         }
-        earliestFolding = finishedAt.values.min().map { $0 + Self.keptFor }
+        earliestFolding = finishedAt.filter { !agesWithItsWhole($0.key) }.values.min().map {
+            $0 + Self.keptFor
+        }
         return folded.map { .folded($0) }
     }
 }

@@ -1,28 +1,5 @@
 // What the shell tells a node about jobs: the answers to `JobAction`s, and what users want.
 
-/// What a node's process offers to jobs; part of its signed record, so that every node knows it of every
-/// other.
-public struct EngineState: Hashable, Sendable {
-    /// Library versions and the self-test's digest in one (Jobs.md, The engine fingerprint).
-    public var fingerprint: Digest
-    /// Tasks that it runs at a time.
-    public var slots: Int
-    /// Bytes that a task may need.
-    public var memory: Int
-    /// False: it takes no new role and claims nothing.
-    public var hasRoom: Bool
-
-    public init(fingerprint: Digest, slots: Int, memory: Int = .max, hasRoom: Bool = true) {
-        self.fingerprint = fingerprint
-        self.slots = slots
-        self.memory = memory
-        self.hasRoom = hasRoom
-    }
-
-    /// Bytes on the wire.
-    public static let encodedSize = 32 + 4 + 8
-}
-
 extension JobPlan: Equatable {
     /// A plan is named by its content.
     public static func == (a: JobPlan, b: JobPlan) -> Bool { a.digest == b.digest }
@@ -35,6 +12,7 @@ public enum JobEvent: Equatable, Sendable {
     case delete(JobID, forced: Bool, number: UInt64)
     /// Jobs that ended so long ago are deleted in the whole cluster.
     case keepEnded(Span)
+    case drain(DrainOrder)
     case restore(
         JobHeader, plan: JobPlan?, done: [TaskResult], blobs: [TaskResult], hasOutputs: Bool,
         finishedFor: Span)
@@ -54,6 +32,8 @@ public enum JobEvent: Equatable, Sendable {
     case assembled(JobID, RunID, outputs: Digest)
     case assemblyFailed(JobID, RunID, reason: String)
     case outputsStored(JobID, outputs: Digest)
+    case contentsKept(JobID, RunFiles, missing: [Digest])
+    case sheetPrepared(JobID, SheetOrigin, title: String, request: Digest)
     case saturated(Bool)
     /// What a transfer to us gets beside the others, as measured lately.
     case linkMeasured(LinkMeasure)
@@ -64,12 +44,14 @@ public enum JobEvent: Equatable, Sendable {
     /// the node.
     var workedOn: JobID? {
         switch self {
-        case .submit, .request, .delete, .keepEnded, .restore, .saturated, .linkMeasured, .engineChanged: nil
+        case .submit, .request, .delete, .keepEnded, .drain, .restore, .saturated, .linkMeasured,
+            .engineChanged:
+            nil
         case .died(let id, _, _), .planned(let id, _, _), .planWaits(let id, _, _), .planFailed(let id, _, _),
             .planKnown(let id, _, _), .progressed(let id, _, _), .finished(let id, _, _),
             .failed(let id, _, _, _), .foundNoRoom(let id, _), .pulled(let id, _, _, _, _),
             .lostBlob(let id, _, _), .assembled(let id, _, _), .assemblyFailed(let id, _, _),
-            .outputsStored(let id, _):
+            .outputsStored(let id, _), .contentsKept(let id, _, _), .sheetPrepared(let id, _, _, _):
             id
         case .persisted(let header, _), .persistFailed(let header, _): header.id
         }

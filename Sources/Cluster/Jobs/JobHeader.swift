@@ -26,6 +26,8 @@ public struct Reign: Hashable, Sendable {
     public var plan: Digest?
     /// The engine fingerprint to which the job is pinned, once planning began.
     public var fingerprint: Digest?
+    /// How far the plan's sheets are, once they are handed out.
+    public var sheets: SheetTally?
 
     /// The start of `term`.
     public init(term: Term) { self.term = term }
@@ -61,10 +63,12 @@ public struct JobHeader: Hashable, Sendable {
     public internal(set) var state: RunState
     /// Why it stands so, in a sentence of at most 1024 bytes; empty when all is well. Belongs to `state`.
     public internal(set) var note: String
-    /// Where the outputs of `state` are, sorted; at most four.
+    /// Where the files of `state` are (`RunFiles`), sorted; at most four.
     public internal(set) var outputHolders: [NodeID]
     /// Counts how often a node left that list: the list with the higher count replaces the other.
     public internal(set) var holderChanges: UInt32
+    /// Of which mosaic the job makes a sheet; nil for a job of a user.
+    public internal(set) var sheet: SheetOrigin?
 
     /// A new job, accepted by `term`'s coordinator.
     public init(id: JobID, title: String, request: Digest, term: Term) {
@@ -76,8 +80,9 @@ public struct JobHeader: Hashable, Sendable {
     /// A header as it was stored or received.
     public init(
         id: JobID, title: String, request: Digest, reign: Reign, state: RunState, note: String = "",
-        outputHolders: [NodeID] = [], holderChanges: UInt32 = 0
+        outputHolders: [NodeID] = [], holderChanges: UInt32 = 0, sheet: SheetOrigin? = nil
     ) {
+        self.sheet = sheet
         self.id = id
         self.title = title
         self.request = request
@@ -119,7 +124,8 @@ public struct JobHeader: Hashable, Sendable {
         let long = title.utf8.count > Self.shortTitleLimit ? 4 + Self.shortTitleLimit : 0
         let texts = 3 * 4 + long + title.utf8.count + note.utf8.count + reign.reason.utf8.count
         let nodes = 2 * 2 + 8 * (reign.keepers.count + outputHolders.count)
-        return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes
+        let sheets = (sheet == nil ? 2 : 66) + (reign.sheets == nil ? 0 : 10)
+        return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
     }
 
     /// Nil, or why a peer's header is refused (S11).
@@ -132,6 +138,12 @@ public struct JobHeader: Hashable, Sendable {
         if !reign.term.isPlausible || !state.author.isPlausible { return "an invalid term" }
         if state.run.number == 0 || state.run.number == .max { return "an invalid run" }
         if case .partial(let done, _) = state.manifest, done < 0 { return "negative count of tasks" }
+        if let sheet, sheet.whole == id || !(1...SheetOrigin.maxCount).contains(sheet.number) {
+            return "an invalid sheet"
+        }
+        if let tally = reign.sheets, tally.ended < 0 || tally.ended > tally.count {
+            return "an invalid count of sheets"
+        }
         return encodedSize > Self.sizeLimit ? "job header over 4 KiB" : nil
     }
 
@@ -147,7 +159,11 @@ public struct JobHeader: Hashable, Sendable {
         var result = self
         if other.reign.isNewer(than: reign) {
             (result.reign, result.title, result.request) = (other.reign, other.title, other.request)
+            result.sheet = other.sheet
+        } else if !reign.isNewer(than: other.reign) {
+            result.reign.sheets = reign.sheets ?? other.reign.sheets
         }
+        if request == other.request { result.sheet = SheetOrigin.fuller(sheet, other.sheet) }
         if state < other.state {
             result.state = other.state
             result.note = other.note
@@ -166,6 +182,15 @@ public struct JobHeader: Hashable, Sendable {
     /// The lowest four of both lists, sorted.
     static func union(_ a: [NodeID], _ b: [NodeID]) -> [NodeID] {
         Array(Set(a + b).sorted().prefix(holderLimit))
+    }
+
+    /// What books add up to compare themselves. It counts what an older node leaves out when it hands a
+    /// header on, so that the next comparison mends that; and who is on a full list of holders, which cannot
+    /// grow to tell of a difference.
+    var word: UInt64 {
+        let holders = outputHolders.count < Self.holderLimit ? [] : outputHolders
+        let extra = holders.reduce(sheet?.word ?? 0) { $0 &+ scrambled($1.short) }
+        return rumour.word &+ extra &+ UInt64(reign.sheets?.count ?? 0)
     }
 
     /// What a rumour of this header says.

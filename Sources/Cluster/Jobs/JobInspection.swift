@@ -40,6 +40,9 @@ extension Coordinator {
         if case .working(let work) = phase { work.stage == .granting } else { false }
     }
 
+    /// When the sheets are looked at next; nil unless the job waits for some.
+    var nextSheetLook: Instant? { if case .working(let work) = phase { work.dealer?.nextLook } else { nil } }
+
     /// True when nothing is left to do: the machine may go, the header stays.
     public var isOver: Bool { if case .ended = phase { record.storeAgain == nil } else { false } }
 
@@ -143,7 +146,7 @@ extension NodeJobs {
     public var bounds: [JobBound] {
         var bounds = [
             JobBound(what: "live jobs", count: book.live, limit: JobBook.liveLimit),
-            JobBound(what: "finished jobs", count: book.count - book.live, limit: JobBook.finishedLimit),
+            JobBound(what: "finished jobs", count: book.foldable, limit: JobBook.finishedLimit),
             JobBound(what: "jobs watched", count: watches.count, limit: book.live),
             JobBound(
                 what: "records", count: records.keys.count { book[$0] == nil && coordinators[$0] == nil },

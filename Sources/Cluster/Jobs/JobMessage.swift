@@ -74,8 +74,10 @@ public struct JobMessage: Equatable, Sendable {
         case hold(plan: Digest, [TaskResult])
         /// Holder, or keeper → coordinator: your blob does not match its digest.
         case damaged(plan: Digest, TaskID)
-        /// Keeper: copy the outputs and the manifest.
+        /// Any node, also from a holder: copy the files of the run, which `RunFiles.name` names.
         case keepOutputs(Digest)
+        /// Any node with the job's engine: coordinate this sheet of the plan, as a job of this id.
+        case takeSheet(JobID, PlannedSheet, plan: Digest)
     }
 
     /// What nodes say to each other whatever their part in the job is.
@@ -96,6 +98,10 @@ public struct JobMessage: Equatable, Sendable {
         case request(UserRequest, number: UInt64)
         /// Coordinator → that node.
         case answer(UserAnswer, number: UInt64)
+        /// A node that leaves → a holder: do you stay, with these files and all contents that I have?
+        case leaving(Digest, missing: [Digest], drain: UInt64)
+        /// That holder → the node that leaves: I do.
+        case staying(Digest, drain: UInt64)
     }
 }
 
@@ -105,9 +111,10 @@ extension JobMessage.Body {
         switch self {
         case .order(.keep(let header)), .order(.handOver(let header)), .talk(.header(let header)): header
         case .order(.beat), .order(.wantResults), .order(.reply), .order(.victim), .order(.grant),
-            .order(.holdingsSeen), .order(.hold), .order(.damaged), .order(.keepOutputs), .report,
+            .order(.holdingsSeen), .order(.hold), .order(.damaged), .order(.keepOutputs), .order(.takeSheet),
+            .report,
             .talk(.probe), .talk(.coordinating), .talk(.results), .talk(.ask), .talk(.nothing),
-            .talk(.request), .talk(.answer):
+            .talk(.request), .talk(.answer), .talk(.leaving), .talk(.staying):
             nil
         }
     }
@@ -143,9 +150,8 @@ extension JobHeader {
     }
 
     /// What a user is told who resumes a run whose outputs are all there; nil when some are missing.
-    func nothingToResume(_ view: PeerView, hasObjectStore: Bool) -> UserAnswer? {
-        guard case .complete = state.manifest, hasObjectStore || outputHolders.contains(where: view.mayAnswer)
-        else { return nil }
+    func nothingToResume(_ view: PeerView, hasObjectStore: Bool, lacksSheets: Bool) -> UserAnswer? {
+        guard isComplete, hasObjectStore || isServed(in: view), !lacksSheets else { return nil }
         return .refused(reason: "\(state.run) is complete; there is nothing to resume")
     }
 }

@@ -40,6 +40,8 @@ public struct JobPlan: Sendable {
     public let inputHolders: [NodeID]
     /// False: the first task that is given up ends the job without outputs.
     public let allowsHoles: Bool
+    /// Jobs of their own that have to end before the tasks begin; none for a mosaic in one piece.
+    public let sheets: [PlannedSheet]
     /// The most bytes of memory that any of the tasks needs.
     public let largestMemory: Int
     /// The cost of all tasks before each index, and at the end the cost of all.
@@ -55,8 +57,9 @@ public struct JobPlan: Sendable {
     /// sum goes wrong.
     public init(
         digest: Digest, fingerprint: Digest, tasks: [PlannedTask], inputHolders: [NodeID] = [],
-        allowsHoles: Bool = true
+        allowsHoles: Bool = true, sheets: [PlannedSheet] = []
     ) {
+        self.sheets = sheets
         self.digest = digest
         self.allowsHoles = allowsHoles
         self.inputHolders = inputHolders

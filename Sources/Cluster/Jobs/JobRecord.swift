@@ -9,6 +9,12 @@ struct JobRecord: Sendable {
         let revision: UInt32
     }
 
+    /// What the shell found of the request and the plan of an ended run.
+    struct Contents: Sendable {
+        let files: RunFiles
+        let missing: [Digest]
+    }
+
     /// The newest header that is on disk, if this node keeps the record.
     var stored: Stored?
     /// The newest header that is on its way there.
@@ -25,6 +31,9 @@ struct JobRecord: Sendable {
     var pinned: Digest?
     /// Outputs on this node's disk.
     var outputs: Digest?
+    var contents: Contents?
+    /// The node is to hold the run's files, and does not say so before it has tried to get the contents.
+    var awaitsContents = false
     /// The term whose coordinator was told, what of it it confirmed, and when to tell it again.
     private(set) var reportedTo: Term?
     var knowsSeen = false

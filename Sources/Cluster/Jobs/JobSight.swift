@@ -52,6 +52,11 @@ extension Coordinator {
     ///
     /// - Parameter known: tasks whose maker is not asked for.
     public func sight(knowing known: TaskSet) -> JobSight {
+        // The tasks of an overview say nothing about how far its sheets are.
+        let hasSheets = plan?.sheets.isEmpty == false
+        if header.waitsForSheets || hasSheets && header.isLive && header.reign.sheets == nil {
+            return JobSight(header: header, count: 0)
+        }
         let (results, claims, failures) = (self.results, self.claims, self.failures)
         let done = results?.done.done ?? TaskSet()
         var fresh: [TaskID: NodeID] = [:]

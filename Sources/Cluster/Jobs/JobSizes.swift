@@ -30,6 +30,9 @@ extension JobMessage.Body {
         case .order(.holdingsSeen): 8
         case .order(.damaged): 38
         case .order(.keepOutputs), .report(.outputsKept): 32
+        case .order(.takeSheet): 18 + 4 + 34 + 34 + 2
+        case .talk(.leaving(_, let missing, _)): 34 * (1 + missing.count) + 11
+        case .talk(.staying): 34 + 11
         case .talk(.request): 16
         case .talk(.answer(.refused(let reason), _)): 16 + reason.utf8.count
         case .talk(.answer): 16

@@ -58,14 +58,7 @@ extension NodeJobs {
             watches[id] = nil
         }
         if !header.isLive { actions += wind(down: header) }
-        // The others replaced this node while it was away. What it has counts when they lack a copy.
-        let isShort = header.outputHolders.count(where: view.mayAnswer) < OutputCopies.wanted
-        if isShort { actions += nameOurselves(header, now) }
-        actions += unnameOurselves(header, now)
-        if fault != .outputsNeverCopiedAgain, !hasObjectStore {
-            outputCopies.changed(book[id] ?? header, view, now: now)
-        }
-        return actions
+        return actions + reviewHolding(header, now)
     }
 
     /// Another node has the higher term: what we know becomes a record, of which the winner is told.
@@ -114,6 +107,7 @@ extension NodeJobs {
         watches[id] = nil
         coordinators[id] = nil
         outputCopies.folded(id)
+        contentCopies.forget(id)
         return worker.end(id).map { step in
             guard case .stop(let id, let task) = step else {
                 preconditionFailure("ending a job asks for \(step)")
@@ -349,47 +343,8 @@ extension NodeJobs {
         }
     }
 
-    /// A copy of a run's outputs and manifest is on our disk.
-    public mutating func outputsStored(_ id: JobID, outputs: Digest, now: Instant) -> [JobAction] {
-        guard let header = book[id] else { return [] }
-        records[id, default: JobRecord()].outputs = outputs
-        let receipt = JobAction.send(message(header, .report(.outputsKept(outputs))), to: header.term.node)
-        return settle([receipt], now) + nameOurselves(header, now)
-    }
-
     /// Our link is full, or not any more: nothing more is given away.
     public mutating func saturated(_ isSaturated: Bool) { worker.saturated(isSaturated) }
-
-    // MARK: Outputs of ended jobs
-
-    /// Has other nodes copy the outputs that are on too few.
-    mutating func copyOutputs(_ now: Instant) -> [JobAction] {
-        let copies = outputCopies.advance(view, now: now)
-        return copies.compactMap { copy in
-            guard let header = book[copy.job], let outputs = header.state.manifest.outputs else { return nil }
-            return .send(message(header, .order(.keepOutputs(outputs))), to: copy.node)
-        }
-    }
-
-    /// Tells everybody that this node has the outputs of an ended job. Its header goes to our disk, too:
-    /// those that kept the record may be gone.
-    private mutating func nameOurselves(_ header: JobHeader, _ now: Instant) -> [JobAction] {
-        guard !hasObjectStore, !header.isLive, let outputs = header.state.manifest.outputs,
-            records[header.id]?.outputs == outputs, let new = header.naming(me, view)
-        else { return [] }
-        return map(book.update(new, now: now), now) + [.persist(new, contentFrom: nil)]
-    }
-
-    /// Tells everybody that this node does not have the outputs of an ended job that others say it has: its
-    /// disk was brought back to an earlier state.
-    private mutating func unnameOurselves(_ header: JobHeader, _ now: Instant) -> [JobAction] {
-        guard !hasObjectStore, !header.isLive, coordinators[header.id] == nil,
-            header.outputHolders.contains(me), let outputs = header.state.manifest.outputs,
-            records[header.id]?.outputs != outputs
-        else { return [] }
-        let new = header.unnaming(me)
-        return map(book.update(new, now: now), now) + [.persist(new, contentFrom: nil)]
-    }
 
     // MARK: Helpers
 

@@ -11,6 +11,7 @@ extension NodeJobs {
         case .delete(let id, let forced, let number):
             return delete(id, forced: forced, number: number, now: now)
         case .keepEnded(let span): book.keepEnded(for: span, now: now)
+        case .drain(let wish): return order(wish, now: now)
         case .restore(let header, let plan, let done, let blobs, let hasOutputs, let age):
             return restore(
                 header, plan: plan, done: done, blobs: blobs, hasOutputs: hasOutputs, finishedFor: age,
@@ -37,6 +38,10 @@ extension NodeJobs {
         case .assemblyFailed(let id, let run, let reason):
             return assemblyFailed(id, run: run, reason: reason, now: now)
         case .outputsStored(let id, let outputs): return outputsStored(id, outputs: outputs, now: now)
+        case .contentsKept(let id, let files, let missing):
+            return contentsKept(id, files, missing: missing, now: now)
+        case .sheetPrepared(let id, let sheet, let title, let request):
+            return sheetPrepared(id, sheet, title: title, request: request, now: now)
         case .saturated(let isSaturated): saturated(isSaturated)
         case .linkMeasured(let link): measured = (link, now)
         // The record is signed anew, and the view that follows from it brings the rest (`Node.stepJobs`).

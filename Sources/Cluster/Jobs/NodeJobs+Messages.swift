@@ -103,11 +103,12 @@ extension NodeJobs {
         var actions: [JobAction] = []
         let known = answers.first { $0.job == id && $0.node == peer && $0.number == number }
         var answer = known?.answer
+        let hasGaps = kind == .resume && lacksSheets(header)
         // A run that has ended needs no new reign to say so, and a new reign makes a partial run look alive.
         if answer == nil, coordinators[id] == nil {
             answer = header.answer(to: kind, of: message.run)
             if answer == nil, kind == .resume {
-                answer = header.nothingToResume(view, hasObjectStore: hasObjectStore)
+                answer = header.nothingToResume(view, hasObjectStore: hasObjectStore, lacksSheets: hasGaps)
             }
         }
         if answer == nil {
@@ -120,7 +121,8 @@ extension NodeJobs {
                 let (said, steps) =
                     kind == .cancel
                     ? coordinator.cancel(message.run)
-                    : coordinator.resume(message.run, isAtWork: isAtWork, view, now: now)
+                    : coordinator.resume(
+                        message.run, isAtWork: isAtWork, lacksSheets: hasGaps, view, now: now)
                 answer = said
                 return steps
             }
@@ -167,6 +169,11 @@ extension NodeJobs {
         case .answer(let answer, let number):
             guard requests.removeValue(forKey: number) != nil else { return [] }
             return [.answered(id, number: number, answer)]
+        case .leaving(let name, let missing, let number):
+            return promise(name, missing: missing, drain: number, header, to: peer)
+        case .staying(let name, let number):
+            promised(name, drain: number, header, by: peer)
+            return []
         }
     }
 

@@ -45,12 +45,13 @@ extension NodeJobs {
             guard isFromCoordinator || coordinators[id] != nil else { return [] }
             lostBlob(id, plan: plan, task, now: now)
             return [.discard(id, plan: plan, task)]
-        case .keepOutputs(let outputs):
-            guard peer != me, isFromCoordinator || header.state.manifest.outputs == outputs else { return [] }
-            if records[id]?.outputs == outputs {
-                return [.send(self.message(header, .report(.outputsKept(outputs))), to: peer)]
-            }
-            return view.own.hasRoom ? [.copyOutputs(id, outputs, from: peer)] : []
+        case .keepOutputs(let name):
+            let isNamed = name == header.state.manifest.outputs ?? header.request
+            return peer != me && (isFromCoordinator || isNamed)
+                ? keepFiles(name, header, from: peer, now: now) : []
+        case .takeSheet(let job, let sheet, let plan):
+            let origin = SheetOrigin(whole: id, number: sheet.number, key: sheet.key, run: message.run)
+            return take(origin, as: job, plan: plan, from: peer)
         }
     }
 
@@ -166,7 +167,7 @@ extension JobMessage.Order {
     fileprivate var mayComeFromOthers: Bool {
         switch self {
         case .grant, .wantResults, .damaged, .keepOutputs: true
-        case .keep, .beat, .handOver, .reply, .victim, .holdingsSeen, .hold: false
+        case .keep, .beat, .handOver, .reply, .victim, .holdingsSeen, .hold, .takeSheet: false
         }
     }
 }

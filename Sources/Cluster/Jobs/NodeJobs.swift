@@ -54,6 +54,9 @@ public struct NodeJobs: Sendable {
     var stirred: Set<JobID> = []
     var records: [JobID: JobRecord] = [:]
     var outputCopies = OutputCopies()
+    var contentCopies = ContentCopies()
+    /// This node leaves for good.
+    public internal(set) var drain: Drain?
     var thief = Thief()
     /// What transfers to this node got last, and when.
     var measured: (link: LinkMeasure, at: Instant)?
@@ -87,6 +90,7 @@ public struct NodeJobs: Sendable {
     public var nextDeadline: Instant? {
         var times: [Instant?] = [
             worker.nextDeadline, book.nextDeadline, thief.nextDeadline, outputCopies.nextDeadline,
+            contentCopies.nextDeadline, drain?.nextLook,
         ]
         times += coordinators.values.map(\.nextDeadline)
         times += records.values.map(\.nextDeadline)
@@ -130,13 +134,14 @@ public struct NodeJobs: Sendable {
             isViewNew || stirred.contains(id) || isDue(deadline(of: watch, id), now)
         }
         for id in watched.keys.sorted() { actions += watch(id, now) }
+        actions += advanceSheets(changed: stirred, now)
         actions += giveTurns(now)
         actions += repeatRequests(now)
         actions += work(worker.advance(now: now), now)
         for id in records.keys.sorted() where isDue(records[id]?.nextDeadline, now) {
             actions += report(id, now)
         }
-        return actions + copyOutputs(now) + steal(now, using: &generator)
+        return actions + advanceDrain(now) + copyFiles(now) + steal(now, using: &generator)
     }
 
     /// Membership, a fingerprint, slots or room changed. `advance` tells what follows for the jobs.
@@ -148,6 +153,7 @@ public struct NodeJobs: Sendable {
         let actions = work(
             worker.resized(slots: own.slots, memory: own.memory, hasRoom: own.hasRoom, now: now), now)
         if fault != .outputsNeverCopiedAgain { outputCopies.viewChanged(book, view, now: now) }
+        contentCopies.viewChanged(now: now)
         return actions
     }
 
@@ -158,6 +164,7 @@ public struct NodeJobs: Sendable {
         worker.stalled(length)
         thief.stalled(length)
         outputCopies.stalled(length)
+        if let since = drain?.since { drain?.since = since + length }
     }
 
     /// The link to `peer` ended and a redial was refused: its process is gone.
@@ -188,15 +195,21 @@ public struct NodeJobs: Sendable {
         if book.isFull {
             return [.refused(id, request: request, .other("too many jobs; wait for some to end"))]
         }
-        var new = Coordinator(
-            accepting: id, title: title, request: request, me: me, start: start,
-            hasObjectStore: hasObjectStore,
-            now: now)
-        if let flaw = new.header.flaw { return [.refused(id, request: request, .other(flaw))] }
+        if drain?.isOver == true {
+            return [.refused(id, request: request, .other("this node is leaving; ask another one"))]
+        }
+        let term = Term(counter: 1, node: me, start: start)
+        return accept(JobHeader(id: id, title: title, request: request, term: term), now)
+    }
+
+    /// Begins to coordinate a new job.
+    mutating func accept(_ header: JobHeader, _ now: Instant) -> [JobAction] {
+        if let flaw = header.flaw { return [.refused(header.id, request: header.request, .other(flaw))] }
+        var new = Coordinator(accepting: header, hasObjectStore: hasObjectStore, now: now)
         new.fault = fault
         let actions = new.begin(contentFrom: nil)
-        coordinators[id] = new
-        return actions + useEarly(id, now)
+        coordinators[header.id] = new
+        return actions + useEarly(header.id, now)
     }
 
     /// What a client is told whose job's id is known; nothing yet while its coordinator here waits for disks.
@@ -217,6 +230,9 @@ public struct NodeJobs: Sendable {
             let reason = book[job] == nil ? "this node does not know job \(job)" : "job \(job) was deleted"
             return [.answered(job, number: number, .refused(reason: reason))]
         }
+        if kind == .cancel, let refusal = refusal(toTouch: header, verb: "cancel") {
+            return [.answered(job, number: number, refusal)]
+        }
         guard requests.count < Self.requestLimit else {
             return [.answered(job, number: number, .refused(reason: "too many requests"))]
         }
@@ -236,7 +252,7 @@ public struct NodeJobs: Sendable {
         if let known = book[header.id], known.isDeleted { return [.erase(known)] }
         var record = JobRecord()
         if hasOutputs { record.outputs = header.state.manifest.outputs }
-        let isWrong = !hasOutputs && header.outputHolders.contains(me)
+        let isWrong = !hasOutputs && header.state.manifest.outputs != nil && header.outputHolders.contains(me)
         let header = isWrong ? header.unnaming(me) : header
         record.stored = JobRecord.Stored(term: header.term, revision: header.reign.revision)
         if let plan, plan.digest == header.reign.plan {
@@ -275,7 +291,8 @@ public struct NodeJobs: Sendable {
             case .changed(let header): result += map(book.update(header, now: now), now)
             case .pin(let id, let plan, let isPinned): result += pin(id, plan, isPinned)
             case .send, .exchange, .rumour, .persist, .persistResults, .plan, .fetchPlan, .start, .stop,
-                .pull, .discard, .assemble, .copyOutputs, .acknowledged, .refused, .answered, .forget,
+                .pull, .discard, .assemble, .copyOutputs, .keepContents, .prepareSheet, .drained,
+                .acknowledged, .refused, .answered, .forget,
                 .erase, .conflict, .drop:
                 result += settle([action], now)
             }
@@ -394,7 +411,7 @@ public struct NodeJobs: Sendable {
         let jobs = watches.keys.sorted() + coordinators.keys.sorted()
         return jobs.sorted().compactMap { id in
             guard let header = book[id], header.isLive, header.reign.fingerprint == print,
-                working.contains(header.reign.phase)
+                working.contains(header.reign.phase), !header.waitsForSheets
             else { return nil }
             let coordinator = header.term.node
             let answers = view.mayAnswer(coordinator) ? coordinator : nil

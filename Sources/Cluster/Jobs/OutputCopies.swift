@@ -1,7 +1,7 @@
 // Finished outputs get a second copy as soon as they are published, and stay on two live nodes: when one of
-// those that the header names dies, the first of the others has another node copy them. Whoever has a copy
-// names itself in the header, so nobody waits for an answer: what the header says is the state, on every
-// node.
+// those that the header names dies or leaves, the first of the others has another node copy them. A run
+// without outputs has its request kept in the same way. Whoever has a copy names itself in the header, so
+// nobody waits for an answer: what the header says is the state, on every node.
 
 /// What this node does so that the outputs of ended jobs outlive their holders.
 struct OutputCopies: Sendable {
@@ -23,10 +23,19 @@ struct OutputCopies: Sendable {
         var last: Instant
     }
 
+    /// A job that lacks a copy.
+    private struct Scarce {
+        /// When the first node is asked.
+        var due: Instant
+        var holders: [NodeID]
+        /// An older node would not do: it cannot promise, or copies only outputs.
+        var needsCurrent: Bool
+    }
+
     /// Ended jobs whose header names this node among the holders.
     private var kept: Set<JobID> = []
-    /// Those that lack a copy and are ours to look after, and when the first node is asked.
-    private var scarce: [JobID: Instant] = [:]
+    /// Those that lack a copy and are ours to look after.
+    private var scarce: [JobID: Scarce] = [:]
     private var asked: [JobID: Asked] = [:]
     /// Nodes that were asked in vain.
     private var vain: [JobID: Set<NodeID>] = [:]
@@ -36,7 +45,7 @@ struct OutputCopies: Sendable {
 
     /// A header is new or changed.
     mutating func changed(_ header: JobHeader, _ view: PeerView, now: Instant) {
-        if !header.isLive, header.state.manifest.outputs != nil, header.outputHolders.contains(view.me) {
+        if header.files != nil, header.outputHolders.contains(view.me) {
             kept.insert(header.id)
             review(header, view, now)
         } else if kept.remove(header.id) != nil {
@@ -58,15 +67,28 @@ struct OutputCopies: Sendable {
 
     private mutating func review(_ header: JobHeader, _ view: PeerView, _ now: Instant) {
         let live = header.outputHolders.filter(view.mayAnswer)
-        guard live.count < Self.wanted, live.first == view.me else { return forget(header.id) }
-        guard scarce[header.id] == nil else { return }
+        let leaving = live.filter { view[$0]?.isDraining == true }
+        let isDraining = view.own.isDraining
+        let lasting = live.count { !leaving.contains($0) && !(isDraining && view[$0]?.isLegacy == true) }
+        // An older holder takes one that leaves for a copy, so that one looks after it.
+        guard lasting < Self.wanted, (leaving.first ?? live.first) == view.me else {
+            return forget(header.id)
+        }
         // Nobody can come back with a copy that was never made.
-        let due = header.outputHolders.count < Self.wanted ? now : now + Self.rest
-        scarce[header.id] = due
-        nextDeadline = min(nextDeadline ?? .never, due)
+        let isNew = header.outputHolders.count < Self.wanted || isDraining
+        let due = scarce[header.id]?.due ?? (isNew ? now : now + Self.rest)
+        let hasCopy = asked[header.id].map { header.outputHolders.contains($0.node) } ?? false
+        if hasCopy { asked[header.id] = nil }
+        if hasCopy || scarce[header.id]?.holders != header.outputHolders {
+            nextDeadline = min(nextDeadline ?? .never, max(due, now))
+        }
+        scarce[header.id] = Scarce(
+            due: due, holders: header.outputHolders, needsCurrent: isDraining || header.files?.outputs == nil)
     }
 
     private mutating func forget(_ id: JobID) {
+        // Its turn goes to the next job at once.
+        if let ask = asked[id], scarce.count > 1 { nextDeadline = min(nextDeadline ?? .never, ask.last) }
         (scarce[id], asked[id], vain[id]) = (nil, nil, nil)
     }
 
@@ -85,21 +107,22 @@ struct OutputCopies: Sendable {
                 guard now - ask.last >= Self.repetition else { continue }
                 asked[id]?.last = now
                 copies.append((id, ask.node))
-            } else if asked.count < Self.atOnce, let due = scarce[id], due <= now,
-                let node = candidate(for: id, view)
+            } else if asked.count < Self.atOnce, let job = scarce[id], job.due <= now,
+                let node = candidate(for: id, job, view)
             {
                 asked[id] = Asked(node: node, since: now, last: now)
                 copies.append((id, node))
             }
         }
-        let waiting = scarce.values.filter { $0 > now }
+        let waiting = scarce.values.map(\.due).filter { $0 > now }
         nextDeadline = (asked.values.map { $0.last + Self.repetition } + waiting).min()
         return copies
     }
 
     /// The first by the job's own order that was not asked in vain; when all were, they are asked again.
-    private mutating func candidate(for id: JobID, _ view: PeerView) -> NodeID? {
-        let able = view.ranked(for: id).filter(\.hasRoom).map(\.id)
+    private mutating func candidate(for id: JobID, _ job: Scarce, _ view: PeerView) -> NodeID? {
+        let free = view.ranked(for: id).filter { $0.hasRoom && !job.holders.contains($0.id) }
+        let able = (free.filter { !$0.isLegacy } + free.filter { $0.isLegacy && !job.needsCurrent }).map(\.id)
         if let next = able.first(where: { vain[id]?.contains($0) != true }) { return next }
         vain[id] = nil
         return able.first
@@ -108,7 +131,9 @@ struct OutputCopies: Sendable {
     /// Our own stall is no delay of the others.
     mutating func stalled(_ length: Span) {
         asked = asked.mapValues { Asked(node: $0.node, since: $0.since + length, last: $0.last + length) }
-        scarce = scarce.mapValues { $0 + length }
+        scarce = scarce.mapValues {
+            Scarce(due: $0.due + length, holders: $0.holders, needsCurrent: $0.needsCurrent)
+        }
         nextDeadline = nextDeadline.map { $0 + length }
     }
 }
@@ -117,12 +142,15 @@ extension JobHeader {
     /// The header with `node` among those that have the outputs; nil when there is no place for it.
     ///
     /// As long as there is room the list only grows, which every node merges alike, also one of an earlier
-    /// version. When it is full, a node that is gone makes room, and the list counts as a new one.
+    /// version. When it is full, a node that is gone or leaves makes room, and the list counts as a new one.
     func naming(_ node: NodeID, _ view: PeerView) -> JobHeader? {
         guard !outputHolders.contains(node) else { return nil }
         var new = self
         if outputHolders.count == Self.holderLimit {
-            guard let gone = outputHolders.firstIndex(where: { !view.mayAnswer($0) }) else { return nil }
+            let spare =
+                outputHolders.firstIndex { !view.mayAnswer($0) }
+                ?? outputHolders.lastIndex { view[$0]?.isDraining == true && view[node]?.isDraining != true }
+            guard let gone = spare else { return nil }
             new.outputHolders.remove(at: gone)
             new.holderChanges += 1
         }

@@ -16,6 +16,10 @@ public struct Peer: Hashable, Sendable {
     public var hasRoom: Bool
     /// Bytes that a task may need there; a costlier one is not offered to it.
     public var memory: Int
+    /// It leaves for good: what it holds does not count as a copy.
+    public var isDraining = false
+    /// It runs release 0.3.0 or an earlier one (`EngineState.isLegacy`).
+    public var isLegacy = false
 
     /// A node as membership describes it.
     public init(
@@ -29,6 +33,13 @@ public struct Peer: Hashable, Sendable {
         self.slots = slots
         self.hasRoom = hasRoom
         self.memory = memory
+    }
+
+    init(id: NodeID, start: StartID, standing: Standing, engine: EngineState?) {
+        self.init(
+            id: id, start: start.bits, standing: standing, fingerprint: engine?.fingerprint,
+            slots: engine?.slots ?? 1, hasRoom: engine?.takesWork ?? true, memory: engine?.memory ?? .max)
+        (isDraining, isLegacy) = (engine?.isDraining ?? false, engine?.isLegacy ?? false)
     }
 }
 
@@ -109,11 +120,22 @@ public struct PeerView: Equatable, Sendable {
         return others.sorted { (score($0), $0.id.short) < (score($1), $1.id.short) }
     }
 
-    /// The fingerprint with the most slots among the live nodes; equal ones, the lower digest. Nil: none is
-    /// known.
+    /// The live nodes on which jobs can count: those that leave only when all do.
+    private var lasting: [Peer] {
+        let live = peers.filter { isAlive($0.id) }
+        return live.allSatisfy(\.isDraining) ? live : live.filter { !$0.isDraining }
+    }
+
+    /// Whether one of these has the engine.
+    func offers(_ engine: Digest) -> Bool {
+        peers.contains { isAlive($0.id) && !$0.isDraining && $0.fingerprint == engine }
+            || lasting.contains { $0.fingerprint == engine }
+    }
+
+    /// The fingerprint with the most slots among them; equal ones, the lower digest. Nil: none is known.
     public var commonestFingerprint: Digest? {
         var slots: [Digest: Int] = [:]
-        for peer in peers where isAlive(peer.id) {
+        for peer in lasting {
             if let print = peer.fingerprint { slots[print, default: 0] += max(1, peer.slots) }
         }
         return slots.min { ($1.value, $0.key) < ($0.value, $1.key) }?.key

@@ -53,7 +53,8 @@ struct Succession: Sendable {
         let keepers = record.keepers.ids
         let order = keepers.filter(ranked.contains) + ranked.filter { !keepers.contains($0) }
         guard let node = order.first(where: { !tried.contains($0) }) ?? order.first else {
-            return record.enter(hasEngine ? .waitingForRoom : .waitingForEngine)
+            let isOffered = needed.map(view.offers) ?? true
+            return record.enter(hasEngine && isOffered ? .waitingForRoom : .waitingForEngine)
         }
         tried = (tried + [node]).suffix(max(1, order.count - 1))
         asked = Asked(node: node, since: now, last: now)
@@ -65,7 +66,7 @@ struct Succession: Sendable {
 
     /// Whether live nodes have the job's engine.
     mutating func engine(_ record: KeptRecord, _ view: PeerView, now: Instant) -> Engine {
-        guard record.header.reign.fingerprint != nil, record.able(view).isEmpty else {
+        guard let needed = record.header.reign.fingerprint, !view.offers(needed) else {
             engineMissing = nil
             return .present
         }

@@ -47,7 +47,7 @@ extension Coordinator {
         case .storing, .ended: return false
         case .accepted: return hasTurn
         case .planning: return header.reign.reason.isEmpty
-        case .working: return true
+        case .working: return nextSheetLook == nil
         }
     }
 

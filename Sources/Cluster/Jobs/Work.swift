@@ -6,11 +6,13 @@ struct Work: Sendable {
     static let gatherFor = Span.seconds(3)
 
     enum Stage: Equatable, Sendable {
-        /// The plan goes to the keepers before its first task starts. → granting
+        /// The plan goes to the keepers before its first task starts. → sheets, granting
         case sharing
         /// After a take-over: logs unite and claims are reported anew, until then nothing is granted. →
-        /// granting
+        /// sheets, granting
         case gathering(until: Instant)
+        /// The plan's sheets are made, each by a job of its own. → granting, over
+        case sheets
         /// Tasks are granted, results come in, outputs are made. → over
         case granting
         /// The manifest says how it ended.
@@ -23,6 +25,10 @@ struct Work: Sendable {
     private(set) var publication = Publication()
     /// The holes of the outputs that are being made.
     private var missing = TaskSet()
+    /// Hands out the sheets, until all have ended.
+    private(set) var dealer: SheetDealer?
+    /// What is wrong with the sheets, in a sentence.
+    private var sheetNote: String?
     /// Another coordinator, or an earlier run, had the job before: nodes may be at work.
     private let isInherited: Bool
 
@@ -39,6 +45,7 @@ struct Work: Sendable {
         switch stage {
         case .sharing: scheduler.claims.nextDeadline
         case .gathering(let until): min(until, scheduler.claims.nextDeadline ?? until)
+        case .sheets: dealer?.nextLook
         case .granting: [scheduler.nextDeadline, publication.nextDeadline].compactMap { $0 }.min()
         case .over: nil
         }
@@ -61,9 +68,9 @@ struct Work: Sendable {
         case .gathering(let until):
             // Every live node told what it holds and owns: no reason to wait longer.
             let isOver = until <= now || results.hasHeard(record.able(view))
-            return isOver ? start(&record, view, now: now) : []
+            return isOver ? begin(&record, view, now: now) : []
         case .granting: return advanceGrants(&record, view, now: now)
-        case .over: return []
+        case .sheets, .over: return []
         }
     }
 
@@ -73,7 +80,43 @@ struct Work: Sendable {
             record.keepers.allHave(
                 plan: plan.digest, view, needing: record.header.reign.fingerprint, now: now)
         else { return [] }
-        return start(&record, view, now: now)
+        return begin(&record, view, now: now)
+    }
+
+    private mutating func begin(_ record: inout KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
+        guard !plan.sheets.isEmpty else { return start(&record, view, now: now) }
+        (stage, dealer) = (.sheets, SheetDealer(now: now))
+        return []
+    }
+
+    /// Hands out sheets, and says how far they are. A sheet with holes makes the whole partial.
+    mutating func dealSheets(
+        _ book: JobBook, _ record: inout KeptRecord, _ view: PeerView, replaced: inout [JobID], now: Instant
+    ) -> [JobAction] {
+        dealer?.nextLook = now + SheetDealer.lookEvery
+        let sheets = plan.sheets
+        // Without room or engine `Succession` has the word.
+        guard view.own.hasRoom, view.own.fingerprint == record.header.reign.fingerprint,
+            let verdict = dealer?.look(at: sheets, of: record.header, book, view, now: now)
+        else { return [] }
+        let (tally, note) = (verdict.tally, record.fault == .sheetGapsIgnored ? nil : verdict.note)
+        let isOver = tally.ended == tally.count
+        let actions = record.change {
+            ($0.reign.phase, $0.reign.sheets) = (.running, tally)
+            // Older nodes read the numbers from this sentence.
+            $0.reign.reason = isOver ? "" : "\(tally.ended) of \(tally.count) sheets are complete"
+        }
+        if let note, !plan.allowsHoles || isOver && !verdict.hasOutputs {
+            return actions + fail(note, &record)
+        }
+        guard isOver else {
+            return actions
+                + verdict.orders.map {
+                    record.send(.order(.takeSheet($0.id, $0.sheet, plan: plan.digest)), to: $0.node)
+                }
+        }
+        (dealer, sheetNote, replaced) = (nil, note, verdict.replaced)
+        return actions + start(&record, view, now: now)
     }
 
     /// Opens what is undone. A fresh run is offered at once; after a take-over nodes keep what they have.
@@ -296,13 +339,14 @@ struct Work: Sendable {
                         makers: results.makers))
             case .publish(let outputs):
                 guard stage == .granting else { continue }
-                let isWhole = missing.isEmpty
+                let isWhole = missing.isEmpty && sheetNote == nil
                 let manifest: Manifest =
                     isWhole
                     ? .complete(outputs: outputs)
                     : .partial(done: plan.count - missing.count, outputs: outputs)
                 stage = .over
-                actions += record.end(manifest, note: isWhole ? "" : poisonNote, holders: [record.me])
+                actions += record.end(
+                    manifest, note: isWhole ? "" : sheetNote ?? poisonNote, holders: [record.me])
             case .giveUp(let reason): actions += fail(reason, &record)
             }
         }

@@ -220,6 +220,7 @@ extension Membership {
         if was == .dead || was == .left, row.standing.isPresent { tour.append(Int32(slot)) }
         if row.standing == .left {
             if row.link.isUp { close(slot) }
+            remembered.removeAll { $0.id == row.id }
             persist(.gone(row.id))
         }
         recount()

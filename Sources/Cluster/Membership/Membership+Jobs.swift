@@ -14,19 +14,11 @@ extension Membership {
 
     /// Everyone that jobs may deal with, ourselves among them.
     var view: PeerView {
-        var peers = table.rows.map { peer($0.record, $0.standing) }
-        peers.append(
-            Peer(
-                id: me, start: start.bits, standing: .alive, fingerprint: engine?.fingerprint,
-                slots: engine?.slots ?? 1, hasRoom: engine?.hasRoom ?? true, memory: engine?.memory ?? .max))
-        return PeerView(me: me, peers: peers)
-    }
-
-    private func peer(_ record: AliveRecord, _ standing: Standing) -> Peer {
-        let engine = record.claim.engine
-        return Peer(
-            id: record.id, start: record.start.bits, standing: standing, fingerprint: engine?.fingerprint,
-            slots: engine?.slots ?? 1, hasRoom: engine?.hasRoom ?? true, memory: engine?.memory ?? .max)
+        let others = table.rows.map {
+            Peer(id: $0.id, start: $0.record.start, standing: $0.standing, engine: $0.record.claim.engine)
+        }
+        return PeerView(
+            me: me, peers: others + [Peer(id: me, start: start, standing: .alive, engine: engine)])
     }
 
     /// Sends a frame on the link to a member. Without a link one is dialled, and the answer is false.

@@ -12,12 +12,6 @@ extension Membership {
         if theirs.digest != keys.table.digest { sendKeys(slot) }
     }
 
-    /// Members that are away and may come back.
-    public var missing: [NodeID] {
-        table.rows.filter { $0.standing == .suspect || $0.standing == .dead }.map(\.id)
-            + remembered.map(\.id).filter { table.slot(of: $0) == nil }
-    }
-
     mutating func decide(_ request: KeyRequest) {
         // A node that another one replaced does not come back, so no key waits for it.
         let (replaced, taken) = (replaced, addressesInUse)

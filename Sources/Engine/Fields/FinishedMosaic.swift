@@ -34,7 +34,7 @@ public struct FinishedMosaic {
             item.properties.mosaics?.map {
                 IndexRaster(index: $0.index, period: $0.period, path: $0.href.map(path))
             }
-            ?? item.assets.values.filter { $0.roles == ["data"] && $0.href.hasSuffix(".tif") }.compactMap {
+            ?? item.assets.values.filter { $0.roles == ["data"] && $0.isRaster }.compactMap {
                 asset in
                 asset.bands?.first.map { IndexRaster(index: $0.name, period: days, path: path(asset.href)) }
             }
@@ -144,6 +144,9 @@ public struct FinishedMosaic {
             let href: String
             let roles: [String]?
             let bands: [Band]?
+
+            /// A GeoTIFF, or the VRT that joins sheets.
+            var isRaster: Bool { href.hasSuffix(".tif") || href.hasSuffix(".vrt") }
         }
         let properties: Properties
         let assets: [String: Asset]

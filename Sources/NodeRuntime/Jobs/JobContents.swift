@@ -3,6 +3,7 @@ public import Cluster
 import Engine
 import Foundation
 import Journals
+import Sodium
 import Synchronization
 import Wire
 
@@ -13,6 +14,10 @@ final class JobContents: Sendable {
         let content: JobContent
         let plan: JobPlan
         let engine: RenderPlan
+
+        init(_ content: JobContent, _ digest: Digest) {
+            (self.content, plan, engine) = (content, JobPlan(content, digest: digest), content.job)
+        }
     }
 
     private let journal: Journal
@@ -64,6 +69,12 @@ final class JobContents: Sendable {
     /// - Throws: a sentence when nobody has them.
     func bytes(_ digest: Digest, of job: JobID, from nodes: [NodeID]) throws -> [UInt8] {
         if let bytes = try bytes(digest) { return bytes }
+        let bytes = try fetch(digest, of: job, from: nodes)
+        _ = try keep(bytes, of: job)
+        return bytes
+    }
+
+    private func fetch(_ digest: Digest, of job: JobID, from nodes: [NodeID]) throws -> [UInt8] {
         var failure = "no node is known to have it"
         for node in nodes {
             do {
@@ -72,7 +83,6 @@ final class JobContents: Sendable {
                     failure = "node \(node) sent different content"
                     continue
                 }
-                _ = try keep(bytes, of: job)
                 return bytes
             } catch let error as BulkFailure {
                 failure = "\(error)"
@@ -90,6 +100,20 @@ final class JobContents: Sendable {
         return remember(content, digest)
     }
 
+    /// The same to show a job, which a node can do when its journal is full or broken, too.
+    ///
+    /// - Throws: `RuntimeError` when nobody has it.
+    func planToShow(_ digest: Digest, of job: JobID, from nodes: [NodeID]) throws -> Known {
+        do {
+            do { return try plan(digest, of: job, from: nodes) } catch is JournalError {
+                return Known(try JobContent(reading: fetch(digest, of: job, from: nodes)), digest)
+            }
+        } catch is ContentAbsent {
+            throw RuntimeError(
+                "no node that answers has the plan of job \(job); start one that made or kept it")
+        }
+    }
+
     /// A plan that is in memory already.
     func plan(inMemory digest: Digest) -> Known? { known.withLock { $0[digest] } }
 
@@ -99,8 +123,7 @@ final class JobContents: Sendable {
     }
 
     private func remember(_ content: JobContent, _ digest: Digest) -> Known {
-        let found = Known(
-            content: content, plan: JobPlan(content, digest: digest), engine: content.job)
+        let found = Known(content, digest)
         known.withLock { $0.add(found, digest) }
         return found
     }
@@ -117,6 +140,9 @@ extension JobID {
         [high, low].flatMap { word in (0..<8).map { UInt8(truncatingIfNeeded: word >> (56 - 8 * UInt64($0))) }
         }
     }
+
+    /// A new job's id. Nodes of release 0.3.0 cut only jobs into sheets whose ids end with four zeros.
+    static func new() -> JobID { JobID(high: RandomBytes.number(), low: RandomBytes.number() & ~0xFFFF) }
 
     /// Reads 32 hexadecimal digits; nil for anything else.
     public init?(_ text: String) {

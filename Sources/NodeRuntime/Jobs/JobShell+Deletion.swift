@@ -27,9 +27,8 @@ struct DiskNeeds {
             needs[header.id] = nil
             return
         }
-        let isComplete = if case .complete = header.state.manifest { true } else { false }
         needs[header.id] = Need(
-            request: header.request, plan: header.reign.plan, needsBlobs: !isComplete)
+            request: header.request, plan: header.reign.plan, needsBlobs: !header.isComplete)
     }
 
     /// The job was folded away.

@@ -46,6 +46,8 @@ final class JobShell: Sendable {
         /// Counts what was asked to be planned: an older attempt says nothing any more.
         var planning = 0
         let stop = StopSignal()
+        /// When this node heard that the job runs.
+        let since = MonotonicClock().now
 
         /// Where its tasks wait or run.
         var opened: [OpenJob] { [open?.job, former].compactMap(\.self) }
@@ -73,7 +75,10 @@ final class JobShell: Sendable {
     let transfers: TransferQueue
     let copies = CopiesUnderWay()
     let sizes: OutputSizes
-    let sheets: SheetJobs
+    /// For requests and plans, which must not wait behind mosaics.
+    private let contentTransfers = TransferQueue(atOnce: 4)
+    /// The most bytes that are free on the disk of any node, if this one has not enough. May block.
+    let mostRoom = Mutex<@Sendable (_ enough: Int) -> Int>({ _ in .max })
     let isClosing = StopSignal()
 
     /// - Parameter post: takes events to the protocol; from any thread.
@@ -81,7 +86,6 @@ final class JobShell: Sendable {
         self.parts = parts
         self.post = post
         contents = JobContents(journal: parts.journal, peers: parts.peers)
-        sheets = SheetJobs(contents: contents)
         pool = TaskPool(threads: parts.limits.threads, store: parts.store)
         transfers = TransferQueue(atOnce: 4)
         sizes = OutputSizes(own: parts.own, outputs: parts.outputs, peers: parts.peers)
@@ -115,13 +119,17 @@ final class JobShell: Sendable {
             assembling.async { self.assemble(job, run, plan, missing, makers, signal) }
         case .copyOutputs(let job, let digest, let node):
             transfers.add { self.copyOutputs(digest, job, from: node) }
+        case .keepContents(let header, let nodes):
+            contentTransfers.add { self.keepContents(of: header, from: nodes) }
+        case .prepareSheet(let job, let sheet, let plan, let node):
+            contentTransfers.add { self.prepare(sheet, as: job, plan: plan, from: node) }
         case .pin(let job, let plan, let isPinned): disk(of: job).async { self.pin(job, plan, isPinned) }
         case .forget(let job): disk(of: job).async { self.forget(job) }
         case .erase(let header):
             note(header)
             disk(of: header.id).async { self.erase(header) }
         case .changed(let header): note(header)
-        case .send, .exchange, .rumour, .acknowledged, .refused, .answered, .conflict, .drop: break
+        case .send, .exchange, .rumour, .acknowledged, .refused, .answered, .drained, .conflict, .drop: break
         }
     }
 
@@ -132,6 +140,7 @@ final class JobShell: Sendable {
         parts.room.shutDown()
         pool.shutDown()
         transfers.shutDown()
+        contentTransfers.shutDown()
         planning.shutDown()
         assembling.sync {}
         for disk in disks { disk.sync {} }
@@ -263,20 +272,12 @@ final class JobShell: Sendable {
                 try contents.bytes(digest)
                 ?? contents.bytes(digest, of: job, from: parts.scenes.members())
             let request = try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
-            let order = SheetJobs.Order(
-                job: job, run: run, request: request, members: parts.scenes.members(), isWanted: isWanted)
             let work = work(on: job, run, isWanted)
             let content =
-                try sheet(order)
-                ?? sheets.content(order) { try self.content(of: job, request, work, asking: &asked) }
+                try sheetContent(request, of: job)
+                ?? cutIfNeeded(self.content(of: job, request, work, asking: &asked), of: job)
             let known = try contents.keep(content, of: job)
             if isWanted() { post(.planned(job, run, known.plan)) }
-        } catch let wait as SheetsUnderWay {
-            guard isWanted() else { return }
-            post(.planWaits(job, run, reason: "\(wait)"))
-            DispatchQueue.global().asyncAfter(deadline: .now() + 1) {
-                self.planning.start(job) { self.plan(job, run, fingerprint, number: number) }
-            }
         } catch {
             guard isWanted() else { return }
             var patience = patience
@@ -308,9 +309,10 @@ final class JobShell: Sendable {
     private func content(
         of job: JobID, _ request: MosaicRequest, _ work: PlanningWork, asking asked: inout SceneOwners
     ) throws -> JobContent {
-        asked = try parts.scenes.owners(of: request)
+        let since = state.withLock { $0[job]?.since }
+        asked = try parts.scenes.owners(of: request, since: since)
         let settled = try settled(request, of: job, asked)
-        if settled.hasListedScenes { asked = try parts.scenes.owners(of: settled) }
+        if settled.hasListedScenes { asked = try parts.scenes.owners(of: settled, since: since) }
         let (plan, sources) = try JobPlanner(
             settled, owners: asked, signer: parts.scenes.services
         ).planned(work: work)
@@ -321,19 +323,12 @@ final class JobShell: Sendable {
             owners: owners.compactMapValues { NodeID($0)?.short }, signed: sources.places.signed)
     }
 
-    /// What a job makes that is a sheet of another one's mosaic; nil for others.
-    private func sheet(_ order: SheetJobs.Order) throws -> JobContent? {
-        guard let part = order.request.sheet else { return nil }
-        guard let digest = Digest(hexadecimal: part.plan) else {
-            throw RuntimeError("the sheet names no plan; submit the whole mosaic again")
-        }
-        return try contents.plan(digest, of: order.job, from: order.members).content.part(part)
-    }
-
     private func fetchPlan(_ digest: Digest, _ job: JobID, _ nodes: [NodeID], attempt: Int) {
         transfers.add {
             do {
-                let known = try self.contents.plan(digest, of: job, from: nodes)
+                // Those that had it when the job ran may have been replaced since.
+                let others = attempt > 0 ? self.parts.scenes.members().filter { !nodes.contains($0) } : []
+                let known = try self.contents.plan(digest, of: job, from: nodes + others)
                 self.post(.planKnown(job, known.plan, blobs: self.blobs(of: known)))
             } catch {
                 guard self.state.withLock({ $0[job] != nil }) else { return }
@@ -388,7 +383,6 @@ final class JobShell: Sendable {
 
     /// The job needs nothing of this node any more.
     private func ended(_ job: JobID) {
-        sheets.forget(job)
         guard let work = state.withLock({ $0.removeValue(forKey: job) }) else { return }
         work.stop.set()
         for job in work.opened { pool.stop(of: job) }

@@ -19,7 +19,7 @@ struct SceneLocator: Sendable {
     /// The members that are alive.
     let members: @Sendable () -> [NodeID]
     /// Members that are away and may come back; nil when that cannot be told.
-    let missing: @Sendable () -> [NodeID]?
+    let missing: @Sendable () -> SceneAbsentees?
     /// Where files of other nodes are read.
     let files: PeerScenes
     /// The number under which GDAL knows `files`.
@@ -34,8 +34,9 @@ struct SceneLocator: Sendable {
 
     /// The nodes that have what a request names and this node has not. May wait for the network.
     ///
+    /// - Parameter since: when this node heard of the request's job.
     /// - Throws: a sentence when no node has a file, or an address is none.
-    func owners(of request: MosaicRequest) throws -> SceneOwners {
+    func owners(of request: MosaicRequest, since: Instant? = nil) throws -> SceneOwners {
         var owners = SceneOwners()
         owners.fence = fence
         let listed = Dictionary(
@@ -43,7 +44,7 @@ struct SceneLocator: Sendable {
         ) { first, _ in first }
         var candidates: [NodeID]?
         // Asked before the others are: who is away may be back when they have answered.
-        var away: [NodeID]? = []
+        var away: SceneAbsentees?
         for (address, file) in try SceneOwners.paths(of: request) {
             var facts = stat()
             // What another node lists may be another file here.
@@ -55,7 +56,7 @@ struct SceneLocator: Sendable {
             let first = holders.compactMap { NodeID($0) }.filter(asked.contains)
             let owner = try owner(
                 of: file, among: first + asked.filter { !first.contains($0) }, away,
-                listedBy: holders.compactMap { NodeID($0) })
+                listedBy: holders.compactMap { NodeID($0) }, since: since)
             owners.nodes[address] = PeerDisk(node: "\(owner)", source: source)
             // Scenes of one job mostly lie on one disk: its node is asked first for the next.
             candidates = [owner] + asked.filter { $0 != owner }
@@ -65,8 +66,14 @@ struct SceneLocator: Sendable {
 
     /// - Parameter holders: nodes that listed the file. Where one of them is away, no other is waited for.
     private func owner(
-        of file: String, among members: [NodeID], _ away: [NodeID]?, listedBy holders: [NodeID] = []
+        of file: String, among members: [NodeID], _ away: SceneAbsentees?, listedBy holders: [NodeID] = [],
+        since: Instant? = nil
     ) throws -> NodeID {
+        if !members.isEmpty, let flaw = WireBulk.flaw(ofPath: file) {
+            throw RuntimeError(
+                "cannot read \(file.prefix(1000)): it is not on node \(own), and other nodes cannot be "
+                    + "asked for it because \(flaw); give the file's real path")
+        }
         var silent: [NodeID] = []
         for member in members {
             do {
@@ -75,11 +82,15 @@ struct SceneLocator: Sendable {
                 silent.append(member)
             }
         }
-        let absent = away.flatMap { before in missing().map { Set(before + silent + $0).sorted() } }
+        let sharing = away.flatMap { before in
+            missing().map { [before, $0].map { $0.sharing(file, listedBy: holders, since: since) } }
+        }
+        let absent = sharing.map { Set($0.flatMap(\.awaited) + silent).sorted() }
         let awaited = absent?.filter(holders.contains) ?? []
         throw SceneAbsent(
             file: file, own: own, isOutside: !fence.allows(file), others: members.count,
-            mayCome: absent?.isEmpty != true, awaited: awaited.isEmpty ? absent ?? silent : awaited)
+            mayCome: absent?.isEmpty != true, awaited: awaited.isEmpty ? absent ?? silent : awaited,
+            dead: sharing?.last?.all ?? [])
     }
 
     /// Makes sure that nodes share a file: it lies below `scene_roots` of this node or of another one.
@@ -188,6 +199,8 @@ struct SceneAbsent: Error, CustomStringConvertible {
     let mayCome: Bool
     /// These nodes.
     let awaited: [NodeID]
+    /// Nodes that are away and share a folder above the file, whether they are waited for or not.
+    var dead: [NodeID] = []
 
     /// For people: `node 1f…`, or `one of the nodes 1f…, 2e…`; nil when it is not known who is away.
     var awaitedName: String? {
@@ -208,5 +221,6 @@ struct SceneAbsent: Error, CustomStringConvertible {
         let place = isOutside ? "it is outside the scene_roots of" : "it is not on"
         return "cannot read \(file): \(place) node \(own), \(rest); check the path, or add its folder to "
             + "work.scene_roots of the node that has it"
+            + (dead.first.map { ". If that is node \($0), which is away, start it and resume the job" } ?? "")
     }
 }

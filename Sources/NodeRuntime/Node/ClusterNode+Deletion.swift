@@ -20,7 +20,7 @@ extension ClusterNode {
     public func delete(_ job: JobView, forced: Bool) async throws -> DeletedJob {
         let size = await sizes(of: [job])[job.id]
         let copy = await copy(of: job)
-        let sheets = await sheetJobs(of: job.id)
+        let sheets = await sheetJobs(of: [job.id])[job.id] ?? []
         let answer = await waiters.answer(within: .seconds(10)) { number in
             post(.delete(job.id, forced: forced, number: number))
         }
@@ -29,8 +29,7 @@ extension ClusterNode {
         case .refused(let reason)?: throw RuntimeError(reason)
         case .superseded?, nil: throw RuntimeError("node \(id) is busy; delete job \(job.id) again")
         }
-        for sheet in sheets { _ = try await delete(sheet, forced: true) }
-        await shell.deletionsEnd(of: job.id)
+        for gone in sheets + [job] { await shell.deletionsEnd(of: gone.id) }
         return DeletedJob(
             jobID: "\(job.id)", title: job.title, size: size, copy: copy?.state == .waiting ? nil : copy)
     }

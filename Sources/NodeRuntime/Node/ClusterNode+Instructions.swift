@@ -13,16 +13,13 @@ extension ClusterNode {
     /// - Throws: a sentence for the user.
     func obey(_ instruction: PeerInstruction, from peer: NodeID) throws -> [UInt8] {
         switch instruction {
-        case .drain(let forced):
-            logger.notice("node \(peer) forwarded a request to remove this node")
-            try Self.wait { try await self.drain(forced: forced) }
+        case .drain(let order):
+            if order != .cancel { logger.notice("node \(peer) forwarded a request to remove this node") }
+            try Self.wait { try await self.obey(order) }
             return Array("{}".utf8)
         case .made(let job): return madeLog.tasks(of: job).encoded
         case .render(let job, let plan, let task):
             return Array(try JSONEncoder().encode(recomputations.status(job, plan, task, from: peer)))
-        case .submit(let job, let request):
-            try take(job, request, from: peer)
-            return Array("{}".utf8)
         }
     }
 

@@ -4,7 +4,6 @@ import Engine
 import Foundation
 public import Mosaic
 import Scenes
-import Sodium
 import Synchronization
 
 // What users ask of a node; any node answers for every job.
@@ -24,9 +23,6 @@ extension ClusterNode: JobDesk {
             try request.validateNew()
             if scenes == .shared { try await checkShared(request) }
             let job = id ?? .new()
-            guard request.sheets == nil || job.mayHaveSheets else {
-                throw RequestError("the id of a job with `sheets` ends with 0000; submit it without an id")
-            }
             let client = Asker.client ?? (scenes == .shared ? "the data share" : nil)
             return (job, try await handIn(request, as: job, client))
         } catch { throw DeskRefusal(error) }
@@ -43,7 +39,7 @@ extension ClusterNode: JobDesk {
 
     /// - Returns: on how many disks the job's record is.
     /// - Throws: `JobRefusal`, also when the disk is full: another node may have room.
-    func handIn(_ request: MosaicRequest, as job: JobID, _ client: String?) async throws -> Int {
+    private func handIn(_ request: MosaicRequest, as job: JobID, _ client: String?) async throws -> Int {
         let time = JobHistories.now
         let content = try request.jobContent()
         // A known job has its content, and another request under its id gets no job.
@@ -60,12 +56,14 @@ extension ClusterNode: JobDesk {
     }
 
     /// Every job that the cluster knows, by id.
-    public func jobs() async -> [JobView] {
+    public func jobs() async -> [JobView] { await jobs(includingSheets: false) }
+
+    /// For people, sheets belong to the job of the whole mosaic.
+    func jobs(includingSheets: Bool) async -> [JobView] {
         await look { node in
             guard let jobs = node.jobs else { return [] }
-            // Sheets belong to the job of the whole mosaic.
             return jobs.book.all.filter { header in
-                !header.isDeleted && header.id.whole.flatMap { jobs.book[$0] } == nil
+                !header.isDeleted && (includingSheets || jobs.book.whole(of: header) == nil)
             }.map { JobView($0.seen(in: jobs.view)) }
         }
     }
@@ -114,11 +112,6 @@ extension ClusterNode: JobDesk {
             let wish: JobHistory.Request.Wish = kind == .cancel ? .cancel : .resume
             let asked = kind == .cancel ? run.number : run.number + 1
             answers.histories.asked(wish, job.id, run: asked, by: Asker.client, at: time)
-            if kind == .cancel {
-                for sheet in await sheetJobs(of: job.id) where sheet.state == .running {
-                    _ = await request(.cancel, sheet)
-                }
-            }
         }
         return answer
     }

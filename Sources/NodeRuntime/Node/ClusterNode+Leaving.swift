@@ -1,114 +1,113 @@
 public import Cluster
-import Engine
 import Foundation
 import Logging
 import Synchronization
 import Wire
 
-// How a node leaves for good: it takes nothing new, its roles go to others as if its disk were full, its
-// tasks end, and then it says `left` (Members.md, Leaving; Jobs.md, No room).
+// What operators say about leaving, and what they are told. When a node goes, the protocol decides
+// (Members.md, Leaving).
 
 extension ClusterNode {
+    /// What came of an operator's wish that a node leave.
+    public enum Removal: String, Sendable {
+        /// It hands everything on, and leaves then.
+        case draining
+        /// It was dead, and is no member any more.
+        case removed
+    }
+
     /// Returns when this node's process is to end.
     public func departure() async -> Departure { await waiters.departure() }
 
-    /// Has a node leave the cluster, this one or another.
+    /// Has a node leave the cluster: this one, another, or a dead one.
     ///
     /// - Parameter forced: also when finished mosaics are on that node alone, or nobody is there to take its
     ///   jobs.
     /// - Throws: `RuntimeError` or `BulkFailure`: it cannot be reached, or should not leave, and why.
-    public func drain(_ node: NodeID, forced: Bool) async throws {
-        if node == id { return try await drain(forced: forced) }
+    @discardableResult
+    public func drain(_ node: NodeID, forced: Bool) async throws -> Removal {
+        if await look({ $0.membership.isRemovable(node) }) {
+            post(.remove(node))
+            await look { _ in }
+            return .removed
+        }
+        try await order(.begin(forced: forced), to: node)
+        return .draining
+    }
+
+    /// Has a node that is being drained stay. Nothing happens to another one.
+    ///
+    /// - Throws: `RuntimeError` or `BulkFailure`: it cannot be reached, or has left.
+    public func cancelDrain(of node: NodeID) async throws { try await order(.cancel, to: node) }
+
+    private func order(_ order: DrainOrder, to node: NodeID) async throws {
+        if node == id { return try await obey(order) }
         guard let member = await members().first(where: { $0.id == node }) else {
             throw RuntimeError("no node is called \(node); list the nodes with arbutus members")
         }
         guard member.standing.isPresent else {
             throw RuntimeError("node \(node) is \(member.standing), so there is nothing to drain")
         }
+        guard order != .cancel || member.record.claim.engine?.isLegacy == false else {
+            throw RuntimeError("node \(node) is too old to call a drain off; restart it instead")
+        }
         do {
-            _ = try await instruct(node, .drain(forced: forced))
+            _ = try await instruct(node, .drain(order))
         } catch BulkFailure.refused(_, let reason) {
             throw RuntimeError(reason)
         }
     }
 
-    /// Begins to leave; `departure` tells when all is handed on.
-    func drain(forced: Bool) async throws {
-        let obstacles = await look { node in Self.obstacles(to: node) }
-        guard forced || obstacles.isEmpty else {
-            throw RuntimeError(obstacles.joined(separator: "; ") + " (or force the removal)")
+    /// Hands an order to this node's protocol.
+    func obey(_ order: DrainOrder) async throws {
+        post(.drain(order))
+        // A look comes after the inputs before it.
+        let (isDraining, duties) = await look { ($0.isDraining, $0.jobs?.duties(now: MonotonicClock().now)) }
+        if order == .cancel, isDraining {
+            throw RuntimeError("node \(id) has handed everything on and is leaving; start it again")
         }
-        guard
-            isLeaving.withLock({ flag in
-                defer { flag = true }
-                return !flag
-            })
-        else { return }
-        logger.notice("draining: accepting no new work, moving duties and results to other nodes")
-        let engine = await look { $0.membership.record?.claim.engine }
-        if var engine {
-            engine.hasRoom = false
-            post(.engineChanged(engine))
-        }
-        Task { await handOn() }
-    }
-
-    /// Waits until the others have all they need of this node, at most ten minutes.
-    private func handOn() async {
-        let end = ContinuousClock.now + .seconds(600)
-        // One heartbeat at least, so that all have heard that nothing more is to come here.
-        var calm = 0
-        while calm < 5, ContinuousClock.now < end {
-            let duties = await look { node in Self.duties(of: node) } + (shell.pool.count > 0 ? 1 : 0)
-            calm = duties == 0 ? calm + 1 : 0
-            do { try await Task.sleep(for: .milliseconds(400)) } catch { break }
-        }
-        if calm < 5 {
-            logger.warning(
-                "draining took over ten minutes; leaving now, and other nodes will recompute what is missing")
-        } else {
-            logger.notice("drained; leaving the cluster")
-        }
-        waiters.depart(.drained)
-    }
-
-    /// Live jobs in which this node still has a role, and mosaics that others still have to copy from it.
-    private static func duties(of node: Node) -> Int {
-        guard let jobs = node.jobs else { return 0 }
-        let others = jobs.view.others.contains { $0.hasRoom }
-        guard others else { return 0 }
-        let roles = jobs.book.all.filter { header in
-            header.isLive && (header.term.node == jobs.me || header.reign.keepers.contains(jobs.me))
-        }
-        return roles.count + alone(jobs).count
-            + jobs.coordinators.values.count { !$0.isOver && $0.header.term.node == jobs.me }
-    }
-
-    /// Ended jobs whose outputs are on this node alone.
-    private static func alone(_ jobs: NodeJobs) -> [JobHeader] {
-        jobs.book.all.filter { header in
-            !header.isLive && header.outputHolders.contains(jobs.me)
-                && !header.outputHolders.contains { $0 != jobs.me && jobs.view.isAlive($0) }
+        if order != .cancel, !isDraining {
+            let reason = duties?.obstacle(on: id) ?? "node \(id) is stopping"
+            throw RuntimeError("\(reason) (or force the removal)")
         }
     }
 
-    /// What would be lost if this node left now, as sentences.
-    private static func obstacles(to node: Node) -> [String] {
-        guard let jobs = node.jobs else { return [] }
+    /// The protocol signs what this node is now.
+    func noteDrain(_ isDraining: Bool) {
+        guard isLeaving.withLock({ exchange(&$0, with: isDraining) }) != isDraining else { return }
+        logger.notice(
+            isDraining
+                ? "draining: accepting no new work, moving duties and results to other nodes"
+                : "the drain was called off; taking work again")
+    }
+}
+
+extension Duties {
+    /// What no other node could take, and what to do; nil when there is nothing of the kind.
+    func obstacle(on node: NodeID) -> String? {
         var found: [String] = []
-        let alone = alone(jobs)
-        let isAnyoneThere = jobs.view.others.contains { $0.hasRoom }
-        if let first = alone.first, !isAnyoneThere {
+        if let first = heldAlone.first, !hasHeir {
+            let jobs = "the outputs of \(heldAlone.count) jobs, such as \(first),"
             found.append(
-                "the outputs of \(alone.count) jobs, such as \(first.id), are only on node "
-                    + "\(jobs.me); fetch them, or start a node that has a copy")
+                hasSuccessor
+                    ? "\(jobs) would be left to nodes that are too old to keep their plans; update one first"
+                    : "\(jobs) are only on node \(node), or on nodes that leave, too; start another node, or "
+                        + "call a drain off")
         }
-        let live = jobs.book.all.filter { $0.isLive && $0.term.node == jobs.me }
-        if !live.isEmpty, !isAnyoneThere {
+        if coordinated > 0, !hasSuccessor {
             found.append(
-                "no other node can take the \(live.count) running jobs of node \(jobs.me); "
+                "no other node can take the \(coordinated) running jobs of node \(node); "
                     + "start one or wait for the jobs to end")
         }
-        return found
+        return found.isEmpty ? nil : found.joined(separator: "; ")
+    }
+
+    /// What a node that is being drained waits for.
+    func sentence(on node: NodeID) -> String {
+        if let obstacle = obstacle(on: node) { return "waiting: \(obstacle)" }
+        let counts = [
+            (held.count, "finished job"), (coordinated + kept, "running job"), (tasks, "task"),
+        ].filter { $0.0 > 0 }.map { "\($0.0) \($0.1)\($0.0 == 1 ? "" : "s")" }
+        return counts.isEmpty ? "everything is handed on" : "handing on " + counts.joined(separator: ", ")
     }
 }

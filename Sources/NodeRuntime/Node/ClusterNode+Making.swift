@@ -69,13 +69,19 @@ extension ClusterNode.Setup {
         return (scenes, services)
     }
 
+    /// What the node offers to jobs when it starts.
+    func engine(_ fingerprint: String, _ roots: SceneRoots) -> EngineState {
+        var engine = EngineState(
+            fingerprint: Digest(of: Array(fingerprint.utf8)), slots: limits.threads,
+            memory: MemoryNeed.forWorkers(within: limits))
+        if roots.roots.count <= EngineState.maxSceneRoots {
+            engine.sceneRoots = roots.roots.map(SceneAbsentees.hash)
+        }
+        return engine
+    }
+
     /// Watches the node's disks, and tells the protocol of their room.
-    ///
-    /// - Parameter isLeaving: whether an operator drains the node.
-    func room(
-        _ store: BlobStore, _ engine: EngineState, _ loop: NodeLoop,
-        isLeaving: @escaping @Sendable () -> Bool
-    ) -> RoomWatch {
+    func room(_ store: BlobStore, _ engine: EngineState, _ loop: NodeLoop) -> RoomWatch {
         RoomWatch(
             store: store, logger: logger,
             isEnough: { [data, outputs] in
@@ -83,8 +89,7 @@ extension ClusterNode.Setup {
             },
             tell: { hasRoom in
                 var engine = engine
-                // A node that leaves takes no work, whatever room it has.
-                engine.hasRoom = hasRoom && !isLeaving()
+                engine.hasRoom = hasRoom
                 loop.post(.job(.engineChanged(engine)))
             })
     }
@@ -124,6 +129,7 @@ extension ClusterNode.Setup {
                 uptime: (MonotonicClock().now - begin).seconds.rounded(),
                 web: web.address, pages: web.advertised, share: doors.share.withLock { $0 },
                 shareState: doors.shareState.withLock { $0 }, room: work.room,
+                drain: work.duties?.sentence(on: own),
                 steals: live.steals.sorted { $0.key < $1.key }.flatMap { victim, thieves in
                     thieves.sorted { $0.key < $1.key }.map {
                         NodeFacts.Steals(victim: "\(victim)", thief: "\($0.key)", count: $0.value)
@@ -229,7 +235,7 @@ extension NodeLoop {
     }
 
     /// Members that are away and may come back; nil when the node does not tell in time.
-    func missingMembers() -> [NodeID]? { lookNow { $0.membership.missing } }
+    func missingMembers() -> SceneAbsentees? { lookNow { SceneAbsentees($0) } }
 
     /// Looks at the node between two of its steps; blocks for a while. Nil when it does not
     /// answer.
@@ -252,15 +258,18 @@ private struct WorkNow: Sendable {
     var coordinates = 0
     /// With the titles of its jobs; what was deleted since the disks were surveyed is not named.
     var room: NodeRoom?
+    /// What it has to hand on; nil unless it is being drained.
+    var duties: Duties?
 
     init(_ node: Node, _ room: NodeRoom?) {
         self.room = room
         guard let jobs = node.jobs else { return }
+        if node.isDraining { duties = jobs.duties(now: MonotonicClock().now) }
         var sizes: [JobID: Int] = [:]
         for job in room?.largest ?? [] {
             guard let id = JobID(job.job), jobs.book[id]?.isDeleted != true else { continue }
             // Sheets count for their mosaic.
-            sizes[id.whole.flatMap { jobs.book[$0]?.id } ?? id, default: 0] += job.bytes
+            sizes[jobs.book[id].flatMap(jobs.book.whole)?.id ?? id, default: 0] += job.bytes
         }
         let largest = sizes.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(5)
         self.room?.largest = largest.map { id, bytes in

@@ -17,16 +17,21 @@ extension ClusterNode {
     public func tile(
         _ tile: MapTileName, index: Int, _ colours: MapColours? = nil, of job: JobView
     ) async throws -> [UInt8]? {
+        guard let sheets = try await sheets(under: tile, of: job) else {
+            return try await ownTile(tile, index: index, colours, of: job)
+        }
+        return try await self.tile(tile, index: index, colours, of: sheets, in: job)
+    }
+
+    /// The same of the job's own pixels, which are an overview where it has sheets.
+    func ownTile(
+        _ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobView
+    ) async throws -> [UInt8]? {
         let outputs = job.outputs
         let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
         if let name, let found = answers.pictures.cache[name] { return found }
         let nodes = [id] + (outputs == nil ? [job.coordinator] : job.holders)
-        let bytes =
-            if let fine = try await fineTile(tile, index: index, colours, of: job) {
-                fine
-            } else {
-                try await ask(.tile(job.id, index: index, tile, colours), of: nodes)
-            }
+        let bytes = try await ask(.tile(job.id, index: index, tile, colours), of: nodes)
         if let name, let bytes { answers.pictures.cache[name] = bytes }
         return bytes
     }
@@ -79,9 +84,9 @@ extension ClusterNode {
         guard let digest = job.header.reign.plan,
             let point = try await point(longitude: longitude, latitude: latitude, of: job)
         else { return nil }
-        let nodes = [job.coordinator] + job.keepers + job.holders
+        let nodes = job.planHolders.filter { $0 != id }
         return try await blocking { [self] in
-            let known = try shell.contents.plan(digest, of: job.id, from: nodes.filter { $0 != id })
+            let known = try shell.contents.planToShow(digest, of: job.id, from: nodes)
             var (scenes, doubt): ([PixelSeries.SceneValue], String?) = ([], point.doubt)
             if known.engine.plan.periods == nil {
                 do {

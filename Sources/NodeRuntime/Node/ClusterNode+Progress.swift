@@ -44,11 +44,11 @@ extension ClusterNode {
     /// - Throws: a sentence when no node that has the plan can be reached.
     public func grid(of job: JobView) async throws -> JobGrid? {
         guard let digest = job.header.reign.plan else { return nil }
-        let nodes = [job.coordinator] + job.keepers + job.holders
+        let nodes = job.planHolders
         return try await blocking { [self] in
             if let known = grids.withLock({ $0[digest] }) { return known }
             let others = nodes.filter { $0 != id }
-            let known = try shell.contents.plan(digest, of: job.id, from: others)
+            let known = try shell.contents.planToShow(digest, of: job.id, from: others)
             var grid = try JobGrid(known.engine.plan)
             grid.sheets = SheetPlaces(known.content)
             grids.withLock { grids in
@@ -64,9 +64,9 @@ extension ClusterNode {
     /// - Throws: a sentence when no node that has the plan can be reached.
     public func fields(of job: JobView) async throws -> Data? {
         guard let digest = job.header.reign.plan else { return nil }
-        let others = ([job.coordinator] + job.keepers + job.holders).filter { $0 != id }
+        let others = job.planHolders.filter { $0 != id }
         return try await blocking { [self] in
-            let plan = try shell.contents.plan(digest, of: job.id, from: others).engine.plan
+            let plan = try shell.contents.planToShow(digest, of: job.id, from: others).engine.plan
             return plan.fields == nil ? nil : try FieldFeatures.geoJSON(of: plan)
         }
     }

@@ -1,14 +1,15 @@
 import Cluster
+import Engine
 import Foundation
 import Mosaic
 import Raster
-import Threads
 import Wire
 
 // Mosaics that are cut into sheets: for people they are one job (Jobs.md, Sheets).
 
 /// A sheet of a mosaic, and the job that makes it.
 public struct SheetView: Sendable {
+    /// Cancelled, where a node of release 0.3.0 has deleted the sheet.
     public let job: JobView
     /// Its place among the others, counted from the upper left.
     public let column: Int
@@ -17,35 +18,64 @@ public struct SheetView: Sendable {
 
 extension ClusterNode {
     /// The jobs that make the sheets of a job's mosaic, row by row; none for other jobs.
+    ///
+    /// - Throws: `RuntimeError` when the mosaic is finished and this node does not know all of them, or
+    ///   cannot get its plan.
     public func sheets(of job: JobView) async throws -> [SheetView] {
-        let jobs = await sheetJobs(of: job.id)
-        guard !jobs.isEmpty else { return [] }
-        let members = loop.liveMembers()
-        return try await blocking { [shell] in
-            try jobs.map { job in
-                let bytes = try shell.contents.bytes(job.header.request, of: job.id, from: members)
-                guard let part = try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes)).sheet else {
-                    throw RuntimeError("job \(job.id) is not a sheet")
-                }
-                return SheetView(
-                    job: job, column: part.window.x / part.side, row: part.window.y / part.side)
+        let id = job.id
+        let known = await look { node in
+            node.jobs.map { (all: $0.book.sheets(of: id, includingDeleted: true), view: $0.view) }
+        }
+        guard let (all, view) = known else { return [] }
+        func best(_ jobs: [JobHeader]) -> JobView? {
+            (jobs.filter { !$0.isDeleted }.bestSheet(in: view) ?? jobs.first).map {
+                JobView($0.seen(in: view))
             }
+        }
+        let byNumber = Dictionary(grouping: all) { $0.sheet?.number ?? 0 }
+        guard let cut = try await cut(of: job, isLegacy: all.allSatisfy { $0.sheet?.key == nil }) else {
+            return byNumber.sorted { $0.key < $1.key }.compactMap { _, jobs in
+                best(jobs.filter { $0.sheet?.key == nil }).flatMap(SheetView.init(legacy:))
+            }
+        }
+        let sheets = cut.sheets.compactMap { sheet -> SheetView? in
+            let (key, place) = (Digest(hexadecimal: sheet.key), cut.place(of: sheet.number))
+            return best(byNumber[sheet.number, default: []].filter { $0.sheet?.key == key })
+                .map { SheetView(job: $0, column: place.column, row: place.row) }
+        }
+        guard sheets.count == cut.sheets.count || job.outputs == nil else {
+            throw RuntimeError(
+                "node \(self.id) knows only \(sheets.count) of the \(cut.sheets.count) sheets of job \(id); "
+                    + "start the nodes that have the others, or make them again with arbutus resume \(id)")
+        }
+        return sheets
+    }
+
+    /// Whether a job's own outputs are the overview of a mosaic in sheets.
+    public func hasSheets(_ job: JobView) async -> Bool {
+        guard job.header.reign.sheets == nil else { return true }
+        return await look { [id = job.id] in $0.jobs?.book.sheets(of: id).isEmpty == false }
+    }
+
+    /// How a job's plan is cut; nil for a mosaic in one piece, and for one that release 0.3.0 cut, whose
+    /// sheets are found without the plan.
+    private func cut(of job: JobView, isLegacy: Bool) async throws -> SheetCut? {
+        switch await Result.of({ try await self.grid(of: job) }) {
+        case .success(let grid): return grid?.sheets?.cut
+        case .failure(let error):
+            guard isLegacy, job.header.reign.sheets == nil else { throw error }
+            return nil
         }
     }
 
-    /// The same without their places.
-    func sheetJobs(of whole: JobID) async -> [JobView] { await sheetJobs(of: [whole])[whole] ?? [] }
-
-    /// The same of several jobs; those without sheets are left out.
+    /// All jobs with sheets of these mosaics, also those that wait to be replaced.
     func sheetJobs(of wholes: Set<JobID>) async -> [JobID: [JobView]] {
-        await look { Self.sheets(of: wholes, in: $0) }
-    }
-
-    private static func sheets(of wholes: Set<JobID>, in node: Node) -> [JobID: [JobView]] {
-        guard let jobs = node.jobs else { return [:] }
-        return jobs.book.all.reduce(into: [:]) { sheets, header in
-            guard !header.isDeleted, let whole = header.id.whole, wholes.contains(whole) else { return }
-            sheets[whole, default: []].append(JobView(header.seen(in: jobs.view)))
+        await look { node in
+            guard let jobs = node.jobs else { return [:] }
+            return wholes.reduce(into: [:]) { sheets, whole in
+                let found = jobs.book.sheets(of: whole).map { JobView($0.seen(in: jobs.view)) }
+                if !found.isEmpty { sheets[whole] = found }
+            }
         }
     }
 
@@ -53,69 +83,45 @@ extension ClusterNode {
 
     /// The sheet at a place in degrees; nil for a mosaic without sheets, and where it has none.
     func sheet(longitude: Double, latitude: Double, of job: JobView) async throws -> JobView? {
-        guard job.id.mayHaveSheets, let places = try await grid(of: job)?.sheets,
-            let sheet = try places.sheet(longitude: longitude, latitude: latitude, of: job.id)
+        guard let places = try await grid(of: job)?.sheets,
+            let cell = try places.sheet(longitude: longitude, latitude: latitude)
         else { return nil }
-        return await self.job(sheet)
+        return try await sheets(of: job).first { $0.cell == cell && $0.job.outputs != nil }?.job
     }
 
-    /// A map tile of the sheets; nil when the job's own pixels are fine enough for it.
-    func fineTile(
-        _ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobView
+    /// The sheets under a map tile; nil when the job's own pixels are fine enough for it.
+    func sheets(under tile: MapTileName, of job: JobView) async throws -> [JobView]? {
+        guard job.header.sheet == nil, let cells = try await grid(of: job)?.sheets?.sheets(under: tile) else {
+            return nil
+        }
+        let found = try await sheets(of: job).filter { cells.contains($0.cell) && $0.job.outputs != nil }
+        return found.isEmpty ? nil : found.map(\.job)
+    }
+
+    /// A map tile of some sheets of a job; nil when the pixels of one cannot be had, for a tile with a hole
+    /// would stay in browsers.
+    func tile(
+        _ tile: MapTileName, index: Int, _ colours: MapColours?, of sheets: [JobView], in job: JobView
     ) async throws -> [UInt8]? {
-        guard job.id.mayHaveSheets, let grid = try await grid(of: job), let places = grid.sheets,
-            let sheets = try places.sheets(under: tile, of: job.id)
-        else { return nil }
+        let name = try await grid(of: job)?.indices.dropFirst(index).first?.name
         var pictures: [[UInt8]] = []
-        for id in sheets {
+        for sheet in sheets {
             // A sheet lacks the periods in which it has no scene.
-            guard let sheet = await self.job(id),
-                let own = try await self.grid(of: sheet)?.indices.firstIndex(where: {
-                    $0.name == grid.indices[index].name
-                }), let picture = try await self.tile(tile, index: own, colours, of: sheet)
-            else { continue }
+            guard let own = try await grid(of: sheet)?.indices.firstIndex(where: { $0.name == name }) else {
+                continue
+            }
+            guard let picture = try await self.tile(tile, index: own, colours, of: sheet) else { return nil }
             pictures.append(picture)
         }
+        guard !pictures.isEmpty else { return try await ownTile(tile, index: index, colours, of: job) }
         guard pictures.count > 1 else { return pictures.first }
         return try await blocking { [pictures] in try PictureStack.png(pictures) }
     }
 
-    // MARK: Making them
-
-    /// What hands sheets out.
-    func sheetDesk() -> SheetJobs.Desk {
-        SheetJobs.Desk(
-            look: { [weak self] whole in
-                guard let self else { return nil }
-                return loop.lookNow(within: .seconds(5)) { [id = self.id] node in
-                    let own = node.jobs?.view.own.fingerprint
-                    let others = node.membership.table.rows.filter { row in
-                        row.standing == .alive && row.record.claim.engine?.fingerprint == own
-                            && row.record.claim.engine?.hasRoom == true
-                    }
-                    let sheets = Self.sheets(of: [whole], in: node)[whole] ?? []
-                    return SheetJobs.Sight(
-                        sheets: Dictionary(uniqueKeysWithValues: sheets.map { ($0.id, $0) }),
-                        nodes: (others.map(\.id) + [id]).sorted())
-                }
-            },
-            room: { [weak self] in self?.room(enough: $0) ?? .max },
-            submit: { [weak self] sheet, request, node in
-                guard let self else { return }
-                if node == id {
-                    try take(sheet, request, from: node)
-                } else {
-                    _ = try bulk.bytes(.instruction(.submit(sheet, request: request)), from: node, limit: 64)
-                }
-            },
-            resume: { [weak self] sheet in
-                guard let self else { return }
-                Task { await self.request(.resume, sheet) }
-            })
-    }
+    // MARK: Room
 
     /// The most bytes that are free on a node's disk; others are asked only if this one has too few. Blocks.
-    private func room(enough: Int) -> Int {
+    func mostRoom(enough: Int) -> Int {
         let own = freeBytes
         guard own < enough else { return own }
         let others = Result {
@@ -132,12 +138,15 @@ extension ClusterNode {
         guard case .success(let most) = others else { return own }
         return max(own, most)
     }
+}
 
-    /// Takes a sheet, as another node wants it. Blocks.
-    func take(_ sheet: JobID, _ request: Digest, from peer: NodeID) throws {
-        let bytes = try shell.contents.bytes(request, of: sheet, from: [peer])
-        let wanted = try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
-        guard wanted.sheet != nil else { throw RuntimeError("job \(sheet) is not a sheet") }
-        _ = try Self.wait { try await self.handIn(wanted, as: sheet, nil) }
+extension SheetView {
+    fileprivate var cell: SheetPlaces.Cell { SheetPlaces.Cell(column: column, row: row) }
+
+    /// A sheet of release 0.3.0, whose title ends with its place.
+    fileprivate init?(legacy job: JobView) {
+        let numbers = job.title.split { $0 == " " || $0 == "," }.suffix(2).compactMap { Int($0) }
+        guard numbers.count == 2 else { return nil }
+        self.init(job: job, column: numbers[0], row: numbers[1])
     }
 }

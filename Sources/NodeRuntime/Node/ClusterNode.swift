@@ -107,7 +107,7 @@ public final class ClusterNode: Sendable {
     /// Every seed was tried.
     let readiness = Mutex(false)
     let storeCount = Mutex<(usage: BlobStore.Usage, at: ContinuousClock.Instant)?>(nil)
-    /// An operator drains this node.
+    /// The protocol has said that this node is being drained.
     let isLeaving = Mutex(false)
     /// Threads that wait for what other nodes do.
     let operations = DispatchQueue(label: "arbutus operations", attributes: .concurrent)
@@ -153,10 +153,8 @@ public final class ClusterNode: Sendable {
         let finder = SceneLocator(
             own: own, roots: roots, sees: setup.sees, peers: bulk, members: loop.liveMembers,
             missing: loop.missingMembers, files: files, source: source, services: services)
-        engine = EngineState(
-            fingerprint: Digest(of: Array(premises.fingerprint.utf8)), slots: setup.limits.threads,
-            memory: MemoryNeed.forWorkers(within: setup.limits))
-        let room = setup.room(premises.store, engine, loop) { caller.node?.isDrained ?? false }
+        engine = setup.engine(premises.fingerprint, roots)
+        let room = setup.room(premises.store, engine, loop)
         let madeLog = MadeLog(journal: premises.journal.journal, room: room, logger: logger)
         beginnings = JobBeginnings(journal: premises.journal.journal, logger: logger)
         let work = JobShell.Parts(
@@ -197,7 +195,7 @@ public final class ClusterNode: Sendable {
         wires.listens(at: port)
         let own = setup.advertise ?? setup.listen.specific(port: port) ?? Address("")
         instructions.begin { [weak self] in try self?.obey($0, from: $1) }
-        shell.sheets.begin(sheetDesk())
+        shell.mostRoom.withLock { $0 = { [weak self] in self?.mostRoom(enough: $0) ?? .max } }
         loop.start(setup.node(id, startID, at: own, engine, premises.persisted))
         answers.live.start()
         answers.part?.start()
@@ -221,7 +219,7 @@ public final class ClusterNode: Sendable {
         }
         answers.copies?.start(
             StoreCopies.Sight(
-                jobs: { [weak self] in await self?.jobs().map(\.header) ?? [] },
+                jobs: { [weak self] in await self?.jobs(includingSheets: true).map(\.header) ?? [] },
                 standing: { [weak self] in await self?.copy(of: $0, from: $1) }))
         return port
     }
@@ -266,8 +264,6 @@ public final class ClusterNode: Sendable {
 
     // MARK: What the parts call
 
-    private var isDrained: Bool { isLeaving.withLock { $0 } }
-
     /// A transport's event, on its thread.
     private func heard(_ event: TransportEvent) {
         switch wires.meaning(of: event) {
@@ -308,6 +304,7 @@ public final class ClusterNode: Sendable {
         case .closeLink(let peer): transport.close(peer)
         case .sign(let claim):
             doors.web.withLock { $0.clusterAddress = claim.address.text }
+            noteDrain(claim.engine?.isDraining == true)
             loop.post(.signed(wires.sign(claim)))
             // We may have given up an address that is another node's, after the last member came.
             warnOfAddresses(loop)
@@ -382,6 +379,10 @@ public final class ClusterNode: Sendable {
         case .drop(let peer, let reason):
             logger.warning("closed the session with node \(peer): \(reason)")
             transport.close(peer)
+        case .drained(let isWhole):
+            if !isWhole { logger.warning("leaving by force; what only this node has is lost to the cluster") }
+            logger.notice("drained; leaving the cluster")
+            waiters.depart(.drained)
         case .changed(let header):
             diary.job(header)
             beginnings.heard(header)

@@ -45,11 +45,14 @@ struct NodeJournal: Sendable {
         _ known: (Digest, JobHeader) -> (plan: JobPlan, blobs: [TaskResult])?,
         hasOutputs: (Digest, JobID) -> Bool
     ) throws -> [JobEvent] {
-        try journal.jobs().compactMap { job in
-            guard let header = read("a job", { try WireHeader.decode(job.header) }) else { return nil }
+        let jobs = try journal.jobs().compactMap { job in
+            read("a job") { try WireHeader.decode(job.header) }.map { (job: job, header: $0) }
+        }
+        // A sheet stays as long as its whole, which the protocol has to know by then.
+        let ordered = jobs.filter { $0.header.sheet == nil } + jobs.filter { $0.header.sheet != nil }
+        return try ordered.map { job, header in
             // The protocol needs the header alone of a complete job, and a plan takes long to read.
-            let isComplete = if case .complete = header.state.manifest { true } else { false }
-            let found = isComplete ? nil : header.reign.plan.flatMap { known($0, header) }
+            let found = header.isComplete ? nil : header.reign.plan.flatMap { known($0, header) }
             let done = try found.map { found in
                 try journal.results(plan: found.plan.digest.bytes).compactMap { result -> TaskResult? in
                     guard result.digest.count == 32, (0..<found.plan.count).contains(result.task) else {

@@ -69,6 +69,21 @@ struct FoundOutputs {
     }
 
     private func restore(_ job: JobID, _ digest: ContentHash, finished: Double) throws {
+        guard let kept = outputs.records.header(of: job), let files = kept.files,
+            files.outputs?.hash == digest
+        else { return try restoreFromProvenance(job, digest, finished: finished) }
+        let header = JobHeader(
+            id: job, title: kept.title, request: kept.request, reign: kept.reign, state: kept.state,
+            note: kept.note, outputHolders: [own], sheet: kept.sheet)
+        try journal.setJob(
+            Journal.Job(id: job.bytes, header: WireHeader.encode(header), finished: finished),
+            contents: files.contents.compactMap { content in
+                outputs.records.content(content, of: job).map { (content.bytes, $0) }
+            })
+    }
+
+    /// Release 0.3.0 and earlier ones kept no record with the outputs: the job has no plan then, so no map.
+    private func restoreFromProvenance(_ job: JobID, _ digest: ContentHash, finished: Double) throws {
         guard let manifest = outputs.manifest(digest),
             let file = manifest.files.first(where: { $0.name == "provenance.json" }),
             let hash = ContentHash(hexadecimal: file.digest),
@@ -82,13 +97,19 @@ struct FoundOutputs {
         var reign = Reign(term: term)
         reign.phase = .ended
         let outputs = Digest(digest)
+        var title = provenance.request.jobTitle
+        if let part = provenance.request.sheet, part.side > 0 {
+            let own = SheetPlace.title(
+                column: part.window.x / part.side, row: part.window.y / part.side, in: title)
+            if SheetOrigin(legacy: job, title: own) != nil { title = own }
+        }
         let header = JobHeader(
-            id: job, title: provenance.request.jobTitle, request: Digest(of: request), reign: reign,
+            id: job, title: title, request: Digest(of: request), reign: reign,
             state: RunState(
                 run: .first,
                 manifest: done == provenance.tasks.count
                     ? .complete(outputs: outputs) : .partial(done: done, outputs: outputs),
-                author: term), outputHolders: [own])
+                author: term), outputHolders: [own], sheet: SheetOrigin(legacy: job, title: title))
         try journal.setJob(
             Journal.Job(id: job.bytes, header: WireHeader.encode(header), finished: finished),
             contents: [(header.request.bytes, request)])

@@ -50,6 +50,7 @@ extension OutputStore {
     /// - Throws: the system's error, as a sentence.
     func remove(_ jobs: Set<JobID>) throws {
         try alone {
+            for job in jobs { try records.remove(job) }
             let all = owned()
             let left = all.filter { jobs.contains($0.key) }
             guard !left.isEmpty else { return }

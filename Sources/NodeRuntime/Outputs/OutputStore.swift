@@ -69,6 +69,9 @@ struct OutputStore {
         throw RuntimeError("the folder of mosaics \(folder) is gone; mount its disk or share")
     }
 
+    /// What else the jobs of these outputs need.
+    var records: RecordStore { RecordStore(folder: folder) }
+
     /// Where an output file lies, or would lie.
     func path(of digest: ContentHash) -> String { "\(folder)/files/\(digest)" }
 

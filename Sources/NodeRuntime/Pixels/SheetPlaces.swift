@@ -1,4 +1,3 @@
-import Cluster
 import Engine
 import Foundation
 import Mosaic
@@ -7,13 +6,21 @@ import Wire
 
 /// Where the sheets of a mosaic lie, seen from its overview.
 struct SheetPlaces: Sendable {
+    /// A sheet's place among the others, counted from the upper left.
+    struct Cell: Hashable {
+        let column: Int
+        let row: Int
+    }
+
+    /// Which sheets there are; nil for a sheet itself, and for a mosaic that release 0.3.0 cut.
+    private(set) var cut: SheetCut?
     /// Of the overview.
     private let grid: Grid
     /// Pixels of the mosaic that make a side of one of the overview.
     let scale: Int
     /// The whole mosaic in its pixels, and a sheet's side.
     private let window: PixelWindow
-    private let side: Int
+    let side: Int
 
     init(grid: Grid, scale: Int, window: PixelWindow, side: Int) {
         (self.grid, self.scale, self.window, self.side) = (grid, scale, window, side)
@@ -23,28 +30,30 @@ struct SheetPlaces: Sendable {
     init?(_ content: JobContent) {
         guard let part = content.request.sheet else { return nil }
         self.init(grid: content.plan.grid, scale: part.scale, window: part.window, side: part.side)
+        cut = content.cut
     }
 
-    /// The outer edges of the mosaic, which those of the overview may exceed.
-    var bounds: Bounds {
+    /// The grid of the mosaic, whose edges those of the overview may exceed.
+    var whole: Grid {
         var whole = grid
         (whole.pixelWidth, whole.pixelHeight) = (
             grid.pixelWidth / Double(scale), grid.pixelHeight / Double(scale)
         )
-        return whole.bounds(of: PixelWindow(x: 0, y: 0, width: window.width, height: window.height))
+        (whole.columns, whole.rows) = (window.width, window.height)
+        return whole
     }
 
     /// The sheet at a place in degrees; nil outside, and where the overview has all pixels.
     ///
     /// - Throws: `RasterError` when PROJ knows no way there.
-    func sheet(longitude: Double, latitude: Double, of whole: JobID) throws -> JobID? {
-        scale == 1 ? nil : try sheets(at: [(longitude, latitude)], of: whole).first
+    func sheet(longitude: Double, latitude: Double) throws -> Cell? {
+        scale == 1 ? nil : try sheets(at: [(longitude, latitude)]).first
     }
 
     /// The sheets under a map tile; nil when the overview is fine enough for it.
     ///
     /// - Throws: `RasterError` when PROJ knows no way there.
-    func sheets(under tile: MapTileName, of whole: JobID) throws -> [JobID]? {
+    func sheets(under tile: MapTileName) throws -> Set<Cell>? {
         guard scale > 1 else { return nil }
         let count = Double(1 << tile.zoom)
         let lattice = stride(from: 0.0, through: 1, by: 0.125)
@@ -58,7 +67,7 @@ struct SheetPlaces: Sendable {
         let x = found.compactMap { $0?.x }
         // Web maps have tiles of 256 pixels.
         guard let left = x.min(), let right = x.max(), right - left < 256 else { return nil }
-        return try sheets(at: places, of: whole)
+        return try sheets(at: places)
     }
 
     /// Pixels of the overview; nil where the grid's system has no place.
@@ -71,13 +80,13 @@ struct SheetPlaces: Sendable {
         }
     }
 
-    private func sheets(at places: [(Double, Double)], of whole: JobID) throws -> [JobID] {
+    private func sheets(at places: [(Double, Double)]) throws -> Set<Cell> {
         let (wide, high) = (Double(grid.columns), Double(grid.rows))
-        let found = try pixels(at: places).compactMap { pixel -> JobID? in
+        let found = try pixels(at: places).compactMap { pixel -> Cell? in
             guard let pixel, (0..<wide).contains(pixel.x), (0..<high).contains(pixel.y) else { return nil }
             let (column, row) = (Int(pixel.x * Double(scale)) / side, Int(pixel.y * Double(scale)) / side)
-            return whole.sheet(column: column, row: row, of: window.width, side: side)
+            return Cell(column: column, row: row)
         }
-        return Set(found).sorted()
+        return Set(found)
     }
 }

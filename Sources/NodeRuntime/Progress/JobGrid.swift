@@ -25,8 +25,10 @@ public struct JobGrid: Sendable {
     var sheets: SheetPlaces?
     /// How many pixels of the finest files make a side of one of `grid`.
     public var finestScale: Int { sheets?.scale ?? 1 }
-    /// The outer edges of the mosaic, in units of the grid's system.
-    public var mosaicBounds: Bounds { sheets?.bounds ?? grid.bounds }
+    /// The grid of the finest files.
+    public var mosaicGrid: Grid { sheets?.whole ?? grid }
+    /// The side of a sheet in its pixels; nil without sheets.
+    public var sheetSide: Int? { sheets?.side }
 
     /// - Throws: `RasterError` when PROJ knows no way from the grid's system to degrees.
     init(_ plan: MosaicPlan) throws {

@@ -34,7 +34,15 @@ public struct JobView: Equatable, Sendable {
     /// Nodes that have the job's record besides the coordinator.
     public var keepers: [NodeID] { header.reign.keepers }
     /// Nodes that hold the outputs.
-    public var holders: [NodeID] { header.outputHolders }
+    public var holders: [NodeID] { outputs == nil ? [] : header.outputHolders }
+    /// Nodes that may have the plan, the likeliest first.
+    var planHolders: [NodeID] {
+        header.outputHolders + ([coordinator] + keepers).filter { !header.outputHolders.contains($0) }
+    }
+    /// The share of its sheets that have ended, while it waits for them; nil for other jobs.
+    public var sheetShare: Double? {
+        header.waitsForSheets ? header.reign.sheets.map { Double($0.ended) / Double($0.count) } : nil
+    }
     /// Names the outputs by their content; nil while there are none.
     public var outputs: Digest? { header.state.manifest.outputs }
 

@@ -42,6 +42,8 @@ public struct NodeFacts: Codable, Equatable, Sendable {
     public let shareState: ShareState?
     /// What takes the room on its disks; nil until it is counted, and from a node of an older version.
     public let room: NodeRoom?
+    /// What it waits for before it leaves, in a sentence; nil unless it is being drained.
+    public var drain: String?
     /// In the jobs that it coordinated.
     public let steals: [Steals]
 }

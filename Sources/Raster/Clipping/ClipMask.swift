@@ -10,14 +10,18 @@ final class ClipMask: Sendable {
     /// grid's longitudes do not.
     private let turns: [Double]
 
-    /// - Throws: `RasterError` when the text holds no polygon, or none near the grid.
+    /// It may keep nothing: a sheet of a mosaic can lie outside its clip.
+    ///
+    /// - Throws: `RasterError` when the text holds no polygon.
     convenience init(geoJSON: String, grid: Grid) throws {
         try self.init(Self.outlines.withLock { try $0.outline(of: geoJSON, on: grid) }, grid)
     }
 
     /// - Throws: `RasterError` when no polygon lies near the grid.
     convenience init(_ clip: Clip, grid: Grid) throws {
-        try self.init(ClipOutline(clip, in: grid.crs, near: grid.bounds), grid)
+        let outline = try ClipOutline(clip, in: grid.crs, near: grid.bounds)
+        guard !outline.extents.isEmpty else { throw ClipOutline.outside }
+        try self.init(outline, grid)
     }
 
     private init(_ outline: ClipOutline, _ grid: Grid) throws {

@@ -19,7 +19,7 @@ final class ClipOutline: Sendable {
     /// Of each polygon only what lies near `bounds` is projected: a far corner has no place in most systems,
     /// and a polygon around the world would turn inside out.
     ///
-    /// - Throws: `RasterError` when no polygon lies near.
+    /// - Throws: `RasterError` when a polygon has no place in `crs`.
     init(_ clip: Clip, in crs: CRS, near bounds: Bounds) throws {
         let transform = try CoordinateTransform(from: .wgs84, to: crs)
         let near = try Surroundings(of: bounds, in: crs)
@@ -35,9 +35,7 @@ final class ClipOutline: Sendable {
                 members.copy(of: part)
             }
         }
-        let polygons = members.map(Ring.all)
-        guard !polygons.isEmpty else { throw Self.outside }
-        self.polygons = polygons
+        polygons = members.map(Ring.all)
         extents = members.map(Bounds.init(of:))
     }
 

@@ -54,7 +54,7 @@ extension Clip {
 public final class ClippedPixels: Sendable {
     private let mask: ClipMask
 
-    /// - Throws: `RasterError` when the text of a plan's clip holds no polygon near the grid.
+    /// - Throws: `RasterError` when the text of a plan's clip holds no polygon.
     public init(keptBy text: String, on grid: Grid) throws { mask = try ClipMask(geoJSON: text, grid: grid) }
 
     /// - Throws: `RasterError` when GDAL cannot draw the polygons.

@@ -12,8 +12,7 @@ extension Checks {
     /// over for itself: its term is no concern of the others, who do not hear it.
     func sweepLeaders(_ world: World) {
         let members = counted(world)
-        for number in options.jobs.indices {
-            let id = Workload.id(number)
+        for id in jobIDs {
             guard let (machine, coordinator) = leader(of: id, among: members) else {
                 watch.leaders[id] = nil
                 watch.unheld[id] = nil
@@ -231,7 +230,8 @@ extension Checks {
         case .finished(let id, _, let result): ended(id, result.task, machine, time, isDone: true)
         case .failed(let id, _, let task, _): ended(id, task, machine, time)
         case .foundNoRoom(let id, let task): ended(id, task, machine, time)
-        case .submit, .request(.resume, _, _, _), .keepEnded, .restore, .died, .persistFailed, .planned,
+        case .submit, .request(.resume, _, _, _), .keepEnded, .drain, .contentsKept, .sheetPrepared, .restore,
+            .died, .persistFailed, .planned,
             .planWaits,
             .planFailed, .planKnown, .progressed, .pulled, .lostBlob, .assembled, .assemblyFailed,
             .outputsStored, .saturated, .linkMeasured, .engineChanged:

@@ -39,8 +39,7 @@ extension Checks {
     /// L2: two coordinators of a job find out within two comparisons of their books.
     private func checkRivals(_ world: World) {
         let running = counted(world)
-        for number in options.jobs.indices {
-            let id = Workload.id(number)
+        for id in jobIDs {
             let rivals = running.filter { $0.node.jobs?.coordinators[id]?.isOver == false }
             guard rivals.count > 1 else {
                 watch.rivals[id] = nil
@@ -82,8 +81,7 @@ extension Checks {
         for machine: Machine, _ jobs: NodeJobs, among members: [Machine], _ world: World
     ) -> String? {
         let own = jobs.view.own
-        for number in options.jobs.indices {
-            let id = Workload.id(number)
+        for id in jobIDs {
             guard let leader = watch.leaders[id], leader.running != nil, let header = jobs.book[id],
                 header.isLive, header.reign.fingerprint == own.fingerprint, own.hasRoom
             else { continue }

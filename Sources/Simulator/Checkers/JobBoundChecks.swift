@@ -8,7 +8,7 @@ extension Checks {
         guard options.checks, !options.jobs.isEmpty else { return }
         for machine in world.machines where machine.isRunning && machine.node.jobs != nil {
             if world.machines.count > 64, machine.index % 16 != sweeps % 16 { continue }
-            for number in options.jobs.indices { checkLog(of: Workload.id(number), machine, world) }
+            for id in jobIDs { checkLog(of: id, machine, world) }
             checkJobBounds(machine, world)
         }
         sweepLeaders(world)

@@ -15,8 +15,7 @@ extension Checks {
     /// What a job still waits for: one end, the same in every view, and one coordinator at most.
     func unfinishedJob(_ world: World) -> (invariant: String, what: String)? {
         let running = counted(world)
-        for number in options.jobs.indices {
-            let id = Workload.id(number)
+        for id in jobIDs {
             var states: [RunState] = []
             var isShown = false
             var coordinators: [NodeID] = []
@@ -51,6 +50,6 @@ extension Checks {
                 return ("L2", "job \(id) ended in different ways in different views")
             }
         }
-        return nil
+        return unsettledFiles(world)
     }
 }

@@ -106,6 +106,14 @@ struct JobObserver {
     var cancels: Set<Cancel> = []
     /// Jobs that a user deleted.
     var deletions: Set<JobID> = []
+    /// The jobs that make sheets, in the order in which they appeared.
+    var sheets: [JobID] = []
+    /// The keys of the sheets that were complete at some time.
+    var completeSheets: Set<Digest> = []
+    /// Nodes that have handed everything on.
+    var drained: Set<NodeID> = []
+    /// When a disk that nobody had drained was last lost.
+    var diskLost: Int64?
     /// When a process last started or ended, or a fault struck.
     var disturbed: Int64 = 0
 

@@ -14,8 +14,7 @@ extension Checks {
             return
         }
         let running = counted(world)
-        for number in options.jobs.indices {
-            let id = Workload.id(number)
+        for id in jobIDs {
             let headers = running.compactMap { $0.node.jobs?.book[id] }
             guard let header = headers.max(by: { $0.state < $1.state }), !header.isLive,
                 let outputs = header.state.manifest.outputs
@@ -23,8 +22,10 @@ extension Checks {
                 watch.single[id] = nil
                 continue
             }
-            let holders = running.filter { $0.work.outputs.contains(outputs) }
-            let hasHelper = running.contains { !$0.work.outputs.contains(outputs) && !$0.disk.isFull }
+            let holders = running.filter { $0.work.hasOutputs(outputs) }
+            let hasHelper = running.contains {
+                !$0.work.hasOutputs(outputs) && !$0.disk.isFull && !$0.node.isDraining
+            }
             guard holders.count == 1, hasHelper else {
                 watch.single[id] = nil
                 continue

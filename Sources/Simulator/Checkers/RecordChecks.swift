@@ -14,8 +14,9 @@ extension Checks {
         case .acknowledged(let id, _, let copies): checkAcknowledged(id, copies, machine, world)
         case .pull(let id, _, _, _): checkBounds(of: id, machine, world)
         case .assemble(let id, _, _, let missing, _): checkHoles(missing, of: id, machine, world)
+        case .drained(let isWhole): if isWhole { checkLeaving(machine, world) }
         case .send, .exchange, .rumour, .persist, .persistResults, .plan, .fetchPlan, .discard, .copyOutputs,
-            .pin,
+            .keepContents, .prepareSheet, .pin,
             .refused, .answered, .changed, .forget, .erase, .conflict, .drop:
             break
         }
@@ -50,7 +51,11 @@ extension Checks {
             completedAt[header.id] = world.time
         }
         guard options.checks else { return }
-        if header.isDeleted {
+        if let sheet = header.sheet {
+            // The protocol cancels and deletes sheets itself; L9 tells when it takes one too many.
+            if !watch.sheets.contains(header.id) { watch.sheets.append(header.id) }
+            if header.isComplete, let key = sheet.key { watch.completeSheets.insert(key) }
+        } else if header.isDeleted {
             if !watch.deletions.contains(header.id) {
                 fail("S7", "\(who()): it is deleted, which no user asked", world.time)
             }
@@ -157,8 +162,7 @@ extension Checks {
     /// are two nodes, nothing else is wrong and the loss is at most 5 %. When all of its last two or more
     /// disks went down before that, its record is gone until one of them comes back.
     func checkRecords(_ world: World) {
-        for number in options.jobs.indices {
-            let id = Workload.id(number)
+        for id in jobIDs {
             guard let leader = watch.leaders[id], (acknowledged[id] ?? 0) >= 2,
                 isConnected(world, loss: 0.05), world.time - watch.disturbed > 1_000_000_000
             else {

@@ -67,6 +67,14 @@ public enum Fault: Equatable, Sendable {
     case submitAgain(job: Int, Int)
     /// A user deletes the job at this machine, whether it runs or not.
     case delete(job: Int, Int)
+    /// An operator drains the node; when it has left, an empty machine may take its place.
+    case drain(Int, isReplaced: Bool)
+    /// The operator calls that off.
+    case undrain(Int)
+    /// The machine is gone with its disk, and an empty one takes its address.
+    case replace(Int)
+    /// An operator removes the node of this machine at that of `by`, if it is dead there.
+    case remove(Int, by: Int)
 }
 
 /// A fault and its moment, counted from the start of the run.

@@ -105,6 +105,31 @@ extension Draw {
         }
     }
 
+    /// Some or all nodes at one moment or nearly, while a job works or after it.
+    mutating func drains() {
+        let at = chance.chance(0.5) ? moment(of: job()) : moment()
+        let spread = [Span.zero, .milliseconds(50), .seconds(5)][chance.below(3)]
+        for index in (0..<nodes).shuffled(using: &chance).prefix(1 + chance.below(min(nodes, 8))) {
+            let begin = at + chance.span(from: .zero, to: spread + .milliseconds(1))
+            // Seeds come back, or those that start later would find nobody.
+            add(begin, .drain(index, isReplaced: index < 3 || chance.chance(0.5)))
+            if chance.chance(0.25) { add(begin + chance.span(from: .zero, to: .seconds(4)), .undrain(index)) }
+        }
+        guard chance.chance(0.3) else { return }
+        let (dead, death) = (machine(), moment())
+        add(death, .crash(dead))
+        add(death + .seconds(15), .remove(dead, by: machine()))
+    }
+
+    /// One machine after the other, as many as fit into the run.
+    mutating func replacements() {
+        var at = moment(of: job())
+        for index in (0..<nodes).shuffled(using: &chance) where nodes > 1 && at < span {
+            add(at, chance.chance(0.5) ? .replace(index) : .drain(index, isReplaced: true))
+            at = at + chance.span(from: .seconds(12), to: .seconds(25))
+        }
+    }
+
     mutating func requests() {
         for _ in 0..<1 + chance.below(5) {
             let job = job()

@@ -45,6 +45,15 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case firstMinutes
     /// Users who delete jobs, while nodes are away and after.
     case deletions
+    /// Operators who drain nodes, several at once, call that off, and remove dead members.
+    case drains
+    /// Every machine in turn gives way to an empty one, drained or dead.
+    case replacements
+    /// The jobs are cut into sheets.
+    case sheets
+
+    /// What is deleted is looked at no longer, and the others change the whole run: these happen less often.
+    private static let rare: [ScheduleKind] = [.deletions, .drains, .replacements, .sheets]
 
     /// Faults of this kind for `nodes` machines within `span`.
     func faults(nodes: Int, span: Span, jobs: [Workload], seed: UInt64) -> [ScheduledFault] {
@@ -78,6 +87,9 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         case .requests: draw.requests()
         case .firstMinutes: break  // the moments of the starts: `Simulation.strike`
         case .deletions: draw.deletions()
+        case .drains: draw.drains()
+        case .replacements: draw.replacements()
+        case .sheets: break  // `RunOptions.cut`
         }
         return draw.faults
     }
@@ -85,11 +97,10 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     /// The kinds that a seed mixes: each with one chance in three, at least one.
     static func mixed(seed: UInt64) -> [ScheduleKind] {
         var chance = SeededGenerator(seed: seed ^ 0x6B69_6E64_73)
-        let others = allCases.filter { $0 != .deletions }
+        let others = allCases.filter { !rare.contains($0) }
         let drawn = others.filter { _ in chance.chance(0.34) }
         let kinds = drawn.isEmpty ? [others[chance.below(others.count)]] : drawn
-        // What is deleted is looked at no longer, so it happens less often.
-        return kinds + (chance.chance(0.15) ? [.deletions] : [])
+        return kinds + rare.filter { _ in chance.chance(0.15) }
     }
 }
 

@@ -79,6 +79,10 @@ extension Fault {
             ["ambush", "\(job)", "\(index)", "\(kind.rawValue)", after.text]
         case .submitAgain(let job, let index): ["submitAgain", "\(job)", "\(index)"]
         case .delete(let job, let index): ["delete", "\(job)", "\(index)"]
+        case .drain(let index, let isReplaced): ["drain", "\(index)", isReplaced ? "1" : "0"]
+        case .undrain(let index): ["undrain", "\(index)"]
+        case .replace(let index): ["replace", "\(index)"]
+        case .remove(let index, let by): ["remove", "\(index)", "\(by)"]
         default: preconditionFailure("\(self) has no words")
         }
     }
@@ -129,6 +133,10 @@ private struct Reading {
         case "clock": return span(1).map { .clock(index, $0) }
         case "slow": return real(1).map { .slow(index, $0) }
         case "engine": return number(1).map { .engine(index, $0) }
+        case "drain": return .drain(index, isReplaced: flag(1))
+        case "undrain": return .undrain(index)
+        case "replace": return .replace(index)
+        case "remove": return number(1).flatMap { $0 < 0 ? nil : .remove(index, by: $0) }
         case "release": return number(1).map { .release(index, $0) }
         default: return nil
         }
@@ -233,9 +241,9 @@ extension Fault {
             .hostile(let index, _), .hostileJobs(let index, _), .flood(let index, _), .suspend(let index, _),
             .clock(let index, _), .slow(let index, _), .engine(let index, _), .release(let index, _),
             .ask(_, let index, _), .ambush(_, let index, _, _), .submitAgain(_, let index),
-            .delete(_, let index):
+            .delete(_, let index), .drain(let index, _), .undrain(let index), .replace(let index):
             index
-        case .deny(let index, let by, _): max(index, by)
+        case .deny(let index, let by, _), .remove(let index, let by): max(index, by)
         case .network, .partition, .spoil, .trouble, .endBearer, .endHolders: -1
         }
     }

@@ -17,7 +17,7 @@ public enum MessageKind: String, CaseIterable, Sendable {
     // About one job.
     case keep, kept, notKept, beat, header, handOver, probe, coordinating, results, knows, wantResults
     case heartbeat, reply, ask, victim, grant, nothing, finished, failed, holdings, holdingsSeen, hold
-    case damaged, keepOutputs, outputsKept, request, answer
+    case damaged, keepOutputs, outputsKept, request, answer, takeSheet, leaving, staying
 
     init(_ message: Datagram.Message) {
         self =
@@ -93,6 +93,9 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .report(.outputsKept): .outputsKept
             case .talk(.request): .request
             case .talk(.answer): .answer
+            case .order(.takeSheet): .takeSheet
+            case .talk(.leaving): .leaving
+            case .talk(.staying): .staying
             }
     }
 }

@@ -111,7 +111,8 @@ extension Figures {
 
     /// The digest of the plan that the first engine makes of a job.
     static func plan(of job: Int) -> Digest {
-        Workload(at: .zero, machine: 0, tasks: []).plan(job, engine: Workload.engine(1)).digest
+        Workload(at: .zero, machine: 0, tasks: []).plan(of: Workload.request(job), engine: Workload.engine(1))
+            .digest
     }
 
     private static func prepared(

@@ -1,8 +1,8 @@
 public import Cluster
 
-/// How a mosaic in sheets went: each is a job of its own, and a few are at work at a time (Jobs.md, Sheets).
+/// How a mosaic in sheets went (Jobs.md, Sheets).
 public struct SheetOutcome: Sendable {
-    /// From the first submission to the last published sheet; nil: not within the time that was given.
+    /// From the submission to the complete mosaic; nil: not within the time that was given.
     public var makespan: Span?
     /// The same if all cores computed without a pause, and nothing had to be sent.
     public var ideal = Span.zero
@@ -16,41 +16,27 @@ public struct SheetOutcome: Sendable {
 }
 
 extension Simulation {
-    /// Runs until all jobs are published, or `limit` after the first submission. The first jobs come at their
-    /// time, and each further one when another has ended.
-    ///
-    /// - Parameter atOnce: jobs at work.
-    public static func runSheets(_ options: Options, atOnce: Int, limit: Span) -> SheetOutcome {
-        var options = options
-        for number in options.jobs.indices.dropFirst(atOnce) { options.jobs[number].at = .seconds(1e8) }
+    /// Runs until the first job is complete, or `limit` after its submission.
+    public static func runSheets(_ options: Options, limit: Span) -> SheetOutcome {
         let simulation = Simulation(options)
         simulation.strike()
-        return simulation.finishSheets(atOnce: atOnce, limit: limit)
+        return simulation.finishSheets(limit: limit)
     }
 
-    private func finishSheets(atOnce: Int, limit: Span) -> SheetOutcome {
+    private func finishSheets(limit: Span) -> SheetOutcome {
         var outcome = SheetOutcome()
-        let jobs = options.jobs
-        guard let first = jobs.first else { return outcome }
+        guard let job = options.jobs.first else { return outcome }
         outcome.disks = world.machines.map { _ in 0 }
-        let end = (first.at + limit).nanoseconds
-        var next = min(atOnce, jobs.count)
-        while world.checks.violation == nil, world.checks.completedAt.count < jobs.count, world.time < end {
+        let (id, end) = (Workload.id(0), (job.at + limit).nanoseconds)
+        while world.checks.violation == nil, world.checks.completedAt[id] == nil, world.time < end {
             world.run(until: min(end, world.time + 1_000_000_000))
-            while next < jobs.count, next - world.checks.completedAt.count < atOnce {
-                world.submit(next, at: world.machines[jobs[next].machine % world.machines.count])
-                next += 1
-            }
             for machine in world.machines {
                 outcome.disks[machine.index] = max(outcome.disks[machine.index], bytes(on: machine))
             }
         }
-        let last = world.checks.completedAt.values.max()
-        if world.checks.completedAt.count == jobs.count, let last {
-            outcome.makespan = Span(nanoseconds: last) - first.at
-        }
+        outcome.makespan = world.checks.completedAt[id].map { Span(nanoseconds: $0) - job.at }
         let speeds = (0..<options.nodes).map { options.speed(of: $0) }.reduce(0, +)
-        let work = jobs.flatMap(\.tasks).reduce(0) { $0 + $1.seconds }
+        let work = job.tasks.reduce(0) { $0 + $1.seconds }
         outcome.ideal = .seconds(work / (speeds * Double(min(options.cores, options.slots))))
         outcome.received = world.bulk.ports.map(\.received)
         outcome.violation = world.checks.violation
@@ -59,18 +45,13 @@ extension Simulation {
 
     /// Of mosaics, and of the results of jobs at work.
     private func bytes(on machine: Machine) -> Int {
-        options.jobs.indices.reduce(0) { sum, number in
-            let id = Workload.id(number)
-            let size = options.jobs[number].tasks.reduce(0) { $0 + $1.resultBytes }
-            guard world.checks.completedAt[id] == nil else {
-                let header = world.machines.lazy.compactMap { $0.work.headers[id] }
-                    .first { $0.state.manifest.outputs != nil }
-                let isHere = header?.state.manifest.outputs.map(machine.work.outputs.contains) ?? false
-                return sum + (isHere ? size : 0)
+        world.planOwners.reduce(0) { sum, owned in
+            guard let plan = world.plans[owned.key] else { return sum }
+            let size = plan.resultBytes(plan.all)
+            guard world.checks.completedAt[owned.value] == nil else {
+                return sum + (machine.work.outputsByJob[owned.value] == nil ? 0 : size)
             }
-            let plan = machine.work.headers[id]?.reign.plan
-            let held = plan.flatMap { machine.work.blobs[$0]?.count } ?? 0
-            return sum + size * held / max(1, options.jobs[number].tasks.count)
+            return sum + size * (machine.work.blobs[owned.key]?.count ?? 0) / max(1, plan.count)
         }
     }
 }

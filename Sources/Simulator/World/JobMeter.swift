@@ -67,6 +67,7 @@ struct JobMeter {
         }
         tasks[key, default: TaskFacts()].isDone = true
         useful += seconds
+        guard Workload.sheet(of: key.plan) == 0 else { return }
         let id = Workload.id(Workload.number(of: key.plan))
         jobs[id]?.left -= 1
         if jobs[id]?.left == 0 { jobs[id]?.computed = now }

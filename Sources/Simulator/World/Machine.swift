@@ -19,6 +19,8 @@ final class Machine {
     var keys: KeyTable
     /// When the process was told to end, it is no longer counted on.
     var isLeaving = false
+    /// When its node has been drained, an empty machine takes its place.
+    var isReplaced = false
 
     /// Local clock = offset + true time × (1 + drift).
     var clockOffset: Int64 = 0

@@ -14,7 +14,20 @@ struct WorkDisk {
     /// Blobs that do not match their digest, and the nodes that know it: they read them, or were told.
     var rotten: Set<Digest> = []
     var knownRotten: [Digest: Set<NodeID>] = [:]
-    var outputs: Set<Digest> = []
+    var outputsByJob: [JobID: Set<Digest>] = [:]
+
+    /// Jobs with equal outputs share them.
+    func hasOutputs(_ outputs: Digest) -> Bool { outputsByJob.values.contains { $0.contains(outputs) } }
+
+    /// A request or a plan.
+    func has(_ content: Digest) -> Bool { requests.contains(content) || plans.contains(content) }
+
+    func isDeleted(_ id: JobID) -> Bool { headers[id]?.isDeleted == true }
+
+    /// What comes late of a deleted job is not kept.
+    mutating func keep(_ outputs: Digest, of id: JobID) {
+        if !isDeleted(id) { outputsByJob[id, default: []].insert(outputs) }
+    }
 
     /// The header, and what it names.
     func isWhole(_ id: JobID) -> Bool { headers[id].map(holds) ?? false }

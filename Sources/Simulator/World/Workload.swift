@@ -12,6 +12,8 @@ public struct Workload: Equatable, Sendable {
     public var tasks: [VirtualTask]
     /// The machine whose disk holds the scenes; nil: every node reads them at no cost.
     public var inputsAt: Int?
+    /// Into how many sheets all tasks but the first are cut, which is the overview; 0: none.
+    public var sheets = 0
 
     /// Tasks of so many seconds on a core of speed 1, known to the planner.
     public init(at: Span, machine: Int, costs: [Double]) {
@@ -28,24 +30,41 @@ public struct Workload: Equatable, Sendable {
     /// The fingerprint of a virtual engine.
     static func engine(_ number: Int) -> Digest { Digest(0x656E_67, UInt64(number), 0, 0) }
 
-    /// The plan of job `number` under an engine: other libraries, other bytes, so other keys.
-    func plan(_ number: Int, engine: Digest, inputHolders: [NodeID] = []) -> JobPlan {
-        let planned = tasks.enumerated().map { position, task in
-            PlannedTask(
-                key: Digest(0x6B_65_79, UInt64(number), UInt64(position), engine.words.1),
-                cost: task.predicted, inputBytes: task.inputBytes, resultBytes: task.resultBytes)
+    /// The plan of a request under an engine: other libraries, other bytes, so other keys.
+    func plan(of request: Digest, engine: Digest, inputHolders: [NodeID] = []) -> JobPlan {
+        let (number, sheet) = (request.words.1, Self.sheet(of: request))
+        let planned = positions(sheet: sheet).map { position in
+            let task = tasks[position]
+            return PlannedTask(
+                key: Digest(0x6B_65_79, number, UInt64(position), engine.words.1), cost: task.predicted,
+                inputBytes: task.inputBytes, resultBytes: task.resultBytes)
+        }
+        let cut = (0..<(sheet == 0 ? sheets : 0)).map {
+            PlannedSheet(number: $0 + 1, key: Digest(engine.words.1, number, UInt64($0), 0x73_68_74))
         }
         return JobPlan(
-            digest: Digest(0x70_6C_61_6E, UInt64(number), engine.words.1, 0), fingerprint: engine,
-            tasks: planned, inputHolders: inputHolders)
+            digest: Digest(0x70_6C_61_6E, number, engine.words.1, request.words.3), fingerprint: engine,
+            tasks: planned, inputHolders: inputHolders, sheets: cut)
     }
 
-    /// The position of the workload whose plan this is.
-    static func number(of plan: Digest) -> Int { Int(plan.words.1) }
+    /// The position of the workload whose plan or request this is.
+    static func number(of content: Digest) -> Int { Int(content.words.1) }
+
+    /// The sheet whose plan or request this is; 0 for that of a user's job.
+    static func sheet(of content: Digest) -> Int { Int(content.words.3 & 0xFFFF) }
+
+    /// The positions of the tasks of a sheet, or for 0 of the job itself.
+    func positions(sheet: Int) -> Range<Int> {
+        guard sheets > 0 else { return tasks.indices }
+        guard sheet > 0 else { return 0..<1 }
+        let count = tasks.count - 1
+        return 1 + (sheet - 1) * count / sheets..<1 + sheet * count / sheets
+    }
 
     /// What every engine of a plan's fingerprint makes of a task.
     static func result(_ plan: Digest, _ task: TaskID) -> TaskResult {
-        let bits = SeededGenerator.scramble(plan.words.1 << 32 | plan.words.2 << 24 | UInt64(task.index))
+        let bits = SeededGenerator.scramble(
+            plan.words.1 << 32 | plan.words.2 << 24 | UInt64(task.index) | plan.words.3 << 48)
         return TaskResult(task: task, digest: Digest(0x62_6C_6F_62, bits, 0, 0))
     }
 
@@ -67,4 +86,9 @@ public struct Workload: Equatable, Sendable {
 
     static func id(_ number: Int) -> JobID { JobID(high: 0x6A_6F_62, low: UInt64(number)) }
     static func request(_ number: Int) -> Digest { Digest(0x72_65_71, UInt64(number), 0, 0) }
+
+    /// The request of a sheet of job `number`, which the job `id` makes.
+    static func request(_ number: Int, sheet: Int, as id: JobID) -> Digest {
+        Digest(0x72_65_71, UInt64(number), 0, id.low << 16 | UInt64(sheet))
+    }
 }

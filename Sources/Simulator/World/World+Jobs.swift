@@ -42,7 +42,7 @@ extension World {
             let done = plan.flatMap { machine.work.done[$0.digest] } ?? []
             let blobs = plan.flatMap { machine.work.blobs[$0.digest] } ?? [:]
             let held = blobs.values.sorted { $0.task < $1.task }
-            let hasOutputs = header.state.manifest.outputs.map(machine.work.outputs.contains) ?? false
+            let hasOutputs = header.state.manifest.outputs.map(machine.work.hasOutputs) ?? false
             deliver(
                 machine,
                 .job(
@@ -71,6 +71,10 @@ extension World {
         case .discard(_, let plan, let task): discard(task, plan, machine)
         case .assemble(let id, let run, let plan, let missing, _): assemble(id, run, plan, missing, machine)
         case .copyOutputs(let id, let outputs, let from): copyOutputs(outputs, id, from, machine)
+        case .keepContents(let header, let nodes): keepContents(header, from: nodes, machine)
+        case .prepareSheet(let id, let sheet, let plan, let node):
+            prepare(sheet, as: id, plan: plan, from: node, machine)
+        case .drained: drained(machine)
         case .acknowledged(let id, _, let copies):
             checks.acknowledged[id] = max(checks.acknowledged[id] ?? 0, copies)
         case .changed(let header): checks.headerChanged(header, by: machine, self)
@@ -88,9 +92,10 @@ extension World {
     private func plan(
         _ id: JobID, _ run: RunID, _ engine: Digest, _ machine: Machine, patience: Int = 1800
     ) {
-        let number = Int(id.low)
+        guard let request = machine.node.jobs?.book[id]?.request else { return }
+        let number = Workload.number(of: request)
         work(machine, after: .milliseconds(50)) { world, machine in
-            guard world.find(on: machine, { $0.requests.contains(Workload.request(number)) }) != nil else {
+            guard world.find(on: machine, { $0.requests.contains(request) }) != nil else {
                 if patience == 0 {
                     let reason = "no live node has the request; hand it in again"
                     return world.deliver(machine, .job(.planFailed(id, run, reason: reason)))
@@ -102,9 +107,9 @@ extension World {
             guard world.checks.options.jobs.indices.contains(number) else { return }
             let job = world.checks.options.jobs[number]
             let holders = job.inputsAt.map { [world.machines[$0 % world.machines.count].identity.id] } ?? []
-            let plan = job.plan(number, engine: engine, inputHolders: holders)
-            world.plans[plan.digest] = plan
-            machine.work.requests.insert(Workload.request(number))
+            let plan = job.plan(of: request, engine: engine, inputHolders: holders)
+            (world.plans[plan.digest], world.planOwners[plan.digest]) = (plan, id)
+            machine.work.requests.insert(request)
             machine.work.plans.insert(plan.digest)
             world.deliver(machine, .job(.planned(id, run, plan)))
         }
@@ -152,20 +157,8 @@ extension World {
         }
     }
 
-    /// A deleted job leaves its header alone; a full disk keeps all until the next start.
-    private func erase(_ header: JobHeader, _ machine: Machine) {
-        work(machine, after: VirtualDisk.writeSpan) { world, machine in
-            guard !machine.disk.isFull else { return }
-            machine.work.headers[header.id] = header
-            for plan in machine.work.plans where Workload.id(Workload.number(of: plan)) == header.id {
-                machine.work.plans.remove(plan)
-                (machine.work.blobs[plan], machine.work.done[plan]) = (nil, nil)
-            }
-        }
-    }
-
     /// The machine that runs a node, if bulk data can be had from it.
-    private func holder(_ id: NodeID, from machine: Machine) -> Machine? {
+    func holder(_ id: NodeID, from machine: Machine) -> Machine? {
         machines.first {
             $0.isRunning && $0.identity.id == id && network.carriesTCP(machine.index, $0.index)
                 && time >= $0.stalledUntil
@@ -239,13 +232,13 @@ extension World {
         }
         let outputs = checks.assembled(plan, missing, machine, self)
         work(machine, after: layOutTime(plan)) { world, machine in
-            machine.work.outputs.insert(outputs)
+            machine.work.keep(outputs, of: id)
             world.deliver(machine, .job(.assembled(id, run, outputs: outputs)))
         }
     }
 
     private func copyOutputs(_ outputs: Digest, _ id: JobID, _ from: NodeID, _ machine: Machine) {
-        guard let host = holder(from, from: machine), host.work.outputs.contains(outputs),
+        guard let host = holder(from, from: machine), host.work.hasOutputs(outputs),
             machine.bench.copying.insert(outputs).inserted
         else { return }
         let (index, generation) = (machine.index, machine.generation)
@@ -256,7 +249,7 @@ extension World {
             guard machine.isRunning, machine.generation == generation else { return }
             machine.bench.copying.remove(outputs)
             guard came, !machine.disk.isFull else { return }
-            machine.work.outputs.insert(outputs)
+            machine.work.keep(outputs, of: id)
             world.deliver(machine, .job(.outputsStored(id, outputs: outputs)))
         }
     }

@@ -6,7 +6,13 @@ import Cluster
 extension World {
     /// The virtual task behind a plan's.
     func virtual(_ key: Workbench.Key) -> VirtualTask {
-        checks.options.jobs[Workload.number(of: key.plan)].tasks[key.task.index]
+        checks.options.jobs[Workload.number(of: key.plan)].tasks[position(of: key)]
+    }
+
+    /// A task's place among all of its workload.
+    private func position(of key: Workbench.Key) -> Int {
+        let job = checks.options.jobs[Workload.number(of: key.plan)]
+        return job.positions(sheet: Workload.sheet(of: key.plan)).lowerBound + key.task.index
     }
 
     func start(_ task: TaskID, _ id: JobID, _ plan: Digest, isolated: Bool, _ machine: Machine) {
@@ -116,7 +122,7 @@ extension World {
 extension World {
     /// What becomes of a task that begins now; a trouble that strikes so many times is used up by one.
     func taskEnd(_ key: Workbench.Key, isolated: Bool, on machine: Machine) -> TaskEnd {
-        let name = TaskName(job: Workload.number(of: key.plan), task: key.task.index)
+        let name = TaskName(job: Workload.number(of: key.plan), task: position(of: key))
         switch troubles[name] {
         case .hangs(let times) where times > 0:
             troubles[name] = .hangs(times - 1)

@@ -35,6 +35,13 @@ extension World {
             }
             submit(job, at: machines[index])
         case .delete(let job, let index): delete(Workload.id(job), at: machines[index])
+        case .drain(let index, let isReplaced):
+            drain(machines[index], .begin(forced: false), isReplaced: isReplaced)
+        case .undrain(let index): drain(machines[index], .cancel)
+        case .replace(let index):
+            if !checks.watch.drained.contains(machines[index].identity.id) { checks.watch.diskLost = time }
+            replace(machines[index])
+        case .remove(let index, let by): remove(machines[index], at: machines[by])
         default: preconditionFailure("\(fault) is not about work")
         }
     }

@@ -33,6 +33,8 @@ final class World {
     /// Somebody makes up records: shells verify all.
     var areRecordsForged = false
     var plans: [Digest: JobPlan] = [:]
+    /// The job that each plan was made for.
+    var planOwners: [Digest: JobID] = [:]
     var bulk: BulkTraffic
     var meter = JobMeter()
     var generator: SeededGenerator
@@ -219,6 +221,7 @@ final class World {
             case .persistFailed: 9
             case .keys: 10
             case .job: 13
+            case .remove: 14
             case .shutDown: 11
             case .timer: 12
             }

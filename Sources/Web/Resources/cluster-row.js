@@ -107,16 +107,19 @@ function work(facts) {
 
 /** The button stays the same element while the row is drawn anew: a click may be under way. */
 function drainButton(member, old) {
+  const text = member.isDraining ? 'Call off' : 'Drain';
   const kept = old?.querySelector('button');
-  if (kept) return kept;
-  const consequence = 'It finishes its running tasks, moves the rest to other nodes and leaves';
-  const button = h('button', { class: 'quiet', title: consequence }, 'Drain');
+  if (kept?.textContent === text) return kept;
+  const consequence = member.isDraining
+    ? 'It takes work again and stays in'
+    : 'It finishes its running tasks, moves the rest to other nodes and leaves';
+  const button = h('button', { class: 'quiet', title: `${consequence} the cluster` }, text);
   button.addEventListener('click', async () => {
-    if (!confirm(`Drain node ${called(member.node)}? ${consequence} the cluster.`)) return;
+    const question = `Drain node ${called(member.node)}? ${consequence} the cluster.`;
+    if (!member.isDraining && !confirm(question)) return;
     button.disabled = true;
     try {
-      await send(`/members/${member.node}/drain`);
-      button.textContent = 'Draining…';
+      await send(`/members/${member.node}/drain`, undefined, member.isDraining ? 'DELETE' : 'POST');
     } catch (error) {
       button.disabled = false;
       button.title = error.message;

@@ -259,7 +259,7 @@ class NewMosaic {
     const text = JSON.stringify(inputs);
     if (memory.attempt?.text !== text) {
       const bytes = [...crypto.getRandomValues(new Uint8Array(16))];
-      // The last four digits number the sheets of a mosaic that is cut into some.
+      // Nodes of release 0.3.0 cut only jobs into sheets whose ids end with four zeros.
       const digits = bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('');
       memory.attempt = { text, id: `${digits.slice(0, 28)}0000` };
     }

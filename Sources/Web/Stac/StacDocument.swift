@@ -141,7 +141,7 @@ enum StacDocument {
                     let file = name.hasPrefix("./") ? String(name.dropFirst(2)) : name
                     asset["href"] = .text("\(origin)/artifacts/\(job.id)/\(file)")
                     asset["roles"] = roles(of: asset)
-                    if let copy { asset["alternate"] = alternate("\(copy)/\(file)") }
+                    if let copy, !file.hasSuffix(".vrt") { asset["alternate"] = alternate("\(copy)/\(file)") }
                     return .object(asset)
                 })
         }

@@ -134,7 +134,13 @@ extension WebServer {
         if let known = stac.item(key) { return StacDocument.item(known, job, origin, copy: copy) }
         do {
             guard let bytes = try await node.smallOutput("mosaic.json", of: job) else { return nil }
-            let item = try JSONDecoder().decode(JSONValue.self, from: Data(bytes))
+            var item = try JSONDecoder().decode(JSONValue.self, from: Data(bytes))
+            if await node.hasSheets(job) {
+                // Without the plan there is only the overview to offer, and that is not the data.
+                guard let grid = await gridIfAny(of: job) else { return nil }
+                let files = SheetFiles(overview: item, grid: grid.mosaicGrid)
+                if grid.finestScale > 1 { item = files.item(keepsOverview: true) }
+            }
             stac.keep(item, key)
             return StacDocument.item(item, job, origin, copy: copy)
         } catch let failure as BulkFailure {

@@ -181,12 +181,13 @@ nonisolated struct ProtoInstruction: Sendable {
     set {does = .render(newValue)}
   }
 
-  var submit: ProtoSubmission {
+  /// Call a drain off.
+  var stay: Bool {
     get {
-      if case .submit(let v)? = does {return v}
-      return ProtoSubmission()
+      if case .stay(let v)? = does {return v}
+      return false
     }
-    set {does = .submit(newValue)}
+    set {does = .stay(newValue)}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -197,26 +198,10 @@ nonisolated struct ProtoInstruction: Sendable {
     /// Which tasks of this job (16 bytes) were rendered on this node? The answer is a set of tasks.
     case made(Data)
     case render(ProtoRendering)
-    case submit(ProtoSubmission)
+    /// Call a drain off.
+    case stay(Bool)
 
   }
-
-  init() {}
-}
-
-/// Take a job, and coordinate it. The answer is empty.
-nonisolated struct ProtoSubmission: Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  /// 16 bytes.
-  var job: Data = Data()
-
-  /// The digest of its request, which the asker has.
-  var request: Data = Data()
-
-  var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 }
@@ -776,7 +761,7 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoInstruction: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Instruction"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}drain\0\u{1}made\0\u{1}render\0\u{1}submit\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}drain\0\u{1}made\0\u{1}render\0\u{2}\u{2}stay\0\u{c}\u{4}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -813,17 +798,12 @@ nonisolated extension ProtoInstruction: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.does = .render(v)
         }
       }()
-      case 4: try {
-        var v: ProtoSubmission?
-        var hadOneofValue = false
-        if let current = self.does {
-          hadOneofValue = true
-          if case .submit(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
+      case 5: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
         if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.does = .submit(v)
+          if self.does != nil {try decoder.handleConflictingOneOf()}
+          self.does = .stay(v)
         }
       }()
       default: break
@@ -849,9 +829,9 @@ nonisolated extension ProtoInstruction: SwiftProtobuf.Message, SwiftProtobuf._Me
       guard case .render(let v)? = self.does else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     }()
-    case .submit?: try {
-      guard case .submit(let v)? = self.does else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    case .stay?: try {
+      guard case .stay(let v)? = self.does else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     }()
     case nil: break
     }
@@ -860,41 +840,6 @@ nonisolated extension ProtoInstruction: SwiftProtobuf.Message, SwiftProtobuf._Me
 
   static func ==(lhs: ProtoInstruction, rhs: ProtoInstruction) -> Bool {
     if lhs.does != rhs.does {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension ProtoSubmission: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".Submission"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}request\0")
-
-  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.job) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self.request) }()
-      default: break
-      }
-    }
-  }
-
-  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.job.isEmpty {
-      try visitor.visitSingularBytesField(value: self.job, fieldNumber: 1)
-    }
-    if !self.request.isEmpty {
-      try visitor.visitSingularBytesField(value: self.request, fieldNumber: 2)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  static func ==(lhs: ProtoSubmission, rhs: ProtoSubmission) -> Bool {
-    if lhs.job != rhs.job {return false}
-    if lhs.request != rhs.request {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -304,7 +304,7 @@ nonisolated struct ProtoJobHeader: @unchecked Sendable {
     set {_uniqueStorage()._note = newValue}
   }
 
-  /// Where the outputs of `state` are; at most four.
+  /// Where the outputs of `state` are, or without any its request; at most four.
   var outputHolders: [UInt64] {
     get {_storage._outputHolders}
     set {_uniqueStorage()._outputHolders = newValue}
@@ -322,11 +322,58 @@ nonisolated struct ProtoJobHeader: @unchecked Sendable {
     set {_uniqueStorage()._fullTitle = newValue}
   }
 
+  /// Of which mosaic the job makes a sheet. Release 0.3.0 drops it, and says the same by the id and the title.
+  var sheet: ProtoSheetOrigin {
+    get {_storage._sheet ?? ProtoSheetOrigin()}
+    set {_uniqueStorage()._sheet = newValue}
+  }
+  /// Returns true if `sheet` has been explicitly set.
+  var hasSheet: Bool {_storage._sheet != nil}
+  /// Clears the value of `sheet`. Subsequent reads from it will return its default value.
+  mutating func clearSheet() {_uniqueStorage()._sheet = nil}
+
+  /// The job is a user's, though its id and its title look like those of such a sheet.
+  var isNoSheet: Bool {
+    get {_storage._isNoSheet}
+    set {_uniqueStorage()._isNoSheet = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+nonisolated struct ProtoSheetOrigin: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The job of the whole mosaic.
+  var whole: Data = Data()
+
+  /// Counted row by row from 1; at most 65,535.
+  var number: UInt32 = 0
+
+  /// A hash of all that decides its files.
+  var key: Data {
+    get {_key ?? Data()}
+    set {_key = newValue}
+  }
+  /// Returns true if `key` has been explicitly set.
+  var hasKey: Bool {self._key != nil}
+  /// Clears the value of `key`. Subsequent reads from it will return its default value.
+  mutating func clearKey() {self._key = nil}
+
+  /// The run of the whole that wanted it.
+  var run: UInt32 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _key: Data? = nil
 }
 
 /// What the coordinator of one term says; a higher term replaces it as a whole.
@@ -374,6 +421,11 @@ nonisolated struct ProtoReign: Sendable {
 
   /// What the phase waits for, in a sentence; at most 1024 bytes.
   var reason: String = String()
+
+  /// How many sheets the plan has, once they are handed out, and how many of them have ended.
+  var sheetCount: UInt32 = 0
+
+  var sheetsEnded: UInt32 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -778,7 +830,7 @@ nonisolated struct ProtoJobMessage: Sendable {
     set {body = .damaged(newValue)}
   }
 
-  /// Coordinator → keeper: copy the outputs of this digest, and the manifest.
+  /// Coordinator or holder → any node: copy the outputs of this digest; of a run without any, its request.
   var keepOutputs: Data {
     get {
       if case .keepOutputs(let v)? = body {return v}
@@ -811,6 +863,33 @@ nonisolated struct ProtoJobMessage: Sendable {
       return ProtoUserAnswer()
     }
     set {body = .answer(newValue)}
+  }
+
+  /// Coordinator of a mosaic in sheets → any node with its engine.
+  var takeSheet: ProtoTakeSheet {
+    get {
+      if case .takeSheet(let v)? = body {return v}
+      return ProtoTakeSheet()
+    }
+    set {body = .takeSheet(newValue)}
+  }
+
+  /// A node that leaves → a holder: do you stay with these files?
+  var leaving: ProtoPromise {
+    get {
+      if case .leaving(let v)? = body {return v}
+      return ProtoPromise()
+    }
+    set {body = .leaving(newValue)}
+  }
+
+  /// That holder → the node that leaves: I do.
+  var staying: ProtoPromise {
+    get {
+      if case .staying(let v)? = body {return v}
+      return ProtoPromise()
+    }
+    set {body = .staying(newValue)}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -854,19 +933,63 @@ nonisolated struct ProtoJobMessage: Sendable {
     case hold(ProtoPlanResults)
     /// Coordinator → holder: your blob of this task does not match its digest.
     case damaged(ProtoPlanTask)
-    /// Coordinator → keeper: copy the outputs of this digest, and the manifest.
+    /// Coordinator or holder → any node: copy the outputs of this digest; of a run without any, its request.
     case keepOutputs(Data)
     /// Keeper → coordinator: done.
     case outputsKept(Data)
     /// Any node → coordinator: what a user asks.
     case request(ProtoUserRequest)
     case answer(ProtoUserAnswer)
+    /// Coordinator of a mosaic in sheets → any node with its engine.
+    case takeSheet(ProtoTakeSheet)
+    /// A node that leaves → a holder: do you stay with these files?
+    case leaving(ProtoPromise)
+    /// That holder → the node that leaves: I do.
+    case staying(ProtoPromise)
 
   }
 
   init() {}
 
   fileprivate var _term: ProtoTerm? = nil
+}
+
+/// Coordinate a sheet of this plan, as a job of this id.
+nonisolated struct ProtoTakeSheet: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var job: Data = Data()
+
+  var number: UInt32 = 0
+
+  var key: Data = Data()
+
+  var plan: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct ProtoPromise: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// As in `keep_outputs`.
+  var files: Data = Data()
+
+  /// Chosen anew for each drain.
+  var drain: UInt64 = 0
+
+  /// Of `leaving`: the request or the plan, if the sender lacks it, too.
+  var missing: [Data] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 /// Keeper → coordinator: the header of this term and revision is on my disk.
@@ -1435,7 +1558,7 @@ nonisolated extension ProtoTerm: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".JobHeader"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}title\0\u{1}request\0\u{1}reign\0\u{1}state\0\u{1}note\0\u{3}output_holders\0\u{3}holder_changes\0\u{3}full_title\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}title\0\u{1}request\0\u{1}reign\0\u{1}state\0\u{1}note\0\u{3}output_holders\0\u{3}holder_changes\0\u{3}full_title\0\u{1}sheet\0\u{3}is_no_sheet\0")
 
   fileprivate class _StorageClass {
     var _id: Data = Data()
@@ -1447,6 +1570,8 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _outputHolders: [UInt64] = []
     var _holderChanges: UInt32 = 0
     var _fullTitle: String = String()
+    var _sheet: ProtoSheetOrigin? = nil
+    var _isNoSheet: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1466,6 +1591,8 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _outputHolders = source._outputHolders
       _holderChanges = source._holderChanges
       _fullTitle = source._fullTitle
+      _sheet = source._sheet
+      _isNoSheet = source._isNoSheet
     }
   }
 
@@ -1493,6 +1620,8 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 7: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._outputHolders) }()
         case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._holderChanges) }()
         case 9: try { try decoder.decodeSingularStringField(value: &_storage._fullTitle) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._sheet) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._isNoSheet) }()
         default: break
         }
       }
@@ -1532,6 +1661,12 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if !_storage._fullTitle.isEmpty {
         try visitor.visitSingularStringField(value: _storage._fullTitle, fieldNumber: 9)
       }
+      try { if let v = _storage._sheet {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      if _storage._isNoSheet != false {
+        try visitor.visitSingularBoolField(value: _storage._isNoSheet, fieldNumber: 11)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1550,6 +1685,8 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._outputHolders != rhs_storage._outputHolders {return false}
         if _storage._holderChanges != rhs_storage._holderChanges {return false}
         if _storage._fullTitle != rhs_storage._fullTitle {return false}
+        if _storage._sheet != rhs_storage._sheet {return false}
+        if _storage._isNoSheet != rhs_storage._isNoSheet {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1559,9 +1696,58 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
   }
 }
 
+nonisolated extension ProtoSheetOrigin: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SheetOrigin"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}whole\0\u{1}number\0\u{1}key\0\u{1}run\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.whole) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self._key) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.run) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.whole.isEmpty {
+      try visitor.visitSingularBytesField(value: self.whole, fieldNumber: 1)
+    }
+    if self.number != 0 {
+      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 2)
+    }
+    try { if let v = self._key {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
+    } }()
+    if self.run != 0 {
+      try visitor.visitSingularUInt32Field(value: self.run, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoSheetOrigin, rhs: ProtoSheetOrigin) -> Bool {
+    if lhs.whole != rhs.whole {return false}
+    if lhs.number != rhs.number {return false}
+    if lhs._key != rhs._key {return false}
+    if lhs.run != rhs.run {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Reign"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}revision\0\u{1}keepers\0\u{1}phase\0\u{1}plan\0\u{1}fingerprint\0\u{1}reason\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}revision\0\u{1}keepers\0\u{1}phase\0\u{1}plan\0\u{1}fingerprint\0\u{1}reason\0\u{3}sheet_count\0\u{3}sheets_ended\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1576,6 +1762,8 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 5: try { try decoder.decodeSingularBytesField(value: &self._plan) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self._fingerprint) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.sheetCount) }()
+      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.sheetsEnded) }()
       default: break
       }
     }
@@ -1607,6 +1795,12 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.reason.isEmpty {
       try visitor.visitSingularStringField(value: self.reason, fieldNumber: 7)
     }
+    if self.sheetCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.sheetCount, fieldNumber: 8)
+    }
+    if self.sheetsEnded != 0 {
+      try visitor.visitSingularUInt32Field(value: self.sheetsEnded, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1618,6 +1812,8 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs._plan != rhs._plan {return false}
     if lhs._fingerprint != rhs._fingerprint {return false}
     if lhs.reason != rhs.reason {return false}
+    if lhs.sheetCount != rhs.sheetCount {return false}
+    if lhs.sheetsEnded != rhs.sheetsEnded {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1949,7 +2145,7 @@ nonisolated extension ProtoBookWant: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".JobMessage"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}run\0\u{1}term\0\u{2}\u{2}keep\0\u{1}kept\0\u{3}not_kept\0\u{1}beat\0\u{1}header\0\u{3}hand_over\0\u{1}probe\0\u{1}coordinating\0\u{1}results\0\u{1}knows\0\u{3}want_results\0\u{1}heartbeat\0\u{1}reply\0\u{1}ask\0\u{1}victim\0\u{1}grant\0\u{1}nothing\0\u{1}finished\0\u{1}failed\0\u{1}holdings\0\u{3}holdings_seen\0\u{1}hold\0\u{1}damaged\0\u{3}keep_outputs\0\u{3}outputs_kept\0\u{1}request\0\u{1}answer\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}run\0\u{1}term\0\u{2}\u{2}keep\0\u{1}kept\0\u{3}not_kept\0\u{1}beat\0\u{1}header\0\u{3}hand_over\0\u{1}probe\0\u{1}coordinating\0\u{1}results\0\u{1}knows\0\u{3}want_results\0\u{1}heartbeat\0\u{1}reply\0\u{1}ask\0\u{1}victim\0\u{1}grant\0\u{1}nothing\0\u{1}finished\0\u{1}failed\0\u{1}holdings\0\u{3}holdings_seen\0\u{1}hold\0\u{1}damaged\0\u{3}keep_outputs\0\u{3}outputs_kept\0\u{1}request\0\u{1}answer\0\u{3}take_sheet\0\u{1}leaving\0\u{1}staying\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2276,6 +2472,45 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.body = .answer(v)
         }
       }()
+      case 32: try {
+        var v: ProtoTakeSheet?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .takeSheet(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .takeSheet(v)
+        }
+      }()
+      case 33: try {
+        var v: ProtoPromise?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .leaving(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .leaving(v)
+        }
+      }()
+      case 34: try {
+        var v: ProtoPromise?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .staying(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .staying(v)
+        }
+      }()
       default: break
       }
     }
@@ -2404,6 +2639,18 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .answer(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
     }()
+    case .takeSheet?: try {
+      guard case .takeSheet(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 32)
+    }()
+    case .leaving?: try {
+      guard case .leaving(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 33)
+    }()
+    case .staying?: try {
+      guard case .staying(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 34)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -2414,6 +2661,91 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.run != rhs.run {return false}
     if lhs._term != rhs._term {return false}
     if lhs.body != rhs.body {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoTakeSheet: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".TakeSheet"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}number\0\u{1}key\0\u{1}plan\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.job) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.plan) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.job.isEmpty {
+      try visitor.visitSingularBytesField(value: self.job, fieldNumber: 1)
+    }
+    if self.number != 0 {
+      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 2)
+    }
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 3)
+    }
+    if !self.plan.isEmpty {
+      try visitor.visitSingularBytesField(value: self.plan, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoTakeSheet, rhs: ProtoTakeSheet) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.number != rhs.number {return false}
+    if lhs.key != rhs.key {return false}
+    if lhs.plan != rhs.plan {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoPromise: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Promise"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{1}drain\0\u{1}missing\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.files) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.drain) }()
+      case 3: try { try decoder.decodeRepeatedBytesField(value: &self.missing) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.files.isEmpty {
+      try visitor.visitSingularBytesField(value: self.files, fieldNumber: 1)
+    }
+    if self.drain != 0 {
+      try visitor.visitSingularFixed64Field(value: self.drain, fieldNumber: 2)
+    }
+    if !self.missing.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.missing, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoPromise, rhs: ProtoPromise) -> Bool {
+    if lhs.files != rhs.files {return false}
+    if lhs.drain != rhs.drain {return false}
+    if lhs.missing != rhs.missing {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -7,9 +7,10 @@ struct DrainCommand: ParsableCommand {
         commandName: "drain",
         abstract: "Removes a node from the cluster after moving its work to other nodes.",
         discussion: """
-            The node accepts no new work, moves its duties to other nodes, finishes its tasks, leaves the \
-            cluster and exits. Refused while finished mosaics exist on that node only. To stop a node for a \
-            while, press Ctrl-C or send SIGTERM instead.
+            The node accepts no new work, moves its duties and mosaics to other nodes, finishes its tasks, \
+            leaves the cluster and exits. Any number of nodes may be drained at once; the last one with a \
+            mosaic waits and says why. Refused when no other node could take what it has. A dead node is \
+            removed at once. To stop a node for a while, press Ctrl-C or send SIGTERM instead.
             """)
 
     @Argument(help: "Name, id or beginning of the id, as listed by arbutus members.")
@@ -20,16 +21,27 @@ struct DrainCommand: ParsableCommand {
     @Flag(help: "Remove the node even if mosaics exist only there or no other node can take its jobs.")
     var force = false
 
+    @Flag(help: "Call a drain off: the node stays, and takes work again.")
+    var cancel = false
+
+    func validate() throws {
+        if cancel, force { throw ValidationError("--cancel and --force contradict each other; use one") }
+    }
+
     mutating func run() throws {
-        let (text, forced) = (node, force)
-        let id = try cluster.run { client in
+        let (text, forced, cancels) = (node, force, cancel)
+        let sentence = try cluster.run { client in
             let id = try await client.nodeID(from: text)
-            try await client.drain(id, forced: forced)
+            if cancels {
+                try await client.cancelDrain(of: id)
+                return "node \(id) stays in the cluster"
+            }
+            if try await client.drain(id, forced: forced) { return "node \(id) was dead and is removed" }
             Terminal.say("arbutus: node \(id) is moving its work to other nodes")
-            try await client.departure(of: id)
-            return id
+            try await client.departure(of: id) { Terminal.say("arbutus: \(Terminal.printable($0))") }
+            return "node \(id) has left"
         }
-        Terminal.say("arbutus: node \(id) has left")
+        Terminal.say("arbutus: \(sentence)")
     }
 }
 
@@ -44,6 +56,8 @@ extension ClusterClient {
         // One that left may have come back under another id.
         let present = namesakes.filter { !["dead", "left"].contains($0.state) }
         let named = (present.isEmpty ? namesakes : present).map(\.node)
+        // A node that died before all others restarted is not listed.
+        if named.isEmpty, wanted.utf8.count == 16, wanted.allSatisfy(\.isHexDigit) { return wanted }
         let all = Set(report.members.map(\.node) + [report.node])
         let found = named.isEmpty ? Array(all.filter { $0.hasPrefix(wanted) }) : named
         guard !wanted.isEmpty, let only = found.first, found.count == 1 else {
@@ -58,11 +72,27 @@ extension ClusterClient {
     }
 
     /// Returns when the members say that a node has left, or its own API is gone.
-    func departure(of id: String) async throws {
+    ///
+    /// - Parameter tell: gets what the node waits for, when that has changed and some seconds have passed.
+    func departure(of id: String, tell: (String) -> Void = { _ in }) async throws {
+        var told: (sentence: String?, at: ContinuousClock.Instant) = (nil, .now)
+        var seenDraining: ContinuousClock.Instant?
         while true {
             do {
                 let report = try await members().members
-                let state = report.members.first { $0.node == id }?.state
+                let member = report.members.first { $0.node == id }
+                let state = member?.state
+                if member?.isDraining == true { seenDraining = .now }
+                // Another node that is asked may not have heard of the drain yet.
+                if state == "alive", let seenDraining, .now - seenDraining > .seconds(3) {
+                    throw ClientError.refused(
+                        status: 409, detail: "node \(id) stays: its drain was called off, or it was restarted"
+                    )
+                }
+                if let wait = member?.facts?.drain, wait != told.sentence, .now - told.at > .seconds(5) {
+                    told = (wait, .now)
+                    tell(wait)
+                }
                 // The node itself says least about its end.
                 if report.node == id { skip(node) }
                 if report.node != id, state == nil || state == "left" { return }

@@ -36,8 +36,8 @@ struct FetchCommand: ParsableCommand {
         defer { printer.finish() }
         let former = FormerOutputs(in: folder)
         let kept = Mutex<[String]>([])
-        let (job, files, empty) = try cluster.run(stopping: printer.finish) {
-            client -> (JobReport, [JobFetch.File], [String]) in
+        let (job, files, empty, faulty) = try cluster.run(stopping: printer.finish) {
+            client -> (JobReport, [JobFetch.File], [String], [SheetReport]) in
             let id = try await client.jobID(from: text)
             let job = try await MosaicRevival(client, job: id).run(saying: Terminal.say)
             var fetch = JobFetch(client, job: id, into: folder)
@@ -47,14 +47,21 @@ struct FetchCommand: ParsableCommand {
             }
             let sheets = try await client.sheets(of: id)
             if !sheets.sheets.isEmpty, job.ending == .done || job.ending == .partial {
-                let fetch = SheetFetch(client: client, sheets: sheets, folder: folder, area: area)
-                return (job, try await fetch.run { printer.report($0) }, [])
+                let fetch = SheetFetch(
+                    client: client, overview: fetch, job: id, sheets: sheets, folder: folder, former: former,
+                    area: area)
+                let (files, faulty) = try await fetch.run { printer.report($0) }
+                return (job, files, [], faulty)
             }
             guard area == nil else {
                 throw RequestError("the mosaic is one file; fetch it without --bbox and --corners")
             }
             let files = try await fetch.run { printer.report($0) }
-            return (job, files, try fetch.emptyMosaics())
+            // An earlier mosaic in sheets must not pass for this one.
+            for file in files where file.name.hasSuffix(".tif") {
+                former.remove(file.name.dropLast(3) + "vrt")
+            }
+            return (job, files, try fetch.emptyMosaics(), [])
         }
         printer.finish()
         for sentence in kept.withLock({ $0 }) { Terminal.say("arbutus: \(sentence) in \(folder)") }
@@ -63,7 +70,13 @@ struct FetchCommand: ParsableCommand {
             Terminal.say(
                 "arbutus: no file written, because no pixel is valid: " + empty.joined(separator: ", "))
         }
-        if job.state == "partial" {
+        for sheet in faulty.prefix(json ? 0 : 10) {
+            let what = sheet.hasFiles ? "has gaps" : "is missing"
+            Terminal.say(
+                "arbutus: sheet \(sheet.column)-\(sheet.row) \(what): "
+                    + Terminal.printable(sheet.message ?? sheet.state))
+        }
+        if job.state == "partial" || !faulty.isEmpty {
             if !json {
                 Terminal.say("arbutus: the mosaic is partial; pixels of failed tasks are marked")
             }

@@ -1,23 +1,32 @@
 import Client
+import Engine
 import Foundation
 import Mosaic
 import Raster
 
 /// Downloads a mosaic that is cut into sheets: each into a folder of its own, `sheets/COLUMN-ROW`, and for
-/// each raster a VRT that joins them.
+/// each raster a VRT that joins them. `mosaic.json` names the VRTs, and the pictures are those of the
+/// overview.
 struct SheetFetch {
     let client: ClusterClient
+    /// Fetches the files of the whole's own job.
+    let overview: JobFetch
+    let job: String
     let sheets: SheetsReport
     let folder: String
+    /// What an earlier job wrote there.
+    let former: FormerOutputs
     /// Other sheets are left out; nil: all are wanted.
     let area: Area?
 
-    /// - Returns: the VRTs, and then the files of the sheets.
+    /// - Returns: the VRTs, the files of the sheets and those of the overview; and the sheets with gaps.
     /// - Throws: `ClientError`; `RequestError` when no sheet lies in the area; `RasterError`.
-    func run(_ report: @Sendable (JobFetch.Progress) -> Void) async throws -> [JobFetch.File] {
+    func run(_ report: @Sendable (JobFetch.Progress) -> Void) async throws -> (
+        files: [JobFetch.File], faulty: [SheetReport]
+    ) {
         let wanted = try await chosen()
         var files: [JobFetch.File] = []
-        for (number, sheet) in wanted.enumerated() {
+        for (number, sheet) in wanted.enumerated() where sheet.hasFiles {
             let place = "sheets/\(sheet.column)-\(sheet.row)"
             _ = try await MosaicRevival(client, job: sheet.jobID).run(saying: Terminal.say)
             let fetch = JobFetch(client, job: sheet.jobID, into: "\(folder)/\(place)")
@@ -27,7 +36,27 @@ struct SheetFetch {
                 report(progress)
             }
         }
-        return try joined(files) + files
+        let joined = try joined(files)
+        return (joined + files + (try await item(report)), wanted.filter { $0.state != "complete" })
+    }
+
+    /// The item of the joined mosaic, with the small files that it names. Older nodes have none, nor has a
+    /// mosaic whose plan was lost.
+    private func item(_ report: @Sendable (JobFetch.Progress) -> Void) async throws -> [JobFetch.File] {
+        let item: Data
+        do {
+            item = try await client.data(.anywhere("/artifacts/\(job)/sheets.json")).0
+        } catch let error as ClientError where error.isNotFound || sheets.bounds == nil {
+            former.remove("mosaic.json")
+            return []
+        }
+        var fetch = overview
+        fetch.isWanted = { !$0.hasSuffix(".tif") }
+        return try await fetch.run(report).map { file in
+            guard file.name == "mosaic.json" else { return file }
+            try item.write(to: URL(filePath: file.path), options: .atomic)
+            return JobFetch.File(name: file.name, path: file.path, bytes: item.count, wasHere: false)
+        }
     }
 
     private func joined(_ files: [JobFetch.File]) throws -> [JobFetch.File] {
@@ -35,6 +64,7 @@ struct SheetFetch {
         return try rasters.sorted { $0.key < $1.key }.map { name, files in
             let joined = name.dropLast(4) + ".vrt"
             let path = "\(folder)/\(joined)"
+            former.remove(name)
             // A date may have no scene in some sheets: all rasters get the extent of the whole.
             try JoinedRaster.write(files.map(\.path), to: path, bounds: area == nil ? sheets.bounds : nil)
             let size = try FileManager.default.attributesOfItem(atPath: path)[.size] as? Int
@@ -49,10 +79,15 @@ struct SheetFetch {
         }
         var chosen: [SheetReport] = []
         for sheet in sheets.sheets {
-            let item = try await client.value(Item.self, .init("/artifacts/\(sheet.jobID)/mosaic.json"))
+            // Where a sheet without files lies is not known here.
+            guard sheet.hasFiles else {
+                chosen.append(sheet)
+                continue
+            }
+            let item = try await client.value(Item.self, .anywhere("/artifacts/\(sheet.jobID)/mosaic.json"))
             if Footprint(item.bbox).touches(area) { chosen.append(sheet) }
         }
-        guard !chosen.isEmpty else {
+        guard chosen.contains(where: \.hasFiles) else {
             throw RequestError("the mosaic has nothing in that area; check --bbox (west,south,east,north)")
         }
         return chosen

@@ -28,7 +28,7 @@ struct VerifyCommand: ParsableCommand {
             let names = await NodeNames(askedOf: client)
             let sheets = try await client.sheets(of: id).sheets
             var report = VerificationReport()
-            for job in sheets.isEmpty ? [id] : sheets.map(\.jobID) {
+            for job in sheets.isEmpty ? [id] : sheets.filter(\.hasFiles).map(\.jobID) {
                 report += try await client.verify(job, share: part) { task in
                     if !isQuiet { Terminal.say(Terminal.sentence(Self.line(task, names))) }
                 }

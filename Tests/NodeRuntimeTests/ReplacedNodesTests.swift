@@ -1,0 +1,109 @@
+import Cluster
+import Engine
+import Foundation
+import Mosaic
+import Testing
+import Wire
+
+@testable import NodeRuntime
+
+/// A mosaic is whole wherever it lies: on real nodes, in one piece and in sheets.
+@Suite(.serialized, .timeLimit(.minutes(3))) struct ReplacedNodesTests {
+    private func request(_ group: NodeGroup, sheets: Int?) throws -> MosaicRequest {
+        var request = MosaicRequest()
+        request.scenes = [try TestScene.write(group.folder + "/s", columns: 600, rows: 40)]
+        (request.indices, request.sheets) = (["ndvi"], sheets)
+        return request
+    }
+
+    /// What a node shows of a job: its files, those of its sheets, and a pixel, which takes the plan.
+    private func shown(_ id: JobID, at node: ClusterNode) async throws -> [String] {
+        let job = try #require(await node.job(id))
+        var digests: [String] = []
+        for part in [job] + (try await node.sheets(of: job).map(\.job)) {
+            digests += try await node.outputs(of: part).map(\.digest).sorted()
+        }
+        let area = try #require(try await node.grid(of: job)?.area)
+        let point = try await node.point(
+            longitude: (area.west + area.east) / 2, latitude: (area.south + area.north) / 2, of: job)
+        return digests + ["\(try #require(point).values.map(\.value))"]
+    }
+
+    @Test(arguments: [nil, 512]) func itOutlivesItsNodesAndThenTheJournal(sheets: Int?) async throws {
+        let group = try NodeGroup()
+        let (a, b) = (try await group.start("a"), try await group.start("b"))
+        try await eventually("they see each other") { await a.members().count == 1 }
+        let (id, _) = try await a.submit(try request(group, sheets: sheets))
+        #expect(try await a.end(of: id).state == .complete)
+        let before = try await shown(id, at: a)
+        let c = try await group.start("c")
+        for node in [a, b] {
+            try await eventually("it sees the new one") { await node.members().count == 2 }
+        }
+        for node in [a, b] { try await node.drain(node.id, forced: false) }
+        for node in [a, b] {
+            #expect(await node.departure() == .drained)
+            await group.stop(node)
+        }
+        #expect(try await shown(id, at: c) == before)
+
+        await group.stop(c)
+        for name in try FileManager.default.contentsOfDirectory(atPath: group.folder + "/c")
+        where name.hasPrefix("journal") {
+            try FileManager.default.removeItem(atPath: "\(group.folder)/c/\(name)")
+        }
+        let again = try await group.start("c")
+        #expect(await again.jobs().map(\.id) == [id])
+        #expect(try await shown(id, at: again) == before)
+        await group.stop()
+    }
+
+    @Test func aDrainIsCalledOffAndADeadMemberRemoved() async throws {
+        let group = try NodeGroup()
+        let (a, b) = (try await group.start("a"), try await group.start("b"))
+        try await eventually("they see each other") { await a.members().count == 1 }
+        let (id, _) = try await b.submit(try request(group, sheets: nil))
+        try await eventually("both have the mosaic") { await b.job(id)?.holders.count == 2 }
+        // Each alone could leave. Both at once cannot.
+        for node in [a, b] { node.post(.drain(.begin(forced: false))) }
+        try await eventually("both say why they wait") {
+            let facts = await Result.of { [try await a.facts(of: a.id), try await a.facts(of: b.id)] }
+            guard case .success(let all) = facts else { return false }
+            return all.contains { $0?.facts.drain?.contains("\(id), are only on node") == true }
+                || all.contains { $0?.facts.drain == nil }
+        }
+        try await a.cancelDrain(of: a.id)
+        #expect(a.isReady)
+        try await a.drain(b.id, forced: false)
+        #expect(await b.departure() == .drained)
+        // It dies before it says that it left.
+        await group.stop(b)
+        try await eventually("it is dead") { await a.members().first?.standing == .dead }
+        #expect(try await a.drain(b.id, forced: false) == .removed)
+        #expect(await a.members().first?.standing == .left)
+        await group.stop()
+    }
+
+    @Test func aPlanWaitsOnlyForNodesThatMayHaveItsScene() {
+        func away(_ id: UInt64, _ roots: [String], silentSince: Instant? = nil) -> Absentee {
+            var engine = EngineState(fingerprint: Digest(1, 1, 1, 1), slots: 1)
+            engine.sceneRoots = roots.map(SceneAbsentees.hash)
+            return Absentee(id: NodeID(short: id), silentSince: silentSince, engine: engine)
+        }
+        let late = Instant(nanoseconds: 9)
+        let absentees = SceneAbsentees(
+            absentees: [away(1, ["/data", "/own"]), away(2, []), away(3, ["/data"], silentSince: late)],
+            liveRoots: [SceneAbsentees.hash("/data")])
+        func awaited(_ file: String, since: Int64 = 10, listedBy: [UInt64] = []) -> [UInt64] {
+            absentees.sharing(
+                file, listedBy: listedBy.map(NodeID.init(short:)), since: Instant(nanoseconds: since)
+            )
+            .awaited.map(\.short)
+        }
+        #expect(awaited("/dta/S2A") == [] && awaited("/owner/S2A") == [] && awaited("/data/S2X") == [])
+        #expect(awaited("/own/2024/S2A") == [1])
+        #expect(awaited("/data/S2A", since: 5) == [3])
+        #expect(awaited("/data/S2A", listedBy: [1]) == [1])
+        #expect(WireBulk.flaw(ofPath: "/data/../S2A") != nil && WireBulk.flaw(ofPath: "/data/a..b") == nil)
+    }
+}
