@@ -100,7 +100,7 @@ class Client:
                 text = Path(path).read_text("utf-8-sig").strip() if is_json else ""
                 request[name] = text if text.startswith("{") else os.path.abspath(path)
         # The client chooses the id, so that a request that is repeated is the same job.
-        job = uuid.uuid4().hex[:28] + "0000"  # the last digits number the sheets of a large mosaic
+        job = uuid.uuid4().hex[:28] + "0000"  # nodes of 0.3.0 cut only such jobs into sheets
         self.ask("/processes/mosaic/execution", {"inputs": request, "jobID": job})
         return Job(self, job)
 
@@ -178,6 +178,18 @@ class _JobMosaic(Mosaic):
     def __init__(self, job: Job) -> None:
         self.job, self._folder = job, f"/artifacts/{job.id}/"
         self.item = json.loads(self._read("mosaic.json"))
+        if job.client.ask(f"/jobs/{job.id}/sheets")["sheets"]:
+            self._join_sheets()
+
+    def _join_sheets(self) -> None:
+        """The job's own rasters are an overview, unless the mosaic is small."""
+        try:
+            joined = json.loads(self._read("sheets.json"))
+        except ArbutusError as error:
+            warnings.warn(f"job {self.job.id} has sheets, and this is their overview: {error}", stacklevel=4)
+            return
+        if joined["properties"]["proj:shape"] != self.item["properties"]["proj:shape"]:
+            self.item = joined
 
     @property
     def _place(self) -> str:  # type: ignore[override]

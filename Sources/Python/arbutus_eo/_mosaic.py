@@ -104,8 +104,7 @@ class Mosaic:
                     path = f"{folder}/fields"
                 if not place.is_dir():  # its files lie on nodes
                     place = Path(folder)
-                    for name in ("mosaic.json", *(_name(asset) for asset in self._files("image").values())):
-                        (place / name).write_bytes(self._read(name))
+                    self._copy_rasters(place)
                 column = [] if field_id is None else [f"--field-id={field_id}"]
                 call("table", str(place), "--fields", path, *column, "--out", f"{folder}/table")
                 return Mosaic(f"{folder}/table").table()
@@ -119,6 +118,17 @@ class Mosaic:
             raise ArbutusError("the job made no table, because it had no fields: use table(fields)")
         frame = pandas.concat(frames, names=["index"]).reset_index("index").reset_index(drop=True)
         return frame.assign(field=[re.sub(_GUARD, "", name) for name in frame["field"]])
+
+    def _copy_rasters(self, folder: Path) -> None:
+        """Writes the item and the rasters of values, and the sheets that a VRT joins."""
+        (folder / "mosaic.json").write_text(json.dumps(self.item), encoding="utf-8")
+        for name in map(_name, self._files("image").values()):
+            content = self._read(name)
+            (folder / name).write_bytes(content)
+            text = content.decode() if name.endswith(".vrt") else ""
+            for sheet in set(re.findall(r">(sheets/\d+-\d+/[\w.-]+\.tif)<", text)):
+                (folder / sheet).parent.mkdir(parents=True, exist_ok=True)
+                (folder / sheet).write_bytes(self._read(sheet))
 
     def _files(self, kind: str) -> dict[str, dict[str, Any]]:
         """Those with values: rasters are of the kind `image`, and tables `text`."""
