@@ -23,6 +23,20 @@ import Testing
         #expect(try Self.documented().keys.sorted() == DeliberateFault.allCases.map(\.rawValue).sorted())
     }
 
+    /// The compiler takes any name after `fault.is`.
+    @Test func theProtocolAsksForTheseAndNoOthers() throws {
+        let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../Sources")
+        var asked: Set<String> = []
+        for path in try FileManager.default.subpathsOfDirectory(atPath: root.path)
+        where path.hasSuffix(".swift") && (path.contains("Cluster/") || path.contains("Simulator/")) {
+            let code = try String(contentsOf: root.appending(path: path), encoding: .utf8)
+            for rest in code.components(separatedBy: "fault.is.").dropFirst() {
+                asked.insert(String(rest.prefix { $0.isLetter }))
+            }
+        }
+        #expect(asked == Set(DeliberateFault.allCases.map(\.rawValue)))
+    }
+
     @Test(arguments: DeliberateFault.allCases)
     func isNoticed(_ fault: DeliberateFault) throws {
         let wanted = try #require(try Self.documented()[fault.rawValue])

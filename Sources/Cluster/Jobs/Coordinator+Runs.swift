@@ -3,7 +3,7 @@
 extension Coordinator {
     /// Stops the run that the user means.
     mutating func cancel(_ run: RunID) -> (UserAnswer, [JobAction]) {
-        let run = fault == .cancelNamesNoRun ? header.state.run : run
+        let run = fault.is.cancelNamesNoRun ? header.state.run : run
         if let known = header.answer(to: .cancel, of: run) { return (known, []) }
         return (.accepted, end(.cancelled, note: ""))
     }

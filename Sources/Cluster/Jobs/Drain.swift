@@ -183,7 +183,7 @@ extension NodeJobs {
 
     /// Those whose promise still holds.
     private func promised(_ header: JobHeader) -> [NodeID] {
-        if fault == .leaversCountOnLeavers, drain != nil {
+        if fault.is.leaversCountOnLeavers, drain != nil {
             let isElsewhere = header.outputHolders.contains { $0 != me && view.isAlive($0) }
             return isElsewhere ? header.outputHolders : []
         }

@@ -148,7 +148,7 @@ public struct JobBook: Sendable {
 
     /// The start of an exchange with `peer`, every 10 s with a random member.
     public func compare(with peer: NodeID) -> [Action] {
-        fault == .booksNeverCompared ? [] : [.send(root, to: peer)]
+        fault.is.booksNeverCompared ? [] : [.send(root, to: peer)]
     }
 
     /// A message of the exchange.
@@ -218,7 +218,7 @@ public struct JobBook: Sendable {
     /// deleted the whole never heard of.
     private mutating func announce(_ header: JobHeader, _ now: Instant) -> [Action] {
         let news: [Action] = [.changed(header), .rumour(header.rumour)]
-        guard fault != .sheetsOutliveDeletion else { return news + fold(now) }
+        guard !fault.is.sheetsOutliveDeletion else { return news + fold(now) }
         if header.isDeleted {
             return news + sheets(of: header.id).flatMap { delete($0.id, now: now) } + fold(now)
         }
@@ -285,12 +285,12 @@ public struct JobBook: Sendable {
             return nil
         }
         var merged = old?.merged(with: header) ?? header.settled
-        if fault == .termsByCounter, let old, old.term.counter == header.term.counter, old.term != header.term
+        if fault.is.termsByCounter, let old, old.term.counter == header.term.counter, old.term != header.term
         {
             merged.reign = old.reign
         }
-        if fault == .manifestOrderIgnored { merged.state = header.state }
-        if fault == .deletedJobsReturn, merged.isDeleted, !header.isDeleted { merged = header }
+        if fault.is.manifestOrderIgnored { merged.state = header.state }
+        if fault.is.deletedJobsReturn, merged.isDeleted, !header.isDeleted { merged = header }
         // An age is that of one run's end: a resumed job is as old as its last run, and a deleted one as its
         // deletion.
         if let old, merged.state.run != old.state.run { forgetEnd(of: merged.id) }

@@ -139,7 +139,7 @@ public struct Keepers: Equatable, Sendable {
         }
         // A disk whose node is gone is not counted.
         let sure = fit.count { $0.isSure }
-        let others = fault == .acknowledgedOnOneDisk ? max(1, sure) : sure
+        let others = fault.is.acknowledgedOnOneDisk ? max(1, sure) : sure
         let isAlone = fit.isEmpty && candidates.isEmpty
         let reached = !isStoredHere ? 0 : others > 0 ? 1 + others : isAlone ? 1 : 0
         if reached > copies {
@@ -191,7 +191,7 @@ public struct Keepers: Equatable, Sendable {
     }
 
     private func isFit(_ keeper: Keeper, _ view: PeerView, _ print: Digest?, _ now: Instant) -> Bool {
-        if fault == .keepersNeverReplaced { return true }
+        if fault.is.keepersNeverReplaced { return true }
         guard view.mayAnswer(keeper.id), let peer = view[keeper.id], peer.hasRoom else { return false }
         return now - keeper.heard < Self.silence && (print == nil || peer.fingerprint == print)
     }

@@ -28,7 +28,7 @@ extension NodeJobs {
         var actions: [JobAction] = []
         if let ours = coordinators[id]?.header {
             let isAwaited = coordinators[id]?.diskCount == 0
-            if header.term > ours.term, fault != .loserStaysCoordinator {
+            if header.term > ours.term, !fault.is.loserStaysCoordinator {
                 actions += stepDown(id, before: header, now)
             } else {
                 actions += coordinate(id, now) { $0.adopted(header, $1, now: now) }
@@ -144,8 +144,8 @@ extension NodeJobs {
     mutating func takeOver(_ header: JobHeader, contentFrom peer: NodeID? = nil, _ now: Instant)
         -> [JobAction]
     {
-        guard fault != .nobodyTakesOver else { return [] }
-        if fault == .doneForgottenAtTakeOver { records[header.id]?.done = nil }
+        guard !fault.is.nobodyTakesOver else { return [] }
+        if fault.is.doneForgottenAtTakeOver { records[header.id]?.done = nil }
         let record = records[header.id]
         var new = Coordinator(
             takingOver: header, plan: record?.plan, done: record?.done, me: me, start: start,
@@ -159,7 +159,7 @@ extension NodeJobs {
 
     /// The deliberate fault of a term that is used before it is on disk; nothing otherwise.
     mutating func useEarly(_ id: JobID, _ now: Instant) -> [JobAction] {
-        guard fault == .termUsedBeforeDisk, let term = coordinators[id]?.header.term else { return [] }
+        guard fault.is.termUsedBeforeDisk, let term = coordinators[id]?.header.term else { return [] }
         return coordinate(id, now) { $0.persisted(term: term, plan: nil, log: nil, $1, now: now) }
     }
 

@@ -61,7 +61,7 @@ extension NodeJobs {
                 continue
             }
             let likely = Set(header.outputHolders + [header.term.node] + header.reign.keepers)
-            let others = fault == .contentsNeverCopied ? [] : view.ranked(for: id).map(\.id)
+            let others = fault.is.contentsNeverCopied ? [] : view.ranked(for: id).map(\.id)
             let sources = others.filter(likely.contains) + others.filter { !likely.contains($0) }
             actions.append(.keepContents(header, from: sources))
         }
@@ -99,7 +99,7 @@ extension NodeJobs {
             if isShort { actions += nameOurselves(header, now) }
             actions += unnameOurselves(header, files, now)
         }
-        if fault != .outputsNeverCopiedAgain { outputCopies.changed(book[id] ?? header, view, now: now) }
+        if !fault.is.outputsNeverCopiedAgain { outputCopies.changed(book[id] ?? header, view, now: now) }
         return actions
     }
 

@@ -25,7 +25,7 @@ extension NodeJobs {
         if header.isDeleted { return actions + refuse(message, header, from: peer, now: now) }
         if message.term < header.term {
             if peer != me { actions.append(.send(self.message(header, .talk(.header(header))), to: peer)) }
-            if case .order = message.body, fault != .lowerTermObeyed { return actions }
+            if case .order = message.body, !fault.is.lowerTermObeyed { return actions }
         } else if message.term > header.term, peer != me {
             actions += map(book.wants(message.job, of: peer, now: now), now)
         }
@@ -187,7 +187,7 @@ extension NodeJobs {
             return coordinate(id, now) { $0.united(results, plan: plan, from: peer, $1, now: now) }
         }
         guard let known = records[id]?.plan, known.digest == plan, peer != me else { return [] }
-        let told = fault == .digestLostInMerge ? Array(results.dropFirst()) : results
+        let told = fault.is.digestLostInMerge ? Array(results.dropFirst()) : results
         guard let (new, conflicts) = records[id]?.unite(told, of: known) else { return [] }
         let loud = conflicts.compactMap { clash in
             records[id]?.done?[clash.task].map { JobAction.conflict(id, clash.task, $0, clash.digest) }

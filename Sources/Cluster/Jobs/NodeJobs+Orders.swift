@@ -4,7 +4,7 @@
 extension NodeJobs {
     /// Whether `peer` is the coordinator under the highest term that we know now.
     func isFromCoordinator(_ message: JobMessage, _ header: JobHeader, _ peer: NodeID) -> Bool {
-        let obeyed = fault == .lowerTermObeyed ? message.term : max(message.term, header.term)
+        let obeyed = fault.is.lowerTermObeyed ? message.term : max(message.term, header.term)
         return peer == obeyed.node
     }
 

@@ -152,7 +152,7 @@ public struct NodeJobs: Sendable {
         let own = new.own
         let actions = work(
             worker.resized(slots: own.slots, memory: own.memory, hasRoom: own.hasRoom, now: now), now)
-        if fault != .outputsNeverCopiedAgain { outputCopies.viewChanged(book, view, now: now) }
+        if !fault.is.outputsNeverCopiedAgain { outputCopies.viewChanged(book, view, now: now) }
         contentCopies.viewChanged(now: now)
         return actions
     }

@@ -134,7 +134,7 @@ struct PlanResults: Sendable {
     /// Copies what is absent here, a few blobs at a time.
     mutating func pullNext(_ record: KeptRecord, now: Instant) -> [JobAction] {
         var actions: [JobAction] = []
-        let most = record.fault == .pullsUnbounded ? .max : Self.pullLimit
+        let most = record.fault.is.pullsUnbounded ? .max : Self.pullLimit
         while pulling.count < most, let task = absent.first {
             absent.remove(task)
             let from = holders.holders(of: task)

@@ -99,7 +99,7 @@ struct Work: Sendable {
         guard view.own.hasRoom, view.own.fingerprint == record.header.reign.fingerprint,
             let verdict = dealer?.look(at: sheets, of: record.header, book, view, now: now)
         else { return [] }
-        let (tally, note) = (verdict.tally, record.fault == .sheetGapsIgnored ? nil : verdict.note)
+        let (tally, note) = (verdict.tally, record.fault.is.sheetGapsIgnored ? nil : verdict.note)
         let isOver = tally.ended == tally.count
         let actions = record.change {
             ($0.reign.phase, $0.reign.sheets) = (.running, tally)
@@ -124,7 +124,7 @@ struct Work: Sendable {
         let isFresh = !isInherited && !scheduler.hasBegun
         stage = .granting
         scheduler.begin(done: results.done.done, fault: record.fault)
-        if record.fault != .lostBlobsIgnored { scheduler.claims.reopen(results.lost) }
+        if !record.fault.is.lostBlobsIgnored { scheduler.claims.reopen(results.lost) }
         var actions = record.enter(.running)
         if isFresh, view.own.hasRoom { actions += scheduler.offer(record, view, now: now) }
         return actions + advanceGrants(&record, view, now: now)
@@ -280,7 +280,7 @@ struct Work: Sendable {
         var actions: [JobAction] = []
         switch outcome {
         case .held,
-            .mismatch where record.fault == .mismatchAccepted:
+            .mismatch where record.fault.is.mismatchAccepted:
             // The common case, and the one that must not look at the whole table.
             results.hold(task, at: record.me, start: record.start, sequence: sequence)
             return results.pullNext(record, now: now) + complete(&record, now: now)
@@ -299,7 +299,7 @@ struct Work: Sendable {
         results.forgetTheGone(view)
         let orphans = results.lost.subtracting(scheduler.claims.open)
             .subtracting(scheduler.failures.poison).subtracting(scheduler.failures.waiting)
-        if !orphans.isEmpty, record.fault != .lostBlobsIgnored {
+        if !orphans.isEmpty, !record.fault.is.lostBlobsIgnored {
             publication.interrupt()
             scheduler.claims.reopen(orphans)
         }
@@ -316,7 +316,7 @@ struct Work: Sendable {
         guard plan.allowsHoles || poison.isEmpty else { return fail(poisonNote, &record) }
         guard scheduler.claims.open.isEmpty, scheduler.failures.waiting.isEmpty else { return [] }
         let here = results.here(record.me)
-        let holes = record.fault == .assembledWithHoles ? 1 : 0
+        let holes = record.fault.is.assembledWithHoles ? 1 : 0
         guard plan.all.subtracting(here).subtracting(poison).count <= holes else { return [] }
         guard !here.isEmpty else { return fail(poisonNote, &record) }
         return record.enter(.assembling)

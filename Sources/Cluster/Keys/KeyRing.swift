@@ -96,7 +96,7 @@ public struct KeyRing: Equatable, Sendable {
         if known.stage == .retired { throw .alreadyRetired(key) }
         if known.stage == .narrowed { throw .narrowed(key) }
         let lacking = members.filter { $0.standing.isPresent && !$0.keys.contains(key) }
-        guard lacking.isEmpty || fault == .keyUsedTooEarly else {
+        guard lacking.isEmpty || fault.is.keyUsedTooEarly else {
             throw .notHeldBy(key, lacking.map(\.id).sorted())
         }
         table.use = KeyTable.Use(key: key, round: table.use.round + 1, author: me)
@@ -109,7 +109,7 @@ public struct KeyRing: Equatable, Sendable {
         if table.keyInUse == key { throw .inUse(key) }
         let lacking = members.filter { $0.standing != .left && !$0.keys.contains(table.keyInUse) }
             .filter { !table.isDenied($0.id) }
-        guard forced || lacking.isEmpty || fault == .keyRetiredTooEarly else {
+        guard forced || lacking.isEmpty || fault.is.keyRetiredTooEarly else {
             throw .notHeldBy(table.keyInUse, lacking.map(\.id).sorted())
         }
         table.keys[at].stage = .retired

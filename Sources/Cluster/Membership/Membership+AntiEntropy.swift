@@ -29,7 +29,7 @@ extension Membership {
             + generator.span(
                 from: configuration.antiEntropyInterval * 0.75, to: configuration.antiEntropyInterval * 1.25)
         closeIdleLinks()
-        guard configuration.fault != .noAntiEntropy else { return }
+        guard !configuration.fault.is.noAntiEntropy else { return }
         for slot in table.choose(1, excluding: nil, &generator) {
             send(.digest(root, keys: keys.table.digest), [], to: slot)
         }
@@ -45,7 +45,7 @@ extension Membership {
 
     /// A member's digests. A difference is settled over a link.
     mutating func compared(_ theirs: MemberTable.Root, _ keyDigest: UInt64, by peer: NodeID) {
-        guard let slot = table.slot(of: peer), configuration.fault != .noAntiEntropy else { return }
+        guard let slot = table.slot(of: peer), !configuration.fault.is.noAntiEntropy else { return }
         let tablesDiffer = theirs != root
         let keysDiffer = keyDigest != keys.table.digest
         guard tablesDiffer || keysDiffer else { return }
@@ -55,7 +55,7 @@ extension Membership {
     }
 
     mutating func sendBuckets(_ slot: Int) {
-        guard configuration.fault != .noAntiEntropy || table.present < 2 else { return }
+        guard !configuration.fault.is.noAntiEntropy || table.present < 2 else { return }
         outbox.append(.sendFrame(.buckets(digests), to: table.rows[slot].id))
     }
 
@@ -75,7 +75,7 @@ extension Membership {
     /// No digest speaks of the dead, and whoever just started knows none: it would retire a key that one of
     /// them still needs. In a large table a newcomer differs nearly everywhere and gets them with the rest.
     mutating func sendDead(to peer: NodeID) {
-        guard table.count <= 64, configuration.fault != .noAntiEntropy else { return }
+        guard table.count <= 64, !configuration.fault.is.noAntiEntropy else { return }
         sendEntries(of: (0...255).map(UInt8.init), to: peer, asking: false) { !$0.standing.isPresent }
     }
 

@@ -64,7 +64,7 @@ extension Membership {
     /// The round's rumours, packed into as few datagrams as they need, up to the bound.
     private mutating func makeBatches() -> [[Rumour]] {
         let room = configuration.datagramLimit - Datagram.overhead - Datagram.Message.gossip.encodedSize
-        let limit = configuration.fault == .datagramOverfull ? .max : room
+        let limit = configuration.fault.is.datagramOverfull ? .max : room
         var batches: [[Rumour]] = [[]]
         var size = 0
         if ownRounds > 0, let record {
@@ -164,7 +164,7 @@ extension Membership {
     /// the limit.
     private func packed(_ rumours: [Rumour], for slot: Int, firstOfAll first: Rumour?) -> [Rumour] {
         let id = table.rows[slot].id
-        let echoes = rumours.contains { $0.subject == id } && configuration.fault != .rumourToItsSubject
+        let echoes = rumours.contains { $0.subject == id } && !configuration.fault.is.rumourToItsSubject
         guard echoes || first != nil else { return rumours }
         var kept = echoes ? rumours.filter { $0.subject != id || $0.standing != .alive } : rumours
         guard let first else { return kept }

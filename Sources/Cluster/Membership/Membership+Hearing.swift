@@ -8,7 +8,7 @@ extension Membership {
             outbox.append(.dropped(sender, .implausible))
             return
         }
-        if rumour.subject == me, configuration.fault != .selfInTable {
+        if rumour.subject == me, !configuration.fault.is.selfInTable {
             if case .alive(let record) = rumour {
                 heardOwnKey(record, from: sender)
             } else {
@@ -37,7 +37,7 @@ extension Membership {
             return
         }
         let row = table.rows[slot]
-        let lower = configuration.fault == .lowerVersionAccepted && record.version < row.version
+        let lower = configuration.fault.is.lowerVersionAccepted && record.version < row.version
         if record.version > row.version || lower {
             let moved = row.record.address != record.address
             change(slot, to: .alive, record.version, record)
@@ -107,8 +107,7 @@ extension Membership {
         let row = table.rows[slot]
         if entry.standing.isPresent {
             hearAlive(entry.record, from: sender)
-            if configuration.fault == .deadRevivedBySync, row.standing == .dead, entry.version >= row.version
-            {
+            if configuration.fault.is.deadRevivedBySync, row.standing == .dead, entry.version >= row.version {
                 change(slot, to: .alive, entry.version, entry.record)
             }
             return false
@@ -154,7 +153,7 @@ extension Membership {
     private func refusal(of record: AliveRecord) -> DropReason? {
         if !record.isPlausible { return .implausible }
         if record.address.isLoopback, !address.isLoopback { return .loopbackAddress }
-        if keys.table.isDenied(record.id), configuration.fault != .deniedLetIn { return .deniedNode }
+        if keys.table.isDenied(record.id), !configuration.fault.is.deniedLetIn { return .deniedNode }
         if table.count >= configuration.mostMembers, table.slot(of: record.id) == nil { return .tableFull }
         return nil
     }

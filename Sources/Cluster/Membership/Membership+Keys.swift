@@ -38,7 +38,7 @@ extension Membership {
             writeKeys()
             return end(.denied)
         }
-        if configuration.fault != .deniedLetIn {
+        if !configuration.fault.is.deniedLetIn {
             for id in keys.table.denied {
                 guard let slot = table.slot(of: id) else { continue }
                 // Its end may have been told before the denial: the link is still there.

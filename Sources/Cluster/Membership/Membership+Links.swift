@@ -38,7 +38,7 @@ extension Membership {
 
     mutating func linkUp(_ peer: NodeID, _ start: StartID, seenAt address: Address, target: DialTarget?) {
         guard let record, phase == .running else { return outbox.append(.closeLink(peer)) }
-        if keys.table.isDenied(peer), configuration.fault != .deniedLetIn {
+        if keys.table.isDenied(peer), !configuration.fault.is.deniedLetIn {
             outbox.append(.dropped(peer, .deniedNode))
             return outbox.append(.closeLink(peer))
         }
@@ -153,7 +153,7 @@ extension Membership {
 
     mutating func received(_ frame: Frame, from peer: NodeID, start peerStart: StartID) {
         guard record != nil, phase != .ended else { return }
-        if keys.table.isDenied(peer), configuration.fault != .deniedLetIn {
+        if keys.table.isDenied(peer), !configuration.fault.is.deniedLetIn {
             return outbox.append(.dropped(peer, .deniedNode))
         }
         if case .hello(let record, _, _, let ofUs, _) = frame {
@@ -197,7 +197,7 @@ extension Membership {
         run(prober.heard(peer))
         fastPath.heard(peer)
         suspicions.heard(peer)
-        guard configuration.fault == .frameRevivesTheDead, let slot = table.slot(of: peer) else { return }
+        guard configuration.fault.is.frameRevivesTheDead, let slot = table.slot(of: peer) else { return }
         let row = table.rows[slot]
         if row.standing == .dead { change(slot, to: .alive, row.version, row.record) }
     }

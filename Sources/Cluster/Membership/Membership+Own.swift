@@ -30,8 +30,8 @@ extension Membership {
         retryEpochAt = .never
         lastTicket += 1
         pendingEpoch = (epoch, lastTicket)
-        if configuration.fault != .epochReused { outbox.append(.persist(.epoch(epoch), ticket: lastTicket)) }
-        if configuration.fault == .epochReused { persisted(lastTicket) }
+        if !configuration.fault.is.epochReused { outbox.append(.persist(.epoch(epoch), ticket: lastTicket)) }
+        if configuration.fault.is.epochReused { persisted(lastTicket) }
     }
 
     /// Somebody calls us suspect, dead or gone.
@@ -42,9 +42,9 @@ extension Membership {
             noticeOtherStart(claimed, at: nil)
         } else if claimed < record.version {
             tellOwnRecord(to: sender)
-        } else if configuration.fault != .neverRefutes, claimed == version || claimed > record.version {
+        } else if !configuration.fault.is.neverRefutes, claimed == version || claimed > record.version {
             health.refuted()
-            if configuration.fault == .refutesWithoutRaise {
+            if configuration.fault.is.refutesWithoutRaise {
                 ownRounds = gossipRounds
                 scheduleGossip()
             } else {

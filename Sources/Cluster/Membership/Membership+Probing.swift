@@ -104,7 +104,7 @@ extension Membership {
             }
             return
         }
-        if keys.table.isDenied(datagram.sender), configuration.fault != .deniedLetIn {
+        if keys.table.isDenied(datagram.sender), !configuration.fault.is.deniedLetIn {
             outbox.append(.dropped(datagram.sender, .deniedNode))
             return
         }
@@ -141,7 +141,7 @@ extension Membership {
             return
         }
         if table.rows[slot].prefersLink { table.note(slot) { $0.prefersLink = false } }
-        if configuration.fault == .recordMadeForAnother, table.rows[slot].standing == .suspect {
+        if configuration.fault.is.recordMadeForAnother, table.rows[slot].standing == .suspect {
             let old = table.rows[slot].record.claim
             let raised = Version(epoch: old.version.epoch, incarnation: old.version.incarnation + 1)
             let claim = AliveClaim(

@@ -123,7 +123,7 @@ public struct Membership: Sendable {
         name = identity.name
         address = identity.address
         engine = identity.engine
-        let reused = configuration.fault == .epochReused && persisted.epoch > 0
+        let reused = configuration.fault.is.epochReused && persisted.epoch > 0
         let epoch = reused ? persisted.epoch : min(persisted.epoch, Version.highest - 1) + 1
         version = Version(epoch: epoch, incarnation: 0)
         table = MemberTable(me: me)
@@ -241,7 +241,7 @@ public struct Membership: Sendable {
     }
 
     func farewellRumour(_ farewell: Farewell, _ record: AliveRecord) -> Rumour {
-        let gone = farewell == .left || configuration.fault == .restartSaysLeft
+        let gone = farewell == .left || configuration.fault.is.restartSaysLeft
         return gone ? .left(me, record.version) : .dead(me, record.version, hasShutDown: true)
     }
 

@@ -48,7 +48,7 @@ public struct OtherStart: Equatable, Sendable {
     public mutating func seen(
         _ version: Version?, at address: Address?, nonce: UInt64, now: Instant
     ) -> [Action] {
-        if fault == .rollbackNotNoticed { return [] }
+        if fault.is.rollbackNotNoticed { return [] }
         switch state {
         case .asking(let known, let higher, let nonce, let until, let next):
             let highest = [version, higher].compactMap(\.self).max()
@@ -65,7 +65,7 @@ public struct OtherStart: Equatable, Sendable {
     /// the key under which we speak, or the way is cut) and so will never learn that it should go: then we
     /// go.
     public mutating func asked(_ nonce: UInt64, by other: StartID) -> [Action] {
-        guard fault != .clonesBothStay, asker?.nonces.contains(nonce) != true else { return [] }
+        guard !fault.is.clonesBothStay, asker?.nonces.contains(nonce) != true else { return [] }
         if asker?.start == other {
             asker?.nonces.append(nonce)
         } else {
@@ -84,7 +84,7 @@ public struct OtherStart: Equatable, Sendable {
     ) -> [Action] {
         guard case .asking(_, let version, nonce, _, _) = state, other.start != us.start else { return [] }
         state = .idle
-        if (us.seniority, us.start) < (other.seniority, other.start), fault != .clonesBothStay {
+        if (us.seniority, us.start) < (other.seniority, other.start), !fault.is.clonesBothStay {
             return [.giveWay]
         }
         return version.map { [.adopt(above: $0.epoch)] } ?? []

@@ -53,7 +53,7 @@ public struct Prober: Equatable, Sendable {
 
     /// An ack counts only with the random of a probe in flight: a replayed one has another.
     public mutating func acked(_ nonce: UInt64, by sender: NodeID) -> [Action] {
-        let anyAck = fault == .replayedAckAccepted
+        let anyAck = fault.is.replayedAckAccepted
         return remove { $0.nonce == nonce || (anyAck && $0.target == sender) }
     }
 

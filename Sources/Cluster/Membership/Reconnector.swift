@@ -57,7 +57,7 @@ public struct Reconnector: Sendable {
         _ target: DialTarget, urgently: Bool, at now: Instant, _ generator: inout SeededGenerator
     ) {
         if case .member(let id, _) = target {
-            if fault == .deadForgottenAtOnce { return }
+            if fault.is.deadForgottenAtOnce { return }
             if let at = index(of: id) {
                 wanted[at].target = target
                 return
@@ -83,7 +83,7 @@ public struct Reconnector: Sendable {
         guard let at = wanted.firstIndex(where: { $0.target == target && $0.dialling }) else { return }
         dialling -= 1
         wanted[at].dialling = false
-        if fault == .seedsTriedOnce {
+        if fault.is.seedsTriedOnce {
             wanted[at].due = .never
         } else {
             wanted[at].due = now + generator.span(from: wanted[at].interval * 0.5, to: wanted[at].interval)

@@ -32,7 +32,7 @@ public struct Suspicions: Equatable, Sendable {
         refusedSpan = configuration.refusedSuspicion
         mostExtension = configuration.mostExtension
         mostConfirmations = configuration.mostConfirmations
-        neverEnds = configuration.fault == .suspicionNeverEnds
+        neverEnds = configuration.fault.is.suspicionNeverEnds
     }
 
     /// How long a suspicion lasts with so many confirmations: logarithmic from the ceiling down to the floor.

@@ -121,7 +121,7 @@ public struct Claims: Sendable {
     mutating func heard(
         _ beat: Heartbeat, from node: NodeID, of plan: JobPlan, now: Instant
     ) -> (over: TaskSet, elsewhere: TaskSet)? {
-        if isOld(beat, from: node), fault != .oldHeartbeatObeyed { return nil }
+        if isOld(beat, from: node), !fault.is.oldHeartbeatObeyed { return nil }
         let before = nodes[node]?.owned ?? TaskSet()
         var entry = nodes[node] ?? Node(start: beat.start, sequence: 0, heard: now, expires: now)
         if entry.start != beat.start { entry.running = [:] }
@@ -129,7 +129,7 @@ public struct Claims: Sendable {
         entry.start = beat.start
         entry.sequence = beat.sequence
         entry.heard = now
-        entry.expires = now + (fault == .claimNeverExpires ? Span.seconds(1e6) : Self.lifetime)
+        entry.expires = now + (fault.is.claimNeverExpires ? Span.seconds(1e6) : Self.lifetime)
         entry.owned = beat.owned
         entry.secondsPerCost = beat.secondsPerCost
         entry.isSaturated = beat.isSaturated
@@ -314,7 +314,7 @@ public struct Claims: Sendable {
                 if claimants[index].isEmpty { freed.insert(TaskRange(index, index + 1)) }
             }
         }
-        if !freed.isEmpty, fault != .releasedTasksLost { free.formUnion(freed.intersection(open)) }
+        if !freed.isEmpty, !fault.is.releasedTasksLost { free.formUnion(freed.intersection(open)) }
     }
 
     /// Those of `tasks` that another node keeps: the one that runs it, else the lower id. Only a conflict

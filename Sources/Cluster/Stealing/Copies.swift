@@ -97,13 +97,13 @@ public struct Copies: Equatable, Sendable {
             racing[task]?[at].wasListed = true
             racing[task]?[at].silentSince = nil
         }
-        let isOverspent = spent(now: now) > Self.share * jobSeconds && fault != .speculationUncapped
+        let isOverspent = spent(now: now) > Self.share * jobSeconds && !fault.is.speculationUncapped
         var stopped = TaskSet()
         for task in racing.keys.sorted() {
             guard let at = racing[task]?.firstIndex(where: { $0.node == node }), let racer = racing[task]?[at]
             else { continue }
             if listed.contains(task) {
-                let isCrowd = racers(of: task).count > Self.mostOfATask && fault != .tooManyCopies
+                let isCrowd = racers(of: task).count > Self.mostOfATask && !fault.is.tooManyCopies
                 let mayGo = isOverspent && !racer.isFree || isCrowd || racer.isStopped
                 let isStopped = mayGo && isDoneElsewhere(task, node, claims)
                 racing[task]?[at].isStopped = isStopped
@@ -189,7 +189,7 @@ public struct Copies: Equatable, Sendable {
                 guard !claimants.contains(thief), !racers.contains(thief) else { continue }
                 guard
                     claimants.count <= Self.mostOfATask && racers.count < Self.mostOfATask
-                        || fault == .tooManyCopies
+                        || fault.is.tooManyCopies
                 else { continue }
                 if left - copy > best?.gain ?? 0 { best = (task, left - copy) }
             }
@@ -210,7 +210,7 @@ public struct Copies: Equatable, Sendable {
 
     /// One is always allowed; more only within the share.
     private func isAffordable(_ seconds: Double, _ now: Instant) -> Bool {
-        if fault == .speculationUncapped || fault == .tooManyCopies { return true }
+        if fault.is.speculationUncapped || fault.is.tooManyCopies { return true }
         return count == 0 || spent(now: now) + seconds <= Self.share * jobSeconds
     }
 }

@@ -82,7 +82,7 @@ public struct Thief: Equatable, Sendable {
     mutating func ranDry(
         _ targets: [Target], now: Instant, using generator: inout some RandomNumberGenerator
     ) -> [Action] {
-        guard fault != .idleNeverAsks else { return [] }
+        guard !fault.is.idleNeverAsks else { return [] }
         dryFrom = targets.isEmpty ? nil : dryFrom ?? now
         switch state {
         case .asking(_, let node, _, let until):
@@ -125,7 +125,7 @@ public struct Thief: Equatable, Sendable {
     /// A grant came. True: it answers a question of the last two seconds, and is the first that does.
     mutating func granted(_ request: UInt64, now: Instant) -> Bool {
         guard let question = open.removeValue(forKey: request),
-            now - question.at <= Self.voidAfter || fault == .lateGrantAccepted
+            now - question.at <= Self.voidAfter || fault.is.lateGrantAccepted
         else { return false }
         silent = nil
         tally.granted(after: now - (dryFrom ?? question.at), byVictim: question.asVictim)
@@ -147,7 +147,7 @@ public struct Thief: Equatable, Sendable {
 
     private mutating func ask(_ job: JobID, _ node: NodeID, asVictim: Bool, _ now: Instant) -> [Action] {
         requests += 1
-        if fault != .lateGrantAccepted { open = open.filter { now - $0.value.at <= Self.voidAfter } }
+        if !fault.is.lateGrantAccepted { open = open.filter { now - $0.value.at <= Self.voidAfter } }
         if open.count >= Self.openLimit, let oldest = open.keys.min() { open[oldest] = nil }
         open[requests] = Question(at: now, asVictim: asVictim)
         state = .asking(job, node, request: requests, until: now + Self.answerTime)

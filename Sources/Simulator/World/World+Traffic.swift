@@ -24,7 +24,7 @@ extension World {
     }
 
     /// Shells verify every record as soon as somebody makes some up.
-    private var verifies: Bool { areRecordsForged && configuration.fault != .forgeryAccepted }
+    private var verifies: Bool { areRecordsForged && !configuration.fault.is.forgeryAccepted }
 
     func arrived(_ packet: Packet) {
         let machine = machines[packet.to]
@@ -104,7 +104,7 @@ extension World {
     /// A handshake needs a key that both hold, and a caller that the host has not denied. A narrowed key
     /// admits only who was a member before (LinksAndKeys.md, Denying a node).
     private func admits(_ caller: Machine, _ host: Machine) -> Bool {
-        if host.keys.isDenied(caller.identity.id), configuration.fault != .deniedLetIn { return false }
+        if host.keys.isDenied(caller.identity.id), !configuration.fault.is.deniedLetIn { return false }
         for key in caller.keys.keys where key.stage < .retired {
             switch host.keys[key.id]?.stage {
             case .installed?: return true
