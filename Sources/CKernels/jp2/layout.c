@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "red_zones.h"
 #include "tile.h"
 
 struct arena_piece {
@@ -11,7 +12,7 @@ struct arena_piece {
 
 void *arena_take(struct arena *arena, size_t size) {
     enum { PIECE = 1 << 18 };
-    size = (size + 15) & ~(size_t)15;
+    size = ((size + 15) & ~(size_t)15) + RED_ZONE;
     if (size > arena->left) {
         size_t room = size > PIECE ? size : PIECE;
         struct arena_piece *piece = calloc(1, sizeof *piece + room);
@@ -21,6 +22,7 @@ void *arena_take(struct arena *arena, size_t size) {
         arena->left = room;
     }
     arena->left -= size;
+    FORBID(arena->pieces->bytes + arena->left + size - RED_ZONE, RED_ZONE);
     return arena->pieces->bytes + arena->left;
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "flock.h"
+#include "red_zones.h"
 #include "system_calls.h"
 #include "wavelet.h"
 
@@ -201,9 +202,12 @@ static int furnish(struct tile *tile, size_t size, struct workshop *shop, struct
         [SCRATCH] = arb_jp2_join_space(width) * 4,
     };
     size_t starts[PARTS + 1] = {0};
-    for (int part = 0; part < PARTS; part++) starts[part + 1] = starts[part] + (sizes[part] + 63) / 64 * 64;
+    for (int part = 0; part < PARTS; part++)
+        starts[part + 1] = starts[part] + (sizes[part] + 63) / 64 * 64 + RED_ZONE;
     if (!reserve(memory, starts[PARTS])) return 0;
     uint8_t *start = memory->start;
+    FORBID(start, memory->size);
+    for (int part = 0; part < PARTS; part++) ALLOW(start + starts[part], sizes[part]);
     shop->block = (void *)(start + starts[BLOCK]), shop->flock = start + starts[FLOCKS];
     shop->placed = (void *)(start + starts[PLACED]);
     shop->joined = start + starts[JOINED], shop->plain = start + starts[PLAIN];
