@@ -181,11 +181,10 @@ public final class ClusterEntries: NodePart {
             guard !new.isEmpty else { return }
             try journal.add(new)
             state.withLock { state in
-                for line in new {
-                    state.take(line)
-                    for node in state.lacking.keys where node != giver {
-                        state.lacking[node]?.insert(line.version.name)
-                    }
+                for line in new { state.take(line) }
+                // Not the view of the keys: it holds the table, whose sets would be copied at each change.
+                for node in Array(state.lacking.keys) where node != giver {
+                    state.lacking[node]?.formUnion(new.map(\.version.name))
                 }
             }
         }
