@@ -63,6 +63,7 @@ let package = Package(
             name: "Web",
             dependencies: [
                 "NodeRuntime", "Cluster", "Wire", "Mosaic", "Raster", "Scenes", "Sodium", "Blobs",
+                "Transport",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -103,8 +104,9 @@ let package = Package(
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
             exclude: [hasShare ? "Shareless" : "Share"]),
+        .target(name: "Fuzzing", path: "Tests/Fuzzing"),
         .testTarget(name: "ThreadsTests", dependencies: ["Threads"]),
-        .testTarget(name: "MosaicTests", dependencies: ["Mosaic"]),
+        .testTarget(name: "MosaicTests", dependencies: ["Mosaic", "Fuzzing"]),
         .testTarget(name: "ClusterTests", dependencies: ["Cluster"]),
         .testTarget(name: "SimulatorTests", dependencies: ["Cluster", "Simulator"]),
         .testTarget(name: "StyleTests"),
@@ -133,7 +135,7 @@ let package = Package(
             name: "WebTests",
             dependencies: [
                 "Web", "arbutus", "NodeRuntime", "Cluster", "Engine", "Mosaic", "Raster", "Sample",
-                "Services", "Transport", "ShareNode", "ShareWeb",
+                "Services", "Transport", "ShareNode", "ShareWeb", "Entries", "Fuzzing",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOEmbedded", package: "swift-nio"),
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
@@ -164,7 +166,7 @@ let package = Package(
                 "DataShare", "NodeRuntime", "Cluster", "Entries", "Mosaic",
                 .product(name: "Logging", package: "swift-log"),
             ]),
-        .testTarget(name: "EntriesTests", dependencies: ["Entries"]),
+        .testTarget(name: "EntriesTests", dependencies: ["Entries", "Fuzzing"]),
         .testTarget(name: "SampleTests", dependencies: ["Sample", "Mosaic", "Raster"]),
         .testTarget(name: "EndToEndTests", dependencies: ["arbutus", "Raster", "CGDAL"]),
         .testTarget(

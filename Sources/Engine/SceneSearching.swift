@@ -1,5 +1,6 @@
 public import Mosaic
-public import Raster
+import Raster
+public import Scenes
 
 /// A request whose scenes were looked for.
 public struct SettledRequest: Codable, Sendable {
@@ -31,29 +32,27 @@ extension MosaicRequest {
 
     /// The request with its scenes, looked for by `search`.
     ///
-    /// - Parameter area: where to look; nil: `searchedArea`.
-    /// - Throws: a sentence when the clip cannot be read, or `search` finds nothing.
-    public func settled(by search: SceneSearching, in area: Area? = nil) throws -> SettledRequest {
+    /// - Parameter area: where to look, from `searchedArea`.
+    /// - Throws: a sentence when `search` finds nothing.
+    public func settled(by search: SceneSearching, in area: Area) throws -> SettledRequest {
         guard wantsSearch else { return SettledRequest(self) }
         let bands = try neededBands()
-        return try search(self, try area ?? searchedArea(), bands)
+        return try search(self, area, bands)
     }
 
     /// The area in which scenes are looked for: the rectangle around what the clip leaves of the one asked
     /// for.
     ///
-    /// - Parameters:
-    ///   - file: the way to the clip, where it is not on this machine.
-    ///   - fields: the way to the fields likewise. They count where nothing else gives an area.
+    /// - Parameter owners: of the clip, and of the fields, which count where nothing else gives an area.
     /// - Throws: `EngineError` when the clip cannot be read, or leaves nothing.
-    public func searchedArea(clip file: SourceAccess? = nil, fields: SourceAccess? = nil) throws -> Area {
+    public func searchedArea(_ owners: SceneOwners) throws -> Area {
         let whole = area ?? Area(west: -180, south: -90, east: 180, north: 90)
-        if area == nil, clip == nil, let own = self.fields {
-            return try JobFields.area(of: fields ?? SourceAccess(own), self, within: whole)
+        if area == nil, clip == nil, let fields = try owners.fields(of: self) {
+            return try JobFields.area(of: fields, self, within: whole, limit: owners.fieldLimit)
         }
-        guard let clip else { return whole }
+        guard let clip, let file = try owners.clip(of: self) else { return whole }
         do {
-            guard let area = try Clip.read(file ?? SourceAccess(clip), near: whole).area(within: whole) else {
+            guard let area = try Clip.read(file, near: whole).area(within: whole) else {
                 throw EngineError("cannot use the clip \(clip.onOneLine): it is outside \(whole.sentence)")
             }
             return area

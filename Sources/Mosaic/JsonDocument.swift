@@ -5,6 +5,9 @@ public struct JsonFault: Error, CustomStringConvertible, Sendable {
     /// Bytes before it.
     public var byte: Int
     public var description: String { "\(reason) at byte \(byte)" }
+
+    /// A fault at a place.
+    public init(reason: String, byte: Int) { (self.reason, self.byte) = (reason, byte) }
 }
 
 /// The text of a JSON document, checked, and where in it each value stands.

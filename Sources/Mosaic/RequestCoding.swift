@@ -80,9 +80,8 @@ extension NamedExpression {
 extension Area {
     /// Reads `[west, south, east, north]`, as GeoJSON writes a `bbox` (RFC 7946, section 5).
     public init(from decoder: any Decoder) throws {
-        let numbers = try [Double](from: decoder)
-        guard numbers.count == 4 else {
-            throw RequestError("bbox has \(numbers.count) numbers; use four: [west, south, east, north]")
+        let numbers = try decoder.numbers(4) {
+            "bbox has \($0) numbers; use four: [west, south, east, north]"
         }
         self.init(west: numbers[0], south: numbers[1], east: numbers[2], north: numbers[3])
     }
@@ -95,10 +94,7 @@ extension Area {
 extension ValueRange {
     /// Reads `[low, high]`.
     public init(from decoder: any Decoder) throws {
-        let numbers = try [Double](from: decoder)
-        guard numbers.count == 2 else {
-            throw RequestError("range has \(numbers.count) numbers; use two: [low, high]")
-        }
+        let numbers = try decoder.numbers(2) { "range has \($0) numbers; use two: [low, high]" }
         self.init(low: numbers[0], high: numbers[1])
     }
 
@@ -145,6 +141,16 @@ extension MaskRule {
         case .none: try value.encode("none")
         case .classes(let classes): try value.encode(classes)
         }
+    }
+}
+
+extension Decoder {
+    /// A list of so many numbers. A long one is refused unread.
+    fileprivate func numbers(_ count: Int, refusal: (Int) -> String) throws -> [Double] {
+        if let given = try unkeyedContainer().count, given > count { throw RequestError(refusal(given)) }
+        let numbers = try [Double](from: self)
+        guard numbers.count == count else { throw RequestError(refusal(numbers.count)) }
+        return numbers
     }
 }
 

@@ -18,7 +18,10 @@ extension MosaicRequest {
         try checkNumbers()
         try checkSheets()
         try checkMask()
-        if let crs, crs.isEmpty || crs.utf8.count > 16384 || crs.utf8.contains(0) {
+        guard crs?.utf8.count ?? 0 <= 16 << 10 else {
+            throw RequestError("`crs` is longer than 16 KiB; use EPSG:…")
+        }
+        if let crs, crs.isEmpty || crs.utf8.contains(0) {
             throw RequestError(
                 "`crs` \(RequestError.quoted(crs)) is not a coordinate system; use EPSG:… or WKT")
         }
@@ -80,8 +83,8 @@ extension MosaicRequest {
         guard !address.isEmpty else { throw RequestError("the path of a \(kind) is empty; give its path") }
         guard address.utf8.count <= 8192, !address.utf8.contains(0) else {
             throw RequestError(
-                "invalid path \(RequestError.quoted(address)) for a \(kind): it is too long or "
-                    + "contains a NUL byte")
+                "invalid path \(RequestError.quoted(address)) for a \(kind): it is longer than 8192 "
+                    + "bytes or contains a NUL byte")
         }
     }
 

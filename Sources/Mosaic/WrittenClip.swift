@@ -5,11 +5,12 @@ struct WrittenClip: Decodable {
 
     init(from decoder: any Decoder) throws {
         do { text = try decoder.singleValueContainer().decode(String.self) } catch is DecodingError {
-            guard case .object = try Part(from: decoder) else {
+            let part = try Part(from: decoder)
+            guard case .object = part else {
                 throw RequestError(
                     "`clip` must be the path of a file, or GeoJSON such as {\"type\": \"Polygon\", …}")
             }
-            text = try Part(from: decoder).text
+            text = part.text
         }
     }
 
@@ -24,27 +25,39 @@ struct WrittenClip: Decodable {
 
         init(from decoder: any Decoder) throws {
             let value = try decoder.singleValueContainer()
-            func read<T: Decodable>(_ type: T.Type) -> T? {
-                if case .success(let found) = Result(catching: { try value.decode(type) }) {
-                    found
-                } else {
-                    nil
-                }
+            // Each try that fails costs the path to the value: the usual kinds come first, and no try goes
+            // deeper than one level.
+            func tried<T>(_ read: () throws -> T) -> T? {
+                if case .success(let found) = Result(catching: read) { found } else { nil }
             }
             if value.decodeNil() {
                 self = .none
-            } else if let number = read(Double.self) {
+            } else if var list = tried({ try decoder.unkeyedContainer() }) {
+                guard list.count ?? 0 <= Self.mostMembers else {
+                    throw RequestError(
+                        "the clip has a list of more than \(Self.mostMembers) values; simplify it, or give "
+                            + "the path of a file")
+                }
+                var parts: [Part] = []
+                if let corner = list.count ?? 0 <= 4 ? tried({ try value.decode([Double].self) }) : nil {
+                    parts = corner.map(Part.number)
+                } else {
+                    while !list.isAtEnd { parts.append(try list.decode(Part.self)) }
+                }
+                self = .list(parts)
+            } else if let number = tried({ try value.decode(Double.self) }) {
                 self = .number(number)
-            } else if let flag = read(Bool.self) {
+            } else if let flag = tried({ try value.decode(Bool.self) }) {
                 self = .flag(flag)
-            } else if let string = read(String.self) {
+            } else if let string = tried({ try value.decode(String.self) }) {
                 self = .string(string)
-            } else if let list = read([Part].self) {
-                self = .list(list)
             } else {
                 self = .object(try value.decode([String: Part].self))
             }
         }
+
+        /// More do not fit into a clip's 4 MiB.
+        private static let mostMembers = 420_000
 
         /// Equal values give equal text.
         var text: String {

@@ -20,6 +20,7 @@ public final class Dataset {
     /// - Throws: `RasterError` with GDAL's own reason when the file is missing or no raster.
     public init(opening access: SourceAccess) throws {
         let path = access.path
+        try access.fence.check(path, beside: SceneFence.besideRasters)
         if !path.hasPrefix("/vsi") { try VirtualFile.refuseSpecial(path) }
         handle = try access.use {
             try ServerReads.shared.opening(path) {
@@ -27,6 +28,7 @@ public final class Dataset {
             }
         }
         (self.access, self.path) = (access, path)
+        try access.use { try access.fence.check(self) }
     }
 
     private static func open(_ path: String, _ access: SourceAccess) throws -> GDALDatasetH {

@@ -49,9 +49,6 @@ extension Dataset {
         return found
     }
 
-    /// The files that a VRT names, and those that VRTs among them name; none for other rasters.
-    public var namedFiles: [String] { driver == "VRT" ? parts : [] }
-
     /// Whether a file beside a raster says nothing of its pixels: other programs write statistics and
     /// overviews there when they show it.
     private static func isAside(_ name: String) -> Bool {

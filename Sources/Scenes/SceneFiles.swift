@@ -30,8 +30,9 @@ final class SceneFiles: Equatable, Sendable {
 
         /// As `sources`, which would be copied at its next change. A service that signs is asked unlocked.
         func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
-            try found?.access(to: file, insteadOf: former)
-                ?? state.withLock { $0.sources.places.access(to: file, insteadOf: former) }
+            try fence.admit(
+                try found?.access(to: file, insteadOf: former)
+                    ?? state.withLock { $0.sources.places.access(to: file, insteadOf: former) })
         }
     }
 
@@ -51,8 +52,9 @@ final class SceneFiles: Equatable, Sendable {
 
     /// - Throws: `RasterError` when a file of a found scene is not signed.
     private func access(_ address: String) throws -> SourceAccess {
-        if let disk, SourceAddress.isLocal(address) { return SourceAccess(address, by: .peer(disk)) }
-        try ledger.fence.check(address)
+        if let disk, SourceAddress.isLocal(address) {
+            return try ledger.fence.admit(SourceAccess(address, by: .peer(disk)))
+        }
         return try ledger.access(to: SourceFile(address: address))
     }
 
@@ -138,7 +140,7 @@ final class SceneFiles: Equatable, Sendable {
             if case .failure = found { known.withLock { $0[address] = nil } }
             return try found.get()
         }
-        if disk == nil { try ledger.fence.check(address) }
+        if disk == nil { _ = try ledger.fence.access(to: address) }
         // GDAL takes strange names for orders ("<VRTDataset>", "WMS:"); only what is a file reaches it.
         guard !SourceAddress.isLocal(address) || isFile(address) else {
             throw SceneError(
@@ -146,7 +148,7 @@ final class SceneFiles: Equatable, Sendable {
                     + "scene from the job")
         }
         try note(address)
-        let info = try Self.described(access(address), within: ledger.fence)
+        let info = try Self.described(access(address))
         known.withLock { $0[address] = .success(info) }
         return info
     }
@@ -167,12 +169,8 @@ final class SceneFiles: Equatable, Sendable {
         }
     }
 
-    private static func described(_ access: SourceAccess, within fence: SceneFence) throws -> RasterInfo {
-        guard !SourceAddress.isLocal(access.address) else {
-            let dataset = try Dataset(opening: access)
-            try fence.check(dataset)
-            return try dataset.describe()
-        }
+    private static func described(_ access: SourceAccess) throws -> RasterInfo {
+        guard !SourceAddress.isLocal(access.address) else { return try Dataset(opening: access).describe() }
         let remembered = VirtualFile.remembered(access)
         // GDAL knows of the file from this answer, and need not ask again to open it.
         let headers = VirtualFile.headers(access)
@@ -180,9 +178,7 @@ final class SceneFiles: Equatable, Sendable {
         if headers.isEmpty || remembered.map({ VirtualFile.status(access) != $0 }) == true {
             VirtualFile.forget(access)
         }
-        let dataset = try Dataset(opening: access)
-        try fence.check(dataset)
-        return try dataset.describe(after: headers)
+        return try Dataset(opening: access).describe(after: headers)
     }
 
     /// Takes down on which disk a file of the plan lies.

@@ -8,6 +8,8 @@ public struct SceneOwners: Equatable, Sendable {
     public var nodes: [String: PeerDisk]
     /// What may be read on this machine's own disk.
     public var fence = SceneFence()
+    /// How many fields are read: a node's memory is that of all its jobs.
+    public var fieldLimit = FieldLimit.none
 
     public init(_ nodes: [String: PeerDisk] = [:]) { self.nodes = nodes }
 
@@ -59,8 +61,12 @@ public struct SceneOwners: Equatable, Sendable {
     public func fields(of request: MosaicRequest) throws -> SourceAccess? { try request.fields.map(access) }
 
     private func access(to address: String) throws -> SourceAccess {
-        guard let disk = nodes[address] else { return SourceAccess(address) }
-        return SourceAccess(try place(of: address).path, by: .peer(disk))
+        // GeoJSON itself.
+        if address.hasPrefix("{") { return SourceAccess(address) }
+        guard let disk = nodes[address] else {
+            return try fence.access(to: SourceAddress.virtualPath(address))
+        }
+        return try fence.admit(SourceAccess(try place(of: address).path, by: .peer(disk)))
     }
 
     /// The libraries that read NetCDF and HDF want a file on their own machine's disk.

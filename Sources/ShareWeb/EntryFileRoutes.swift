@@ -21,11 +21,7 @@ extension WebServer {
 
     private func importEntries(_ request: Request) async throws -> Response {
         let fields = EntryQuery.fields(request.uri.query)
-        let bytes: [UInt8]
-        do { bytes = Array(buffer: try await request.body.collect(upTo: EntryFile.sizeLimit)) } catch {
-            throw Problem(
-                .contentTooLarge, "the file is larger than \(EntryFile.sizeLimit >> 20) MiB; split it")
-        }
+        let bytes = try await collect(request, within: .file(bytes: EntryFile.sizeLimit))
         let name = fields["name"] ?? ""
         let creator = fields["creator"].map { String($0.prefix(EntryQuery.creatorLimit)) }
         let isShared = fields["shared"].map { $0 == "true" }

@@ -60,7 +60,7 @@ extension WebServer {
     private func draft(_ request: Request) async throws -> EntryDraft {
         let body = try await collect(request)
         do {
-            let draft = try EntryDraft(Array(body))
+            let draft = try EntryDraft(body)
             guard draft.creator.count <= EntryQuery.creatorLimit else {
                 throw Problem(
                     .badRequest,

@@ -32,6 +32,9 @@ public final class Transport: Sendable {
         public var terms = LinkTerms.current
         /// Threads for connections; one more carries datagrams and events.
         public var threads = 2
+        /// Whether nodes that other users of this machine run are refused, root's excepted: for a key that is
+        /// no secret.
+        public var isOwnUserOnly = false
 
         /// Options with the defaults for the rest.
         public init(identity: NodeIdentity, start: StartID, keys: SealingKeys, listen: Address) {
@@ -78,6 +81,7 @@ public final class Transport: Sendable {
         state = Mutex(State(keys: options.keys))
         let cache = NameCache(loop: home, pool: names, limits: options.limits)
         port = DatagramPort(keys: options.keys, names: cache) { board.hear($0, from: $1) }
+        port.isOwnUserOnly = options.isOwnUserOnly
     }
 
     // MARK: Listening
@@ -156,9 +160,19 @@ public final class Transport: Sendable {
         }
     }
 
+    private func isWelcome(_ channel: any Channel) -> Bool {
+        guard options.isOwnUserOnly else { return true }
+        guard let remote = channel.remoteAddress, let local = channel.localAddress else { return false }
+        return SocketOwner.isOwnOrRoot(SocketOwner.ofConnection(from: remote, to: local))
+    }
+
     private func accept(_ channel: any Channel) -> EventLoopFuture<Void> {
         let remote = Address(channel.remoteAddress)
         let host = channel.remoteAddress.flatMap(Address.host) ?? ""
+        guard isWelcome(channel) else {
+            board.home.execute { self.board.refusedStranger(remote) }
+            return channel.close()
+        }
         let handler: any ChannelHandler & Sendable
         if gate.enter(host) {
             handler = Connection(
@@ -206,6 +220,15 @@ public final class Transport: Sendable {
         _ channel: any Channel, _ number: UInt64, _ address: Address, _ expected: NodeID?,
         _ purpose: LinkPurpose
     ) -> EventLoopFuture<Void> {
+        if options.isOwnUserOnly,
+            !SocketOwner.isOwnOrRoot(channel.remoteAddress.flatMap(SocketOwner.ofListener))
+        {
+            board.home.execute {
+                self.board.refusedStranger(address)
+                self.board.dialFailed(number, .cut)
+            }
+            return channel.close()
+        }
         let (handshake, actions) = LinkHandshake.call(as: own, purpose: purpose)
         return channel.pipeline.addHandler(
             Connection(

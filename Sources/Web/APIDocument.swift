@@ -1,7 +1,5 @@
-import Foundation
 import Mosaic
 import NIOCore
-import NIOFoundationEssentialsCompat
 
 /// The description of the API, OpenAPI 3.1.
 enum APIDocument {
@@ -9,9 +7,8 @@ enum APIDocument {
     ///
     /// - Throws: when the file is no JSON.
     static func whole(_ file: ByteBuffer) throws -> JSONValue {
-        let decoder = JSONDecoder()
-        let document = try decoder.decode(JSONValue.self, from: Data(buffer: file))
-        let request = try decoder.decode(JSONValue.self, from: Data(RequestSchema.text.utf8))
+        let document = try JSONValue(parsing: file.readableBytesView)
+        let request = try JSONValue(parsing: RequestSchema.text.utf8)
         return document.setting(["components", "schemas", "MosaicRequest"], to: request)
             .setting(["info", "version"], to: .text(ArbutusVersion.string))
     }

@@ -1,5 +1,7 @@
+import Mosaic
+
 /// JSON whose form is another program's.
-enum JSONValue: Codable, Equatable, Sendable {
+enum JSONValue: Encodable, Equatable, Sendable {
     case none
     case flag(Bool)
     case number(Double)
@@ -7,20 +9,23 @@ enum JSONValue: Codable, Equatable, Sendable {
     case list([JSONValue])
     case object([String: JSONValue])
 
-    init(from decoder: any Decoder) throws {
-        let container = try decoder.singleValueContainer()
-        if container.decodeNil() {
+    /// - Throws: `JsonFault` when the bytes are no JSON.
+    init(parsing bytes: some Sequence<UInt8>) throws { try self.init(try Json(Array(bytes))) }
+
+    private init(_ json: Json) throws {
+        if let list = json.array {
+            self = .list(try list.map(JSONValue.init))
+        } else if let fields = json.fields {
+            self = .object(
+                Dictionary(try fields.map { ($0.key, try JSONValue($0.value)) }) { first, _ in first })
+        } else if json.isNull {
             self = .none
-        } else if case .success(let value) = Result(catching: { try container.decode(Bool.self) }) {
-            self = .flag(value)
-        } else if case .success(let value) = Result(catching: { try container.decode(Double.self) }) {
-            self = .number(value)
-        } else if case .success(let value) = Result(catching: { try container.decode(String.self) }) {
-            self = .text(value)
-        } else if case .success(let value) = Result(catching: { try container.decode([JSONValue].self) }) {
-            self = .list(value)
+        } else if let value = json.number.map(Self.number) ?? json.string.map(Self.text)
+            ?? json.bool.map(Self.flag)
+        {
+            self = value
         } else {
-            self = .object(try container.decode([String: JSONValue].self))
+            throw JsonFault(reason: "a number out of range, or a broken escape", byte: json.start)
         }
     }
 

@@ -71,7 +71,7 @@ extension WebServer {
             /// In hexadecimal.
             let secret: String
         }
-        let body = try await collect(request)
+        let body = Data(try await collect(request))
         let decoded = Result { try JSONDecoder().decode(Secret.self, from: body) }
         guard case .success(let given) = decoded,
             let secret = [UInt8](hexadecimal: given.secret)

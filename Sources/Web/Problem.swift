@@ -20,6 +20,8 @@ package struct Problem: Error, Codable {
         var headers: HTTPFields = [.contentType: "application/problem+json"]
         // RFC 9110, section 15.5.2, and RFC 6750, section 3.
         if status == 401 { headers[.wwwAuthenticate] = "Bearer realm=\"arbutus\"" }
+        // The client may not send the rest of its body.
+        if status == 413 { headers[.connection] = "close" }
         return Response(
             status: HTTPResponse.Status(code: status, reasonPhrase: title), headers: headers,
             body: ResponseBody(byteBuffer: ByteBuffer(bytes: body)))

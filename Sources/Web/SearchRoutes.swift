@@ -27,7 +27,7 @@ extension WebServer {
                 body: ResponseBody(byteBuffer: ByteBuffer(string: text)))
         }
         router.post("search/quicklook") { request, _ in
-            let body = try await self.collect(request)
+            let body = Data(try await self.collect(request))
             let look = try await Self.asking {
                 try await self.node.quickLook(of: try JSONDecoder().decode(SceneName.self, from: body))
             }
@@ -40,7 +40,7 @@ extension WebServer {
     /// The request in a body: `{"inputs": {…}}`.
     func inputs(_ request: Request) async throws -> MosaicRequest {
         struct Body: Decodable { let inputs: MosaicRequest }
-        let body = try await collect(request, upTo: Self.requestLimit)
+        let body = Data(try await collect(request, within: .job))
         do { return try JSONDecoder().decode(Body.self, from: body).inputs } catch {
             throw Problem(.badRequest, "invalid request body: \(JSONFlaw.sentence(error))")
         }

@@ -60,7 +60,7 @@ extension WebServer {
             let bytes = try await node.smallOutput("mosaic.json", of: job)
         else { return nil }
         let files = SheetFiles(
-            overview: try JSONDecoder().decode(JSONValue.self, from: Data(bytes)), grid: grid.mosaicGrid)
+            overview: try JSONValue(parsing: bytes), grid: grid.mosaicGrid)
         guard name != SheetFiles.itemName else { return try Self.json(files.item(keepsOverview: false)) }
         let raster = String(name.dropLast(3)) + "tif"
         guard let bands = files.bands(of: raster) else { return nil }

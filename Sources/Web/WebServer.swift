@@ -1,12 +1,11 @@
 import Cluster
-package import Foundation
+import Foundation
 import HTTPTypes
 package import Hummingbird
 import HummingbirdCore
 package import Logging
 import Mosaic
 import NIOCore
-import NIOFoundationEssentialsCompat
 package import NodeRuntime
 import Raster
 
@@ -30,11 +29,9 @@ public struct WebServer: Sendable {
     let coast = MapShelf<WorldCoast>()
     let fineCoast = MapShelf<[UInt8]>()
     let places = MapShelf<Atlas>()
-
-    /// The most bytes of a request's body.
-    package static let bodyLimit = 4 << 20
-    /// Requests of jobs may carry fields (`MosaicRequest.largestFields`), with marks before their quotes.
-    static let requestLimit = 64 << 20
+    private let bodies = RequestBodies()
+    /// Connections at a time.
+    var mostConnections = ConnectionLimit.usual
 
     /// - Parameters:
     ///   - host: the address to listen at; without a token it has to be a loopback one.
@@ -56,8 +53,9 @@ public struct WebServer: Sendable {
     /// - Parameter listening: called with the port when the server listens.
     /// - Throws: when the address cannot be bound.
     public func run(listening: @escaping @Sendable (Int) async -> Void = { _ in }) async throws {
+        let (limit, access) = (ConnectionLimit(most: mostConnections), access)
         let http = HTTP1Channel.Configuration(
-            additionalChannelHandlers: [RequestTarget.Placement()],
+            additionalChannelHandlers: [ConnectionHandlers(limit: limit, access: access)],
             idleTimeout: .seconds(Self.idleSeconds),
             httpDecoderConfiguration: .init(
                 maxHeaderFieldSize: 16 << 10, maxHeaderListSize: 32 << 10, maxHeaderFieldCount: 100))
@@ -140,7 +138,7 @@ public struct WebServer: Sendable {
     }
 
     private func execute(_ request: Request) async throws -> Response {
-        let body = try await collect(request, upTo: Self.requestLimit)
+        let body = Data(try await collect(request, within: .job))
         let execution: Execution
         do {
             execution = try JSONDecoder().decode(Execution.self, from: body)
@@ -242,12 +240,11 @@ public struct WebServer: Sendable {
 
     // MARK: Requests
 
-    package func collect(_ request: Request, upTo limit: Int = WebServer.bodyLimit) async throws -> Data {
-        do {
-            return Data(buffer: try await request.body.collect(upTo: limit))
-        } catch {
-            throw Problem(.contentTooLarge, "the body is larger than \(limit >> 20) MiB")
-        }
+    /// The body of a request.
+    ///
+    /// - Throws: `Problem` when it is too large.
+    package func collect(_ request: Request, within limit: BodyLimit = .usual) async throws -> [UInt8] {
+        try await bodies.collect(request, within: limit)
     }
 
     package static func json(_ value: some Encodable, type: String = "application/json") throws -> Response {

@@ -57,6 +57,12 @@ struct NodeCommand: ParsableCommand {
     var webAdvertise: String?
 
     @Option(
+        help: ArgumentHelp(
+            "File with the token that writes over HTTP need; required when --web is not on loopback.",
+            valueName: "file"), completion: .file())
+    var webTokenFile: String?
+
+    @Option(
         name: .customLong("scene-root"),
         help: ArgumentHelp(
             "Folder of scenes that other nodes may read (absolute path); repeatable.", valueName: "dir"),
@@ -122,7 +128,7 @@ struct NodeCommand: ParsableCommand {
             node, host: settings.web.host, port: Int(settings.web.port),
             access: AccessRules(
                 token: token, names: settings.names, origins: settings.origins,
-                isPrivate: settings.isPrivate),
+                isPrivate: settings.isPrivate, isOwnUserOnly: settings.isOwnUserOnly),
             parts: SharePart.routes, logger: quiet)
         return NodeLife(node: node, server: server, settings: settings, logger: logger)
     }
@@ -153,7 +159,7 @@ struct NodeCommand: ParsableCommand {
         guard token != nil || settings.web.isLoopback else {
             throw SettingsError(
                 "web.listen: \(settings.web) would let everybody on the network submit jobs; "
-                    + "set web.token_file, or listen on 127.0.0.1")
+                    + "set web.token_file (--web-token-file), or listen on 127.0.0.1")
         }
         return token
     }
@@ -179,6 +185,7 @@ struct NodeCommand: ParsableCommand {
             ("cluster.listen", listen, "--listen"), ("cluster.advertise", advertise, "--advertise"),
             ("cluster.key_file", keyFile, "--key-file"), ("web.listen", web, "--web"),
             ("web.advertise", webAdvertise, "--web-advertise"),
+            ("web.token_file", webTokenFile, "--web-token-file"),
             ("work.slots", slots, "--slots"), ("work.memory", memory, "--memory"),
             ("outputs.store", outputs, "--outputs"),
             ("log.level", logLevel ?? (verbose ? "debug" : nil), "--log-level"),
@@ -198,6 +205,8 @@ struct NodeCommand: ParsableCommand {
             limits: MachineLimits(threads: settings.slots, memory: settings.memory),
             outputs: settings.outputs, logger: logger)
         setup.sceneRoots = settings.sceneRoots
+        // Whoever joins the cluster can do all that its HTTP API offers, and without a key anybody can.
+        setup.isOwnUserOnly = settings.isOwnUserOnly && settings.keyFile == nil
         setup.store = settings.store
         settings.share.join(&setup)
         setup.keepJobs = settings.keepJobs

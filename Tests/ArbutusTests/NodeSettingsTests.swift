@@ -8,14 +8,15 @@ import Web
 /// Defaults < file < environment < flags, and a sentence for whatever is wrong.
 @Suite struct NodeSettingsTests {
     private func settings(
-        _ yaml: String = "", environment: [String: String] = [:], flags: [String: [String]] = [:]
+        _ yaml: String = "", environment: [String: String] = [:], flags: [String: [String]] = [:],
+        user: UInt32 = 1000
     ) throws -> NodeSettings {
         var table = SettingsTable(known: NodeSettings.known)
         try table.lay(yaml: yaml, from: "node.yaml")
         try table.lay(environment: environment)
         for (key, texts) in flags { try table.set(key, texts, from: "--flag") }
         return try NodeSettings(
-            table, hostName: "vm 1", home: "/home/u", cores: 3, installed: 10_000_000_000)
+            table, hostName: "vm 1", home: "/home/u", cores: 3, installed: 10_000_000_000, user: user)
     }
 
     private func refusal(_ yaml: String, environment: [String: String] = [:]) -> String {
@@ -24,6 +25,16 @@ import Web
         } catch {
             return "\(error)"
         }
+    }
+
+    @Test func aPersonsNodeWithoutATokenIsHerOwn() throws {
+        #expect(try settings().isOwnUserOnly && settings(user: 0).isOwnUserOnly)
+        #expect(try !settings(user: 998).isOwnUserOnly)
+        #expect(try settings("web: {users: own}", user: 998).isOwnUserOnly)
+        #expect(try !settings("web: {users: all}").isOwnUserOnly)
+        #expect(try !settings("web: {token_file: /t}").isOwnUserOnly)
+        #expect(refusal("web: {users: own, token_file: /t}").contains("the token decides"))
+        #expect(refusal("web: {users: me}").contains("or all"))
     }
 
     @Test func finishedJobsStayAsLongAsIsSaid() throws {

@@ -19,7 +19,7 @@ import Testing
 
             let answer = try await client.executeRequest(uri: "\(path)/delete", method: .post)
             #expect(answer.status == .ok)
-            let deleted = try JSONDecoder().decode(JSONValue.self, from: Data(buffer: answer.body))
+            let deleted = try JSONValue(parsing: answer.body.readableBytesView)
             #expect(deleted["jobID"]?.text == mosaic.job)
             #expect(deleted["size"]?.number == size)
             for gone in [path, "\(path)/results", "/artifacts/\(mosaic.job)/ndvi.tif"] {

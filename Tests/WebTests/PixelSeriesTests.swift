@@ -24,7 +24,7 @@ import Testing
             let latitude = box[1] + (box[3] - box[1]) * Double(step) / 9
             let point = try await client.get("/jobs/\(mosaic.job)/point/\(longitude),\(latitude)")
             guard point.status == .ok else { continue }
-            let answer = try JSONDecoder().decode(JSONValue.self, from: Data(buffer: point.body))
+            let answer = try JSONValue(parsing: point.body.readableBytesView)
             let one = answer["values"]?.list?.first { $0["index"]?.text == index }
             if let value = one?["value"]?.number { found.append(("lon=\(longitude)&lat=\(latitude)", value)) }
         }

@@ -50,7 +50,7 @@ struct RouterClient: Sendable {
     func json(_ path: String) async throws -> JSONValue {
         let answer = try await get(path)
         #expect(answer.status == .ok, "\(path)")
-        return try JSONDecoder().decode(JSONValue.self, from: Data(buffer: answer.body))
+        return try JSONValue(parsing: answer.body.readableBytesView)
     }
 
     private final class Collector: ResponseBodyWriter {

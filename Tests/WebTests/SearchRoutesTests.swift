@@ -72,7 +72,7 @@ import Testing
             #expect(String(decoding: services.body, as: UTF8.self).contains("\"name\":\"mine\""))
             let answer = try await station.ask("/search", method: "POST", body: search(""))
             #expect(answer.status == 200)
-            let json = try JSONDecoder().decode(JSONValue.self, from: answer.body)
+            let json = try JSONValue(parsing: answer.body)
             #expect(json["features"]?.list?.compactMap { $0["id"]?.text } == ["cloudy", "clear"])
             #expect(json["features"]?.list?.first?["geometry"]?["type"]?.text == "MultiPolygon")
             #expect(json["notes"]?.list?.isEmpty == false)
@@ -113,7 +113,7 @@ import Testing
     @Test func theIndicesOfTheFormAreThoseOfTheProgram() async throws {
         try await withNode { station in
             let answer = try await station.ask("/indices")
-            let json = try JSONDecoder().decode(JSONValue.self, from: answer.body)
+            let json = try JSONValue(parsing: answer.body)
             #expect(json["indices"]?.list?.map { $0["name"]?.text } == SpectralIndex.builtInNames)
             let first = json["indices"]?.list?.first
             #expect(first?["title"]?.text == "Normalised difference vegetation index")

@@ -33,7 +33,7 @@ struct StacFilterTests {
 
     /// The ids of what a search in JSON finds.
     private func found(_ body: String) throws -> String {
-        let query = try JSONDecoder().decode(StacQuery.self, from: Data(body.utf8))
+        let query = try StacQuery(parsing: body.utf8)
         return try ids(query)
     }
 
@@ -120,7 +120,7 @@ struct StacFilterTests {
 
     @Test func fieldsAreLeftOut() throws {
         func cut(_ body: String) throws -> JSONValue {
-            try JSONDecoder().decode(StacQuery.self, from: Data(body.utf8)).form.cut(Self.items[0])
+            try StacQuery(parsing: body.utf8).form.cut(Self.items[0])
         }
         let short = try cut(
             #"{"fields": {"include": ["properties.eo:cloud_cover"], "exclude": ["geometry"]}}"#)
@@ -132,7 +132,7 @@ struct StacFilterTests {
     @Test func shapesMeetWhereTheyShareAPlace() throws {
         func shape(_ kind: String, _ coordinates: String) throws -> GeoShape {
             let text = #"{"type": "\#(kind)", "coordinates": \#(coordinates)}"#
-            return try GeoShape(try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8)))
+            return try GeoShape(try JSONValue(parsing: text.utf8))
         }
         let ring = "[[0,0],[9,0],[9,9],[0,9],[0,0]]"
         let frame = try shape("Polygon", "[\(ring),[[1,1],[8,1],[8,8],[1,8],[1,1]]]")

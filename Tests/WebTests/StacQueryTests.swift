@@ -12,8 +12,8 @@ struct StacQueryTests {
         let body =
             #"{"intersects":\#(point),"datetime":"2024-01-01T00:00:00+02:00/..","#
             + #""collections":["mosaics"],"limit":1}"#
-        let query = try JSONDecoder().decode(StacQuery.self, from: Data(body.utf8))
-        let geometry = try JSONDecoder().decode(JSONValue.self, from: Data(point.utf8))
+        let query = try StacQuery(parsing: body.utf8)
+        let geometry = try JSONValue(parsing: point.utf8)
         func check(_ next: StacQuery) {
             #expect(next.intersects == geometry)
             #expect(next.datetime == "2024-01-01T00:00:00+02:00/..")
@@ -27,6 +27,6 @@ struct StacQueryTests {
         #expect(post["method"]?.text == "POST")
         #expect(post["href"]?.text == "http://vm1:8480/stac/search")
         let rest = try JSONEncoder().encode(try #require(post["body"]))
-        check(try JSONDecoder().decode(StacQuery.self, from: rest))
+        check(try StacQuery(parsing: rest))
     }
 }

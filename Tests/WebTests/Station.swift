@@ -24,7 +24,7 @@ final class Station {
 
     init(
         _ access: AccessRules = AccessRules(), search: SceneSearch? = nil, seeds: [Address] = [],
-        key: UInt8 = 5
+        key: UInt8 = 5, mostConnections: Int = ConnectionLimit.usual
     ) async throws {
         folder = NSTemporaryDirectory() + "arbutus-web-" + UUID().uuidString
         var logger = Logger(label: "web test")
@@ -38,11 +38,12 @@ final class Station {
         setup.part = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
         node = try ClusterNode(setup)
         clusterPort = try await node.start()
-        let server = WebServer(
+        var server = WebServer(
             node, host: "127.0.0.1", port: 0, access: access, parts: [ShareRoutes()], logger: logger)
+        server.mostConnections = mostConnections
         self.server = server
         let ports = AsyncStream<Int>.makeStream()
-        serving = Task {
+        serving = Task { [server] in
             try await server.run { port in
                 ports.continuation.yield(port)
                 ports.continuation.finish()
@@ -72,32 +73,41 @@ final class Station {
 
     /// The status of the answer to a request that is sent as it stands here, with its `Host` or without one.
     func status(ofLines lines: String...) async throws -> Int {
-        let text = (lines + ["Connection: close", "", ""]).joined(separator: "\r\n")
-        let port = UInt16(port)
-        let answer = try await withCheckedThrowingContinuation { continuation in
-            // It waits on a thread that nobody else needs.
-            DispatchQueue.global().async {
-                continuation.resume(with: Result { try Self.exchange(text, at: port) })
-            }
-        }
+        let answer = try await answer(toLines: lines)
         return try #require(answer.split(separator: " ").dropFirst().first.flatMap { Int($0) }, "\(answer)")
     }
 
-    private static func exchange(_ text: String, at port: UInt16) throws -> String {
+    /// All of that answer, which is read after the body has been sent.
+    func answer(toLines lines: [String], body: String = "") async throws -> String {
+        let (text, port) = (
+            (lines + ["Connection: close", "", body]).joined(separator: "\r\n"), UInt16(port)
+        )
+        return try await Self.aside {
+            let file = FileHandle(fileDescriptor: try Self.connect(to: port), closeOnDealloc: true)
+            try file.write(contentsOf: Data(text.utf8))
+            return String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self)
+        }
+    }
+
+    /// Waits on a thread that nobody else needs.
+    static func aside<T: Sendable>(_ work: @escaping @Sendable () throws -> T) async throws -> T {
+        try await withCheckedThrowingContinuation { continuation in
+            DispatchQueue.global().async { continuation.resume(with: Result(catching: work)) }
+        }
+    }
+
+    static func connect(to port: UInt16) throws -> Int32 {
         let connection = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-        defer { close(connection) }
         var address = sockaddr_in()
         address.sin_family = sa_family_t(AF_INET)
         address.sin_port = port.bigEndian
         address.sin_addr.s_addr = UInt32(0x7F00_0001).bigEndian
         let connected = withUnsafePointer(to: &address) { pointer in
             pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                connect(connection, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
+                Glibc.connect(connection, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
             }
         }
         try #require(connected == 0)
-        let file = FileHandle(fileDescriptor: connection, closeOnDealloc: false)
-        try file.write(contentsOf: Data(text.utf8))
-        return String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self)
+        return connection
     }
 }

@@ -52,7 +52,7 @@ import Testing
             #expect(refusal.status == item.status)
             #expect(refusal.detail.contains(item.word), "\(refusal.detail)")
         }
-        let large = String(repeating: "x", count: WebServer.bodyLimit + 1)
+        let large = String(repeating: "x", count: BodyLimit.usual.bytes + 1)
         let answer = try await station.ask("/stac/search", method: "POST", body: large)
         #expect(answer.status == 413)
         try await station.stop()

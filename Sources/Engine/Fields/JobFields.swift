@@ -19,7 +19,9 @@ struct JobFields {
         _ request: MosaicRequest, _ owners: SceneOwners, _ scenes: [Scene], _ bands: Set<String>
     ) throws {
         guard let access = try owners.fields(of: request) else { return nil }
-        let file = try Self.naming(request) { try FieldFile.read(access, naming: request.fieldID) }
+        let file = try Self.naming(request) {
+            try FieldFile.read(access, naming: request.fieldID, limit: owners.fieldLimit)
+        }
         self.file = file
         guard request.area == nil, request.clip == nil else {
             self.request = request
@@ -40,8 +42,10 @@ struct JobFields {
     }
 
     /// The area around a request's fields, for a search.
-    static func area(of access: SourceAccess, _ request: MosaicRequest, within whole: Area) throws -> Area {
-        let file = try naming(request) { try FieldFile.read(access, naming: request.fieldID) }
+    static func area(of access: SourceAccess, _ request: MosaicRequest, within whole: Area, limit: FieldLimit)
+        throws -> Area
+    {
+        let file = try naming(request) { try FieldFile.read(access, naming: request.fieldID, limit: limit) }
         guard let area = try naming(request, { try file.area(within: whole) }) else {
             throw EngineError("\(start(of: request)): they are outside \(whole.sentence)")
         }

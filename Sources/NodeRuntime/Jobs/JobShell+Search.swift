@@ -20,8 +20,7 @@ extension JobShell {
             (request.search, request.found) = (former.search, former.found)
             return request
         }
-        let area = try request.searchedArea(
-            clip: owners.clip(of: request), fields: owners.fields(of: request))
+        let area = try request.searchedArea(owners)
         let settled = try request.settled(by: parts.scenes.services.find, in: area)
         for note in settled.notes { parts.logger.info("job \(job): \(note)") }
         return settled.request

@@ -30,15 +30,39 @@ struct SceneLocator: Sendable {
     /// What jobs may read on this node's own disk.
     var fence: SceneFence { SceneFence(roots.roots) }
 
+    /// For a request whose paths are all this node's.
+    var ownDisk: SceneOwners {
+        var owners = SceneOwners()
+        (owners.fence, owners.fieldLimit) = (fence, .ofNodes)
+        return owners
+    }
+
     // MARK: Planning
+
+    /// The request with the scenes of its search. May wait for the network.
+    ///
+    /// - Throws: a sentence when its clip or fields cannot be read, or nothing is found.
+    func settled(_ request: MosaicRequest) throws -> SettledRequest {
+        guard request.wantsSearch else { return SettledRequest(request) }
+        return try request.settled(by: services.find, in: searchedArea(of: request))
+    }
+
+    /// - Throws: `RequestError` when the request's clip or fields cannot be read.
+    private func searchedArea(of request: MosaicRequest) throws -> Area {
+        var shapes = MosaicRequest()
+        (shapes.clip, shapes.fields) = (request.clip, request.fields)
+        do { return try request.searchedArea(try owners(of: shapes)) } catch {
+            throw RequestError("\(error)")
+        }
+    }
 
     /// The nodes that have what a request names and this node has not. May wait for the network.
     ///
     /// - Parameter since: when this node heard of the request's job.
     /// - Throws: a sentence when no node has a file, or an address is none.
     func owners(of request: MosaicRequest, since: Instant? = nil) throws -> SceneOwners {
-        var owners = SceneOwners()
-        owners.fence = fence
+        var owners = ownDisk
+        try request.crs.map(fence.check(system:))
         let listed = Dictionary(
             (request.found ?? []).compactMap { scene in scene.address.map { ($0, scene.nodes ?? []) } }
         ) { first, _ in first }
@@ -166,11 +190,11 @@ private struct NodeSources: SourceOpener {
                     file: file.address, own: finder.own, isOutside: true, others: 0, mayCome: false,
                     awaited: [])
             }
-            return try found.access(to: file, insteadOf: former)
-                ?? others.access(to: file, insteadOf: former)
+            return try finder.fence.admit(
+                try found.access(to: file, insteadOf: former) ?? others.access(to: file, insteadOf: former))
         }
-        return SourceAccess(
-            file.address, by: .peer(PeerDisk(node: "\(owner)", source: finder.source)))
+        return try finder.fence.admit(
+            SourceAccess(file.address, by: .peer(PeerDisk(node: "\(owner)", source: finder.source))))
     }
 }
 

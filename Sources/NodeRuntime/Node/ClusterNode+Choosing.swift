@@ -36,9 +36,9 @@ extension ClusterNode {
         var wanted = request
         wanted.found = nil
         try wanted.validate()
-        let services = shell.parts.scenes.services
+        let finder = shell.parts.scenes
         return try await blocking { [wanted] in
-            do { return try wanted.settled(by: services.find) } catch let error as EngineError {
+            do { return try finder.settled(wanted) } catch let error as EngineError {
                 throw RequestError("\(error)")
             }
         }
@@ -64,9 +64,9 @@ extension ClusterNode {
             1, members.filter { $0.standing == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
         let finder = shell.parts.scenes
         return try await blocking {
-            let settled = try request.settled(by: finder.services.find).request
+            let settled = try finder.settled(request).request
             let asksNodes = settled.hasListedScenes || finder.fence.isSet
-            let owners = asksNodes ? try finder.owners(of: settled) : SceneOwners()
+            let owners = asksNodes ? try finder.owners(of: settled) : finder.ownDisk
             let plan = try JobPlanner(settled, owners: owners, signer: finder.services).plan()
             let job = RenderPlan(request: request, plan: plan, fingerprint: "")
             let estimate = JobEstimate(job, threads: slots)

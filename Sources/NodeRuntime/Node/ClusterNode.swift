@@ -29,6 +29,8 @@ public final class ClusterNode: Sendable {
         public var seeds: [Address]
         /// The cluster's secret, 16 to 64 bytes.
         public var secret: [UInt8]
+        /// Whether nodes of other users of this machine are refused, root's excepted.
+        public var isOwnUserOnly = false
         public var limits: MachineLimits
         /// The folder of finished mosaics.
         public var outputs: String
@@ -177,10 +179,11 @@ public final class ClusterNode: Sendable {
             journal: premises.journal.journal, store: premises.store, outputs: outputs, roots: roots,
             answer: { try answers.answer($0) }, partFile: { answers.part?.path($0) })
         let sealing = SealingKeys(premises.persisted.keys, members: members)
+        var options = Transport.Options(
+            identity: premises.identity, start: startID, keys: sealing, listen: setup.listen)
+        options.isOwnUserOnly = setup.isOwnUserOnly
         transport = Transport(
-            Transport.Options(
-                identity: premises.identity, start: startID, keys: sealing, listen: setup.listen),
-            bulk: { caller.node?.receiver(of: $0) }, report: { caller.node?.heard($0) })
+            options, bulk: { caller.node?.receiver(of: $0) }, report: { caller.node?.heard($0) })
         wires = NodeWires(
             identity: premises.identity, transport: transport, tally: tally, diary: diary, logger: logger)
         caller.node = self

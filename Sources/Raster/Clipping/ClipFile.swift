@@ -1,12 +1,14 @@
 import CGDAL
-import Foundation
 public import Mosaic
 
 extension Clip {
-    /// The largest text that a plan carries.
-    static let mostBytes = 64 << 20
     /// Beyond it, polygons far from the scenes stay behind.
     private static let usualBytes = 16 << 20
+    /// More corners than these take more than `usualBytes`, and than `VectorFile.mostBytes`.
+    private static let (usualCorners, mostCorners) = (1_700_000, 6_800_000)
+    private static let tooLarge = RasterError(
+        "its polygons near the scenes take more than the \(VectorFile.mostBytes >> 20) MiB that a job can "
+            + "carry; simplify them with ogr2ogr -simplify")
 
     /// Reads a file as a user has it: GeoJSON, GeoPackage, Shapefile, KML or KMZ, in any system.
     ///
@@ -23,43 +25,45 @@ extension Clip {
     ///
     /// - Throws: `RasterError` when the file cannot be read, has no polygon, or one that is broken.
     public static func read(_ access: SourceAccess, near area: Area) throws -> Clip {
-        if access.address.hasPrefix("{") { return try read(geoJSON: access.address, near: area) }
-        try VirtualFile.refuseSpecial(access)
-        guard let status = VirtualFile.status(access) else {
-            // Says why.
-            _ = try VirtualFile.start(access, bytes: 1)
-            throw RasterError("no such file; check `clip`")
+        let (file, text) = try VectorFile.open(access, for: "clip")
+        if let text { return try read(file, geoJSON: text, near: area) }
+        let layers = try layers(of: file, near: area)
+        if let complaint = file.complaints.first {
+            throw RasterError(
+                "GDAL cannot read all of it: \(complaint.asReason); repair it, or export it again")
         }
-        guard !status.isFolder else {
-            throw RasterError("it is a folder; give `clip` a file, such as a GeoJSON file")
+        let names = layers.filter { !$0.polygons.isEmpty }.map(\.name)
+        guard names.count < 2 || file.hasFolders else {
+            throw RasterError(
+                "it has polygons in \(names.count) layers "
+                    + "(\(names.joined(separator: ", ").onOneLine)); export one of them: ogr2ogr "
+                    + "clip.gpkg FILE LAYER")
         }
-        guard try status.size <= Self.mostBytes && Self.isJSON(access) else {
-            let path = access.path
-            let isZip = path.lowercased().hasSuffix(".zip") && !path.hasPrefix("/vsizip/")
-            let file = try VectorFile(opening: isZip ? "/vsizip/\(path)" : path)
-            let layers = file.layers()
-            if let complaint = file.complaints.first {
-                throw RasterError(
-                    "GDAL cannot read all of it: \(complaint.asReason); repair it, or export it again")
-            }
-            let names = layers.filter { !$0.polygons.isEmpty }.map(\.name)
-            guard names.count < 2 || file.hasFolders else {
-                throw RasterError(
-                    "it has polygons in \(names.count) layers "
-                        + "(\(names.joined(separator: ", ").onOneLine)); export one of them: ogr2ogr "
-                        + "clip.gpkg FILE LAYER")
-            }
-            return try written(layers, near: area)
-        }
-        guard let text = String(ofFile: try VirtualFile.read(access, limit: Self.mostBytes)) else {
-            throw RasterError("it is not text; save it as GeoJSON in UTF-8, or as a GeoPackage")
-        }
-        return try read(geoJSON: text, near: area)
+        return try written(layers, near: area)
     }
 
-    private static func read(geoJSON text: String, near area: Area) throws -> Clip {
-        let file = try VectorFile(geoJSON: text)
-        let layers = file.layers()
+    /// The layers of a file; of a large one, only the polygons near an area.
+    private static func layers(of file: VectorFile, near area: Area) throws -> [VectorFile.Layer] {
+        // The first polygon stays, so that a layer that lies elsewhere is told from an empty one.
+        var seen: (list: PolygonList?, count: Int, corners: Int) = (nil, 1, 0)
+        return try file.layers { polygons, crs in
+            if seen.list !== polygons { seen = (polygons, 1, 0) }
+            guard polygons.corners > seen.corners + usualCorners else { return }
+            let transform = try crs.flatMap {
+                $0 == .wgs84 ? nil : try CoordinateTransform(from: $0, to: .wgs84)
+            }
+            polygons.keep(from: seen.count) { polygon in
+                guard var outer = OGR_G_GetGeometryRef(polygon, 0).map(Ring.init) else { return false }
+                transform?.transform(x: &outer.x, y: &outer.y)
+                return outer.x.contains { !$0.isFinite } || touches([outer], area)
+            }
+            seen = (polygons, polygons.count, polygons.corners)
+            guard polygons.corners <= mostCorners else { throw tooLarge }
+        }
+    }
+
+    private static func read(_ file: VectorFile, geoJSON text: String, near area: Area) throws -> Clip {
+        let layers = try file.layers()
         // GDAL leaves out a polygon with a broken corner, and may not say so.
         let isWhole = file.complaints.isEmpty && !layers.isEmpty && layers.allSatisfy { $0.others == 0 }
         if !isWhole, let fault = GeoJSONFault.first(in: text) { throw RasterError(fault) }
@@ -73,29 +77,15 @@ extension Clip {
         return Clip(text: text, polygons: polygons)
     }
 
-    /// Whether a file begins as JSON does, or is called so.
-    static func isJSON(_ file: SourceAccess) throws -> Bool {
-        if file.address.lowercased().hasSuffix("json") { return true }
-        let start = try VirtualFile.start(file, bytes: 64)
-        if start.starts(with: [0xFF, 0xFE]) || start.starts(with: [0xFE, 0xFF]) { return true }
-        let text = start.starts(with: [0xEF, 0xBB, 0xBF]) ? start.dropFirst(3) : start[...]
-        return text.first { !" \t\r\n".utf8.contains($0) } == UInt8(ascii: "{")
-    }
-
     /// Writes the polygons of a file's layers anew.
     private static func written(_ layers: [VectorFile.Layer], near area: Area) throws -> Clip {
         let drawn = layers.filter { !$0.polygons.isEmpty }
         guard !drawn.isEmpty else { throw VectorFile.empty }
         let polygons = try drawn.flatMap { try $0.inDegrees() }
-        var text = Self.text(of: polygons)
-        if text.utf8.count > Self.usualBytes {
-            text = Self.text(of: polygons.filter { Self.touches($0, area) })
-        }
-        guard text.utf8.count <= Self.mostBytes else {
-            throw RasterError(
-                "its polygons near the scenes take \(text.utf8.count >> 20) MiB, and a job can "
-                    + "carry at most \(Self.mostBytes >> 20); simplify them with ogr2ogr -simplify")
-        }
+        guard
+            let text = Self.text(of: polygons, within: usualBytes)
+                ?? Self.text(of: polygons.filter { Self.touches($0, area) }, within: VectorFile.mostBytes)
+        else { throw tooLarge }
         let list = PolygonList()
         for rings in polygons { list.append(rings) }
         return Clip(text: text, polygons: list)
@@ -108,8 +98,8 @@ extension Clip {
         return [-360.0, 0, 360].contains { west + $0 <= area.unwrappedEast && area.west <= east + $0 }
     }
 
-    /// A MultiPolygon, whose members may overlap.
-    private static func text(of polygons: [[Ring]]) -> String {
+    /// A MultiPolygon, whose members may overlap; nil when it takes more bytes.
+    private static func text(of polygons: [[Ring]], within bytes: Int) -> String? {
         var text = "{\"type\":\"MultiPolygon\",\"coordinates\":["
         for (number, rings) in polygons.enumerated() {
             text += number == 0 ? "[" : ",["
@@ -118,6 +108,7 @@ extension Clip {
                 for corner in ring.x.indices {
                     text += corner == 0 ? "[" : ",["
                     text += "\(ring.x[corner]),\(ring.y[corner])]"
+                    guard text.utf8.count + 4 <= bytes else { return nil }
                 }
                 text += "]"
             }
@@ -173,68 +164,4 @@ extension VectorFile.Layer {
     }
 
     private static func rounded(_ degrees: Double) -> Double { (degrees * 1e9).rounded() / 1e9 }
-}
-
-/// Finds what GDAL leaves out of a GeoJSON text without saying where it stands.
-enum GeoJSONFault {
-    /// A sentence about the first polygon with a coordinate that is none; nil when all are sound.
-    static func first(in text: String) -> String? {
-        guard let root = Result(catching: { try JSONSerialization.jsonObject(with: Data(text.utf8)) }).success
-        else { return nil }
-        guard let features = (root as? [String: Any])?["features"] as? [Any] else { return fault(root) }
-        for (number, feature) in features.enumerated() {
-            if let fault = fault(feature) { return "feature \(number + 1) of the file: \(fault)" }
-        }
-        return nil
-    }
-
-    private static func fault(_ value: Any?) -> String? {
-        guard let object = value as? [String: Any] else { return nil }
-        switch object["type"] as? String {
-        case "Feature": return fault(object["geometry"])
-        case "GeometryCollection":
-            return (object["geometries"] as? [Any])?.lazy.compactMap { fault($0) }.first
-        case "Polygon": return fault(rings: object["coordinates"])
-        case "MultiPolygon":
-            guard let polygons = object["coordinates"] as? [Any] else {
-                return "its MultiPolygon has no coordinates"
-            }
-            return polygons.lazy.compactMap(fault(rings:)).first
-        default: return nil
-        }
-    }
-
-    private static func fault(rings: Any?) -> String? {
-        guard let rings = rings as? [Any] else { return "its polygon has no coordinates" }
-        for ring in rings {
-            guard let corners = ring as? [Any] else {
-                return "its polygon has \(shown(ring)) instead of a ring"
-            }
-            for corner in corners {
-                let numbers = (corner as? [Any])?.prefix(2).compactMap { $0 as? Double } ?? []
-                if numbers.count < 2 || !numbers.allSatisfy(\.isFinite) {
-                    return "its polygon has \(shown(corner)) instead of a corner [longitude, "
-                        + "latitude]; correct it"
-                }
-            }
-        }
-        return nil
-    }
-
-    private static func shown(_ value: Any) -> String {
-        switch value {
-        case let list as [Any]: "[" + list.prefix(4).map(shown).joined(separator: ", ") + "]"
-        case let text as String: "\"\(text.onOneLine.prefix(40))\""
-        case is NSNull: "null"
-        case is [String: Any]: "an object"
-        default: "\(value)"
-        }
-    }
-}
-
-extension Result {
-    fileprivate var success: Success? {
-        if case .success(let value) = self { return value }
-        return nil
-    }
 }

@@ -6,6 +6,8 @@ final class PolygonList {
     private var handles: [OGRGeometryH] = []
     /// Whether a ring lacked its last corner, which is the first again.
     private(set) var hadOpenRings = false
+    /// Of all rings.
+    private(set) var corners = 0
 
     deinit { for handle in handles { OGR_G_DestroyGeometry(handle) } }
 
@@ -27,7 +29,26 @@ final class PolygonList {
     }
 
     /// Takes a polygon over.
-    func append(_ polygon: OGRGeometryH) { handles.append(polygon) }
+    func append(_ polygon: OGRGeometryH) {
+        handles.append(polygon)
+        corners += Self.corners(of: polygon)
+    }
+
+    /// Drops the polygons from a place on that are not wanted.
+    func keep(from start: Int, where isWanted: (OGRGeometryH) -> Bool) {
+        let rest = Array(handles[start...])
+        handles.removeLast(rest.count)
+        for polygon in rest {
+            corners -= Self.corners(of: polygon)
+            if isWanted(polygon) { append(polygon) } else { OGR_G_DestroyGeometry(polygon) }
+        }
+    }
+
+    private static func corners(of polygon: OGRGeometryH) -> Int {
+        (0..<OGR_G_GetGeometryCount(polygon)).reduce(0) {
+            $0 + Int(OGR_G_GetPointCount(OGR_G_GetGeometryRef(polygon, $1)))
+        }
+    }
 
     /// Makes a polygon of its rings, the outer one first.
     func append(_ rings: [Ring]) {
@@ -43,7 +64,8 @@ final class PolygonList {
     /// Takes over all polygons of another list, which is empty then.
     func take(_ other: PolygonList) {
         handles += other.handles
-        other.handles = []
+        corners += other.corners
+        (other.handles, other.corners) = ([], 0)
     }
 
     /// Copies the polygons of a geometry of any kind; arcs become chains of short edges. Lines, points and

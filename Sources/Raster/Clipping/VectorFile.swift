@@ -9,6 +9,7 @@ final class VectorFile {
     private let name: String?
     /// What GDAL could not read, in its own words.
     private(set) var complaints: [String] = []
+    private var long = LongGeometries()
 
     /// A layer's polygons, in its own system.
     struct Layer {
@@ -26,7 +27,9 @@ final class VectorFile {
     /// - Throws: `RasterError` when GDAL takes it for something else.
     init(geoJSON text: String, for option: String = "clip") throws {
         let name = "/vsimem/clip-\(UUID().uuidString).geojson"
-        let opened = Self.copy(Array(text.utf8), to: name) ? Self.open(name, drivers: ["GeoJSON"]) : nil
+        var bytes = Array(text.utf8)
+        long = try LongGeometries(takingFrom: &bytes)
+        let opened = Self.copy(bytes, to: name) ? Self.open(name, drivers: ["GeoJSON"]) : nil
         guard let opened, let handle = opened.handle else {
             VSIUnlink(name)
             throw RasterError(
@@ -99,7 +102,7 @@ final class VectorFile {
     /// - Throws: `RasterError` when there is none.
     func polygons() throws -> PolygonList {
         let all = PolygonList()
-        for layer in layers() { all.take(layer.polygons) }
+        for layer in try layers() { all.take(layer.polygons) }
         guard !all.isEmpty else { throw Self.empty }
         return all
     }
@@ -107,31 +110,47 @@ final class VectorFile {
     static let empty = RasterError("the clip has no polygon; check `clip`")
 
     /// The layers that have features.
-    func layers() -> [Layer] {
-        let (layers, found) = Self.collecting { () -> [Layer] in
-            (0..<GDALDatasetGetLayerCount(handle)).compactMap { number in
-                GDALDatasetGetLayer(handle, number).flatMap(Self.read)
+    ///
+    /// - Parameter thin: sees a layer's polygons after each feature, and may drop some, or end the reading.
+    /// - Throws: what `thin` throws.
+    func layers(thin: (PolygonList, CRS?) throws -> Void = { _, _ in }) throws -> [Layer] {
+        let (layers, found) = Self.collecting {
+            Result {
+                try (0..<GDALDatasetGetLayerCount(handle)).compactMap { number in
+                    try GDALDatasetGetLayer(handle, number).flatMap { try read($0, thin) }
+                }
             }
         }
         complaints += found
-        return layers
+        return try layers.get()
     }
 
-    private static func read(_ layer: OGRLayerH) -> Layer? {
-        let polygons = PolygonList()
+    /// Copies the polygons of a feature into a list.
+    func copyPolygons(of feature: OGRFeatureH, to list: PolygonList) {
+        guard let geometry = OGR_F_GetGeometryRef(feature) else { return }
+        guard let polygons = long.polygons(for: geometry) else { return list.copy(of: geometry) }
+        for rings in polygons {
+            let one = PolygonList()
+            one.append(rings)
+            one.visit(list.copy(of:))
+        }
+    }
+
+    private func read(_ layer: OGRLayerH, _ thin: (PolygonList, CRS?) throws -> Void) throws -> Layer? {
+        let (polygons, crs) = (PolygonList(), OGR_L_GetSpatialRef(layer).flatMap(Self.system))
         var (features, others) = (0, 0)
         OGR_L_ResetReading(layer)
         while let feature = OGR_L_GetNextFeature(layer) {
             defer { OGR_F_Destroy(feature) }
             let before = polygons.count
-            if let geometry = OGR_F_GetGeometryRef(feature) { polygons.copy(of: geometry) }
+            copyPolygons(of: feature, to: polygons)
             features += 1
             if polygons.count == before { others += 1 }
+            try thin(polygons, crs)
         }
         guard features > 0 else { return nil }
         return Layer(
-            name: String(cString: OGR_L_GetName(layer)), crs: OGR_L_GetSpatialRef(layer).flatMap(system),
-            polygons: polygons, others: others)
+            name: String(cString: OGR_L_GetName(layer)), crs: crs, polygons: polygons, others: others)
     }
 
     static func system(_ layers: OGRSpatialReferenceH) -> CRS? {

@@ -22,12 +22,24 @@ public struct FieldFile {
 
     /// Reads whatever a clip may be: GeoJSON, GeoPackage, Shapefile, KML or KMZ, in any system.
     ///
-    /// - Parameter column: whose values are the fields' names; nil: the first whose values are all different,
-    ///   else the rows are numbered.
+    /// - Parameters:
+    /// - column: whose values are the fields' names; nil: the first whose values are all different, else the
+    ///   rows are numbered.
+    ///   - limit: a file with more is refused.
     /// - Throws: `RasterError` when the file cannot be read, or has no polygon.
-    public static func read(_ access: SourceAccess, naming column: String?) throws -> FieldFile {
-        let file = try open(access)
-        var layers = VectorFile.collecting { FieldLayer.all(of: file, naming: column) }.0
+    public static func read(_ access: SourceAccess, naming column: String?, limit: FieldLimit = .none) throws
+        -> FieldFile
+    {
+        let (file, text) = try VectorFile.open(access, for: "fields")
+        var layers = try VectorFile.collecting {
+            Result { try FieldLayer.all(of: file, naming: column, limit: limit) }
+        }.0.get()
+        // GDAL leaves out a polygon with a broken corner, and may not say so.
+        if let text, layers.contains(where: { $0.rows.contains(where: \.isEmpty) }),
+            let fault = GeoJSONFault.first(in: text)
+        {
+            throw RasterError(fault)
+        }
         if let complaint = file.complaints.first {
             throw RasterError(
                 "GDAL cannot read all of it: \(complaint.asReason); repair it, or export it again")
@@ -51,37 +63,6 @@ public struct FieldFile {
     }
 
     private init(crs: CRS, fields: [Field]) { (self.crs, self.fields) = (crs, fields) }
-
-    private static func open(_ access: SourceAccess) throws -> VectorFile {
-        if access.address.hasPrefix("{") { return try text(access.address) }
-        try VirtualFile.refuseSpecial(access)
-        guard let status = VirtualFile.status(access) else {
-            // Says why.
-            _ = try VirtualFile.start(access, bytes: 1)
-            throw RasterError("no such file; check `fields`")
-        }
-        guard !status.isFolder else {
-            throw RasterError("it is a folder; give `fields` a file, such as a GeoPackage")
-        }
-        if try status.size <= Clip.mostBytes && Clip.isJSON(access) {
-            guard let json = String(ofFile: try VirtualFile.read(access, limit: Clip.mostBytes)) else {
-                throw RasterError("it is not text; save it as GeoJSON in UTF-8, or as a GeoPackage")
-            }
-            return try text(json)
-        }
-        let path = access.path
-        let isZip = path.lowercased().hasSuffix(".zip") && !path.hasPrefix("/vsizip/")
-        return try VectorFile(opening: isZip ? "/vsizip/\(path)" : path, for: "fields")
-    }
-
-    /// GDAL leaves out a polygon with a broken corner, and may not say so.
-    private static func text(_ json: String) throws -> VectorFile {
-        let file = try VectorFile(geoJSON: json, for: "fields")
-        if file.layers().contains(where: { $0.others > 0 }), let fault = GeoJSONFault.first(in: json) {
-            throw RasterError(fault)
-        }
-        return file
-    }
 
     /// - Throws: `RasterError` when coordinates that should be degrees are none.
     private mutating func check(hasSystem: Bool) throws {

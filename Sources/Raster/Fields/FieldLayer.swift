@@ -1,6 +1,17 @@
 import CGDAL
 import Mosaic
 
+/// How much a file of fields may hold.
+public struct FieldLimit: Equatable, Sendable {
+    var rows: Int
+    var corners: Int
+
+    /// For a run that has the machine to itself.
+    public static let none = FieldLimit(rows: .max, corners: .max)
+    /// What a node reads within its gigabyte.
+    public static let ofNodes = FieldLimit(rows: 1_000_000, corners: 12_000_000)
+}
+
 /// A layer of a file of fields: its polygons, and the columns that may name them. Used by one thread.
 struct FieldLayer {
     let name: String
@@ -16,13 +27,29 @@ struct FieldLayer {
     /// The layers that have rows.
     ///
     /// - Parameter column: the one that names them; nil: one with different values.
-    static func all(of file: VectorFile, naming column: String?) -> [FieldLayer] {
-        (0..<GDALDatasetGetLayerCount(file.handle)).compactMap { number in
-            GDALDatasetGetLayer(file.handle, number).map { FieldLayer($0, naming: column) }
+    /// - Throws: `RasterError` past the limit.
+    static func all(of file: VectorFile, naming column: String?, limit: FieldLimit) throws -> [FieldLayer] {
+        var left = limit
+        return try (0..<GDALDatasetGetLayerCount(file.handle)).compactMap { number in
+            try GDALDatasetGetLayer(file.handle, number).map { layer in
+                try FieldLayer(layer, naming: column) { feature in
+                    let parts = PolygonList()
+                    file.copyPolygons(of: feature, to: parts)
+                    left = FieldLimit(rows: left.rows - 1, corners: left.corners - parts.corners)
+                    guard left.rows >= 0, left.corners >= 0 else {
+                        throw RasterError(
+                            "it has more than \(limit.rows) rows or \(limit.corners) corners, the most that a "
+                                + "node reads; split it, or use arbutus run")
+                    }
+                    return parts
+                }
+            }
         }.filter { !$0.rows.isEmpty }
     }
 
-    private init(_ layer: OGRLayerH, naming column: String?) {
+    private init(_ layer: OGRLayerH, naming column: String?, parts: (OGRFeatureH) throws -> PolygonList)
+        throws
+    {
         name = String(cString: OGR_L_GetName(layer))
         crs = OGR_L_GetSpatialRef(layer).flatMap(VectorFile.system)
         let definition = OGR_L_GetLayerDefn(layer)
@@ -38,7 +65,7 @@ struct FieldLayer {
         OGR_L_ResetReading(layer)
         while let feature = OGR_L_GetNextFeature(layer) {
             defer { OGR_F_Destroy(feature) }
-            rows.append(OGR_F_GetGeometryRef(feature).map(Self.polygons) ?? [])
+            rows.append(Self.polygons(of: try parts(feature)))
             open.removeAll { place in
                 let isThere = OGR_F_IsFieldSetAndNotNull(feature, Int32(place)) != 0
                 let value = isThere ? String(cString: OGR_F_GetFieldAsString(feature, Int32(place))) : ""
@@ -51,10 +78,8 @@ struct FieldLayer {
         for place in open { values[columns[place]] = found[place] }
     }
 
-    /// The polygons of a geometry of any kind, without overlaps: what several of them cover counts once.
-    private static func polygons(of geometry: OGRGeometryH) -> [[Ring]] {
-        let parts = PolygonList()
-        parts.copy(of: geometry)
+    /// The polygons of a row without overlaps: what several of them cover counts once.
+    private static func polygons(of parts: PolygonList) -> [[Ring]] {
         guard !parts.isEmpty, !isSound(parts) else { return parts.map(Ring.all) }
         let mended = PolygonList()
         parts.visit { part in

@@ -34,6 +34,8 @@ public struct SourceAccess: Codable, Hashable, Sendable {
     public var end: Date?
     /// What to do when the server refuses it, as the end of a sentence: who made it knows what opens it.
     public var remedy: String?
+    /// What the file may lead to on this machine's disk.
+    var fence = SceneFence()
 
     public init(
         _ address: String, by way: Way = .direct, options: [String: String] = [:], end: Date? = nil

@@ -11,6 +11,8 @@ final class DatagramPort: ChannelInboundHandler, @unchecked Sendable {
     private var channel: (any Channel)?
     private var family = NIOBSDSocket.ProtocolFamily.inet
     var keys: SealingKeys
+    /// `Transport.Options.isOwnUserOnly`.
+    var isOwnUserOnly = false
     private(set) var counts = TransportCounts()
 
     init(keys: SealingKeys, names: NameCache, received: @escaping (SealedDatagram, Address) -> Void) {
@@ -32,6 +34,10 @@ final class DatagramPort: ChannelInboundHandler, @unchecked Sendable {
         let packet = Array(envelope.data.readableBytesView)
         do throws(DatagramError) {
             let datagram = try SealedDatagram.open(packet, with: keys)
+            guard !isOwnUserOnly || SocketOwner.isOwnOrRoot(SocketOwner.ofSender(envelope.remoteAddress))
+            else {
+                throw .notAuthentic
+            }
             counts.datagramsReceived += 1
             counts.datagramBytesReceived += packet.count
             received(datagram, Address(envelope.remoteAddress))

@@ -207,6 +207,11 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
         report(.refused(address, "too many unfinished handshakes"))
     }
 
+    func refusedStranger(_ address: Address) {
+        counts.connectionsTurnedAway += 1
+        report(.refused(address, "it is a program of another user; give both nodes one cluster.key_file"))
+    }
+
     func send(_ bytes: [UInt8], stream: UInt32, to peer: NodeID) {
         guard let entry = table.entries[peer], let (connection, _) = connections[entry.connection] else {
             return

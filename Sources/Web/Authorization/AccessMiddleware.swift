@@ -14,6 +14,8 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         let purpose = purpose(request.method, request.uri.path)
         guard purpose != .probe else { return try await next(request, context) }
         try rules.checkHost(request.head)
+        // Monitoring runs as a user of its own.
+        if purpose == .write || request.uri.path != "/metrics" { try rules.checkUser(request.head) }
         if request.method == .options, request.headers[.origin] != nil {
             // A browser asks ahead: with which method it would come, and for whom (Fetch, section 3.3).
             let method = request.headers[.accessControlRequestMethod].flatMap { HTTPRequest.Method($0) }

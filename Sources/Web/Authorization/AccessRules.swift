@@ -1,4 +1,5 @@
 import HTTPTypes
+import Transport
 
 /// Who may ask a node for what over HTTP.
 ///
@@ -23,6 +24,7 @@ public struct AccessRules: Sendable {
     private let origins: Set<PageOrigin>
     private let hasAllOrigins: Bool
     private let isPrivate: Bool
+    let isOwnUserOnly: Bool
 
     /// - Parameters:
     /// - token: what `Authorization: Bearer` must show for writes; nil: nothing, and only loopback names and
@@ -30,12 +32,27 @@ public struct AccessRules: Sendable {
     ///   - names: those of the node besides loopback ones. With a token none means any.
     ///   - origins: sites whose pages may ask, as `https://host`; `*`: all, and without a token only to read.
     ///   - isPrivate: reading needs the token, too.
+    ///   - isOwnUserOnly: other users of this machine are refused, root excepted.
     public init(
-        token: String? = nil, names: [HostName] = [], origins: [String] = [], isPrivate: Bool = false
+        token: String? = nil, names: [HostName] = [], origins: [String] = [], isPrivate: Bool = false,
+        isOwnUserOnly: Bool = false
     ) {
+        self.isOwnUserOnly = isOwnUserOnly
         (self.token, self.names) = (token.map { WebToken($0) }, Set(names))
         self.origins = Set(origins.compactMap { PageOrigin($0) })
         (hasAllOrigins, self.isPrivate) = (origins.contains("*"), isPrivate)
+    }
+
+    // MARK: Users
+
+    /// - Throws: `Problem` when the request comes from a user whom this node does not answer.
+    func checkUser(_ request: HTTPRequest) throws {
+        let user = request.headerFields[.clientUser].flatMap { UInt32($0) }
+        guard isOwnUserOnly, !SocketOwner.isOwnOrRoot(user) else { return }
+        throw Problem(
+            .forbidden,
+            "this node answers only the user who started it, and root; to open it to all users of this "
+                + "machine, add to its settings: web: { users: all }, or give it a web.token_file")
     }
 
     // MARK: Hosts
@@ -126,6 +143,8 @@ public struct AccessRules: Sendable {
 }
 
 extension HTTPField.Name {
+    /// The number of the user who asks; set by `ClientAddress` alone.
+    static let clientUser = HTTPField.Name("X-Arbutus-User")!
     /// What is left of `Host` after the first one, which is the request's authority.
     static let furtherHost = HTTPField.Name("Host")!
     /// For whom a browser asks (https://www.w3.org/TR/fetch-metadata/).

@@ -24,21 +24,4 @@ final class RequestTarget: ChannelInboundHandler, RemovableChannelHandler {
         guard !target.hasPrefix("/"), let start = target.firstRange(of: "://")?.upperBound else { return nil }
         return String(target[start...].prefix { !"/?#".contains($0) })
     }
-
-    /// Puts a `RequestTarget` behind the decoder of a connection: the server offers a place only further on.
-    final class Placement: ChannelInboundHandler, RemovableChannelHandler {
-        typealias InboundIn = NIOAny
-
-        func handlerAdded(context: ChannelHandlerContext) {
-            let pipeline = context.pipeline.syncOperations
-            do {
-                let decoder = try pipeline.handler(type: ByteToMessageHandler<HTTPRequestDecoder>.self)
-                try pipeline.addHandler(ClientAddress(), position: .after(decoder))
-                try pipeline.addHandler(RequestTarget(), position: .after(decoder))
-            } catch {
-                // Without it a request could hide its host.
-                context.close(promise: nil)
-            }
-        }
-    }
 }

@@ -1,22 +1,13 @@
-import Foundation
 import HTTPTypes
 
 /// Reads CQL2 as text, `eo:cloud_cover <= 20 AND datetime >= TIMESTAMP('2024-07-01T00:00:00Z')`, and gives
 /// what the same says in JSON (OGC 21-065r2, annex B).
 struct CqlText {
-    private enum Token: Equatable {
-        case word(String)
-        case name(String)
-        case text(String)
-        case number(Double)
-        case sign(String)
-    }
-
-    private var tokens: [Token]
+    private var tokens: [CqlToken]
     private var depth = 0
     /// Parentheses inside each other, at most.
     private static let mostDepth = 64
-    /// Bytes of a text at most: each of its words is looked for in turn.
+    /// Bytes of a text at most.
     private static let longest = 256 << 10
 
     /// - Throws: `Problem` that says where the text cannot be read.
@@ -24,39 +15,10 @@ struct CqlText {
         guard text.utf8.count <= longest else {
             throw Problem(.badRequest, "`filter` has more than \(longest >> 10) KiB; use cql2-json")
         }
-        var reader = CqlText(tokens: try split(text).reversed())
+        var reader = CqlText(tokens: try CqlToken.all(in: text).reversed())
         let found = try reader.disjunction()
         guard reader.tokens.isEmpty else { throw reader.stuck() }
         return found
-    }
-
-    private static func split(_ text: String) throws -> [Token] {
-        var (rest, tokens) = (text[...], [Token]())
-        while let first = rest.first {
-            if first.isWhitespace {
-                rest.removeFirst()
-            } else if let match = rest.prefixMatch(of: /'((?:[^']|'')*)'/) {
-                tokens.append(.text(String(match.1).replacing("''", with: "'")))
-                rest = rest[match.range.upperBound...]
-            } else if let match = rest.prefixMatch(of: /"([^"]*)"/) {
-                tokens.append(.name(String(match.1)))
-                rest = rest[match.range.upperBound...]
-            } else if let match = rest.prefixMatch(
-                of: /[-+]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:[eE][-+]?[0-9]+)?/)
-            {
-                tokens.append(.number(Double(match.output) ?? .nan))
-                rest = rest[match.range.upperBound...]
-            } else if let match = rest.prefixMatch(of: /[A-Za-z_][A-Za-z0-9_:.]*/) {
-                tokens.append(.word(String(match.output)))
-                rest = rest[match.range.upperBound...]
-            } else if let match = rest.prefixMatch(of: /<>|<=|>=|[=<>(),]/) {
-                tokens.append(.sign(String(match.output)))
-                rest = rest[match.range.upperBound...]
-            } else {
-                throw Problem(.badRequest, "`filter` cannot be read at \(rest.prefix(20))")
-            }
-        }
-        return tokens
     }
 
     // MARK: Tokens
@@ -90,12 +52,18 @@ struct CqlText {
         .object(["op": .text(name), "args": .list(values)])
     }
 
+    private mutating func descend() throws {
+        depth += 1
+        guard depth <= Self.mostDepth + 1 else {
+            throw Problem(.badRequest, "`filter` has too many parentheses; nest at most \(Self.mostDepth)")
+        }
+    }
+
     // MARK: Terms
 
     private mutating func disjunction() throws -> JSONValue {
-        depth += 1
+        try descend()
         defer { depth -= 1 }
-        guard depth < Self.mostDepth else { throw Problem(.badRequest, "`filter` has too many parentheses") }
         var parts = [try conjunction()]
         while takes("OR") { parts.append(try conjunction()) }
         return parts.count == 1 ? parts[0] : Self.term("or", parts)
@@ -153,6 +121,8 @@ struct CqlText {
     /// Values in parentheses.
     private mutating func values() throws -> [JSONValue] {
         try expect("(")
+        try descend()
+        defer { depth -= 1 }
         var found = [try value()]
         while takes(",") { found.append(try value()) }
         try expect(")")

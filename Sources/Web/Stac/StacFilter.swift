@@ -224,7 +224,9 @@ extension StacFilter {
             case "\\" where !isPlain: isPlain = true
             case "%" where !isPlain: signs.append(.rest)
             case "_" where !isPlain: signs.append(.one)
-            default: (isPlain, signs) = (false, signs + [.letter(character)])
+            default:
+                isPlain = false
+                signs.append(.letter(character))
             }
         }
         let text = Array(text)

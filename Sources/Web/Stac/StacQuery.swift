@@ -5,10 +5,10 @@ import Mosaic
 /// What a STAC search asks for: the parameters of item search, and those of STAC's extensions `query`,
 /// `filter`, `sortby` and `fields`. Any other is refused by its name, because whoever sent it would take the
 /// answer for something else.
-struct StacQuery: Decodable {
+struct StacQuery {
     private(set) var bbox: [Double]?
     private(set) var datetime: String?
-    private(set) var ids: [String]?
+    private(set) var ids: Set<String>?
     private(set) var collections: [String]?
     /// A GeoJSON geometry.
     private(set) var intersects: JSONValue?
@@ -23,6 +23,8 @@ struct StacQuery: Decodable {
     private let asked: [String: JSONValue]
 
     private static let mostItems = 1000
+    /// Of collections, of fields, and of properties to sort by.
+    static let mostNames = 256
 
     /// The parameters, and how a text becomes the value of each.
     private static let known: [(name: String, kind: Kind)] = [
@@ -34,8 +36,9 @@ struct StacQuery: Decodable {
 
     private enum Kind { case text, number, numbers, texts, json, jsonOrText }
 
-    init(from decoder: any Decoder) throws {
-        guard case .object(let fields) = try JSONValue(from: decoder) else {
+    /// - Throws: `JsonFault`, or a `Problem` with what is asked.
+    init(parsing body: some Sequence<UInt8>) throws {
+        guard case .object(let fields) = try JSONValue(parsing: body) else {
             throw Problem(.badRequest, "a search must be an object, such as {\"collections\": [\"mosaics\"]}")
         }
         try self.init(fields)
@@ -89,7 +92,7 @@ struct StacQuery: Decodable {
         case .texts: return .list(parts.map { .text($0) })
         case .jsonOrText where !isJSON: return .text(name == "filter" ? plain : text)
         case .json, .jsonOrText:
-            do { return try JSONDecoder().decode(JSONValue.self, from: Data(plain.utf8)) } catch {
+            do { return try JSONValue(parsing: plain.utf8) } catch {
                 throw Problem(.badRequest, "`\(name)` is not valid JSON: \(JSONFlaw.sentence(error))")
             }
         }
@@ -114,9 +117,12 @@ struct StacQuery: Decodable {
             return text
         }
         asked = fields
-        (ids, collections) = (try texts("ids"), try texts("collections"))
+        (ids, collections) = (try texts("ids").map(Set.init), try texts("collections"))
         datetime = try text("datetime")
-        start = max(0, Int(try text("token") ?? "0") ?? 0)
+        start = min(max(0, Int(try text("token") ?? "0") ?? 0), .max / 2)
+        guard collections?.count ?? 0 <= Self.mostNames else {
+            throw Problem(.badRequest, "`collections` has more than \(Self.mostNames) names; name fewer")
+        }
         if let value = fields["limit"] {
             guard let number = value.number.flatMap({ Int(exactly: $0) }), number >= 1 else {
                 throw Problem(.badRequest, "invalid value for limit; use a whole number from 1")

@@ -69,10 +69,8 @@ extension WebServer {
         router.post("stac/search") { request, _ in
             let body = try await self.collect(request)
             let query: StacQuery
-            do { query = try JSONDecoder().decode(StacQuery.self, from: body) } catch let problem as Problem {
-                throw problem
-            } catch {
-                throw Problem(.badRequest, "invalid request body: \(JSONFlaw.sentence(error))")
+            do { query = try StacQuery(parsing: body) } catch let fault as JsonFault {
+                throw Problem(.badRequest, "invalid request body: it is not valid JSON (\(fault))")
             }
             return try await self.find(query, request, "/stac/search", isPost: true)
         }
@@ -134,7 +132,7 @@ extension WebServer {
         if let known = stac.item(key) { return StacDocument.item(known, job, origin, copy: copy) }
         do {
             guard let bytes = try await node.smallOutput("mosaic.json", of: job) else { return nil }
-            var item = try JSONDecoder().decode(JSONValue.self, from: Data(bytes))
+            var item = try JSONValue(parsing: bytes)
             if await node.hasSheets(job) {
                 // Without the plan there is only the overview to offer, and that is not the data.
                 guard let grid = await gridIfAny(of: job) else { return nil }
@@ -165,10 +163,11 @@ extension WebServer {
         for name in wanted.sorted() where JobID(name) != nil {
             mosaics += try await mosaic(name, origin).flatMap { StacSeries($0, origin) }?.items ?? []
         }
-        mosaics = try mosaics.filter { try query.matches($0) }
+        var time = SearchTime()
+        mosaics = try await time.filter(mosaics, query.matches)
         let scenes = StacScenes(
             wanted.contains(StacScenes.collection) ? try await node.scenes() : NodesScenes(), origin)
-        let found = try Matches(mosaics: mosaics, scenes: scenes, query)
+        let found = try await Matches(mosaics: mosaics, scenes: scenes, query, &time)
         let features = found.page.map(query.form.cut)
         var links = [
             StacDocument.link("root", "\(origin)/stac"),
@@ -193,12 +192,13 @@ private struct Matches {
     let count: Int
 
     /// - Parameter mosaics: those that match.
-    init(mosaics: [JSONValue], scenes: StacScenes, _ query: StacQuery) throws {
-        let found = scenes.matching(query)
+    init(mosaics: [JSONValue], scenes: StacScenes, _ query: StacQuery, _ time: inout SearchTime) async throws
+    {
+        let found = try await scenes.matching(query, &time)
         guard query.filter == nil, !query.form.isOrdered else {
             let known = mosaics.map { (item: $0, scene: FoundScene?.none) }
-            let more = try found.map { (item: scenes.outline(of: $0), scene: Optional($0)) }
-                .filter { try query.isFiltered(in: $0.item) }
+            let outlines = found.map { (item: scenes.outline(of: $0), scene: Optional($0)) }
+            let more = try await time.filter(outlines) { try query.isFiltered(in: $0.item) }
             let all = known + more
             page = try query.form.order(of: all.map(\.item)).dropFirst(query.start).prefix(query.limit).map {
                 let (item, scene) = all[$0]

@@ -36,9 +36,9 @@ struct StacScenes {
     }
 
     /// Those of the ids, the time and the place that a search asks for.
-    func matching(_ query: StacQuery) -> [FoundScene] {
-        let ids = Set(query.ids ?? [])
-        return all.scenes.filter { scene in
+    func matching(_ query: StacQuery, _ time: inout SearchTime) async throws -> [FoundScene] {
+        let ids = query.ids ?? []
+        return try await time.filter(all.scenes) { scene in
             (ids.isEmpty || ids.contains(id(of: scene))) && query.isInTime(scene.acquired)
                 && query.shape.map { scene.footprint.map(GeoShape.init)?.meets($0) ?? true } ?? true
         }
@@ -53,7 +53,7 @@ struct StacScenes {
     func items(_ scenes: [FoundScene]) throws -> [JSONValue] {
         guard !scenes.isEmpty else { return [] }
         let text = try FoundItems.geoJSON(scenes, nodes: all.names)
-        let features = try JSONDecoder().decode(JSONValue.self, from: Data(text.utf8))["features"]?.list ?? []
+        let features = try JSONValue(parsing: text.utf8)["features"]?.list ?? []
         return zip(scenes, features).map { item($0, $1) }
     }
 

@@ -38,7 +38,7 @@ extension SearchOptions {
     func find(_ request: MosaicRequest, on cluster: ClientOptions, isForJob: Bool) throws -> MosaicRequest {
         let bands = isForJob ? try request.neededBands() : nil
         guard request.search?.asksNodes != true || request.found != nil else {
-            let area = try request.searchedArea()
+            let area = try request.searchedArea(SceneOwners())
             do {
                 return try cluster.find(request, in: area, bands: bands, readsHere: isForJob)
             } catch is ClientStopped {
@@ -46,7 +46,7 @@ extension SearchOptions {
             }
         }
         let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
-        let area = try request.searchedArea()
+        let area = try request.searchedArea(SceneOwners())
         let outcome = try Self.interruptibly { try await search.find(request, in: area, bands: bands) }
         // The plan of a job says these again.
         let warnings = isForJob ? (outcome.request.found ?? []).flatMap { $0.warnings ?? [] } : []

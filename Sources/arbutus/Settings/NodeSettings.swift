@@ -66,6 +66,8 @@ struct NodeSettings: Equatable {
     var names: [HostName]
     /// Reading over HTTP needs the token, too.
     var isPrivate: Bool
+    /// Other users of this machine are refused, root excepted.
+    var isOwnUserOnly: Bool
     /// Tasks at a time.
     var slots: Int
     /// Bytes.
@@ -100,6 +102,7 @@ struct NodeSettings: Equatable {
         "web.names":
             "a list of host names at which clients reach this node, without ports, such as "
             + "[\"arbutus.example.org\"]",
+        "web.users": "own (the user who started the node, and root) or all (of this machine)",
         "web.private": "true (reading needs the token, too) or false",
         "web.origins": "a list of sites such as [\"https://maps.example.org\"], or [\"*\"] for all",
         "work.slots": "auto, or a number of tasks from 1 to 1024",
@@ -114,10 +117,11 @@ struct NodeSettings: Equatable {
     /// - Parameters:
     ///   - cores: of this machine, for `slots: auto`.
     ///   - installed: bytes of memory.
+    ///   - user: who runs the node.
     /// - Throws: `SettingsError` with the key, the value, and what is allowed.
     init(
         _ table: SettingsTable, hostName: String, home: String,
-        cores: Int = MachineSize.cores, installed: Int = MemorySize.installed()
+        cores: Int = MachineSize.cores, installed: Int = MemorySize.installed(), user: UInt32 = geteuid()
     ) throws {
         var table = table
         table.home = home
@@ -154,6 +158,7 @@ struct NodeSettings: Equatable {
             return name
         }
         isPrivate = try Self.isPrivate(table, hasToken: tokenFile != nil)
+        isOwnUserOnly = try Self.isOwnUserOnly(table, user: user, hasToken: tokenFile != nil)
         slots = try Self.slots(table, cores)
         memory = try Self.memory(table, installed)
         sceneRoots = try (table.list("work.scene_roots") ?? []).map { text in
@@ -207,6 +212,19 @@ struct NodeSettings: Equatable {
             throw table.wrong(
                 "web.private", "true", because: "because without web.token_file there is no token to ask for")
         case let text?: throw table.wrong("web.private", text)
+        }
+    }
+
+    private static func isOwnUserOnly(_ table: SettingsTable, user: UInt32, hasToken: Bool) throws -> Bool {
+        switch try table.text("web.users")?.lowercased() {
+        // Accounts from 1 to 999 are those of services, which are there for all (login.defs, SYS_UID_MAX).
+        case nil: return !hasToken && !(1...999).contains(user)
+        case "all": return false
+        case "own" where !hasToken: return true
+        case "own":
+            throw table.wrong(
+                "web.users", "own", because: "because with web.token_file the token decides who may ask")
+        case let text?: throw table.wrong("web.users", text)
         }
     }
 

@@ -21,7 +21,7 @@ import Testing
                 uri: path, method: method, headers: headers, body: ByteBuffer(string: body))
             let isJSON = answer.headers[.contentType]?.contains("json") == true
             guard isJSON else { return (answer, nil) }
-            let json = try JSONDecoder().decode(JSONValue.self, from: Data(buffer: answer.body))
+            let json = try JSONValue(parsing: answer.body.readableBytesView)
             return (answer, json)
         }
 
@@ -49,7 +49,7 @@ import Testing
                 uri: place, method: .patch, headers: [offset: "20"],
                 body: ByteBuffer(bytes: bytes.dropFirst(20)))
             #expect(last.status == .ok, "\(String(buffer: last.body))")
-            let answer = try JSONDecoder().decode(JSONValue.self, from: Data(buffer: last.body))
+            let answer = try JSONValue(parsing: last.body.readableBytesView)
             #expect(answer["name"]?.text == name)
             return try #require(answer["file"]?.text)
         }

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Scenes
+@testable import Raster
 
 /// Which addresses lead out of the folders that a node shares.
 @Suite struct SceneFenceTests {
@@ -44,7 +44,8 @@ import Testing
                 "/vsizip/\(secret)", "/vsizip/{\(secret)}/a.tif", "/vsitar/\(secret)", "/vsigzip/\(secret)",
                 "/vsisubfile/0_100,\(secret)", "/vsicached?file=\(secret)", "/vsisparse/\(secret)",
                 "/vsicurl/file://\(secret)", "/vsicurl?url=file%3A%2F%2F\(secret)", "/vsistdin/",
-                "/vsimem/a.tif",
+                "/vsimem/a.tif", "/vsicurl?url=https%3A%2F%2Fexample.org&header_file=\(secret)",
+                "/vsizip/{/vsizip/{\(secret)}/a.zip}/a.tif", "/vsizip/{\(secret)}/../../../shared/a}",
                 "NETCDF:\"\(secret)\":red", "scene/B04.tif",
             ]
             for name in names { #expect(!fence.allows(name), "\(name)") }

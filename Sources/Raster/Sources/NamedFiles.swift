@@ -1,0 +1,90 @@
+import CGDAL
+import Foundation
+import Mosaic
+
+// What a raster leads GDAL to read besides itself.
+
+extension SceneFence {
+    /// Endings of the files that GDAL reads beside a raster, and beside a vector file.
+    static let besideRasters = [".aux.xml", ".aux", ".msk", ".ovr", ".hdr", ".prj", ".tfw", ".j2w", ".wld"]
+    static let besideVectors = [".shp", ".shx", ".dbf", ".prj", ".cpg", ".qix", ".sbn", "-wal", "-journal"]
+
+    /// - Throws: `RasterError` when the file, or one beside it with one of these endings, lies outside.
+    func check(_ path: String, beside endings: [String]) throws {
+        guard isSet else { return }
+        guard allows(path) else { throw RasterError(Self.refusal(path)) }
+        let file = SubdatasetName(path)?.file ?? path
+        guard !file.hasPrefix("/vsi") else { return }
+        let dot = file.lastIndex { $0 == "." || $0 == "/" }.flatMap { file[$0] == "." ? $0 : nil }
+        for stem in [file] + (dot.map { [String(file[..<$0])] } ?? []) {
+            for name in endings.flatMap({ [stem + $0, stem + $0.uppercased()] }) {
+                var facts = stat()
+                guard lstat(name, &facts) == 0, !allows(name) else { continue }
+                throw Self.refusal(of: path, naming: name)
+            }
+        }
+    }
+
+    /// - Throws: `RasterError` for a raster that names a file outside, itself or through other rasters.
+    func check(_ dataset: Dataset) throws {
+        guard isSet else { return }
+        var (waiting, known) = ([dataset], Set([dataset.path]))
+        while let next = waiting.popLast() {
+            for name in next.namedFiles where known.insert(name).inserted {
+                guard allows(name) else { throw Self.refusal(of: dataset.address, naming: name) }
+                try check(name, beside: Self.besideRasters)
+                // One that cannot be read leads nowhere, and its reader is told why.
+                guard case .success(false) = Result(catching: { try VirtualFile.isTiff(name) }),
+                    case .success(let inner) = Result(catching: { try Dataset(opening: name) })
+                else { continue }
+                waiting.append(inner)
+            }
+        }
+    }
+
+    private static func refusal(of address: String, naming other: String) -> RasterError {
+        RasterError(
+            "cannot read \(address.onOneLine): it refers to \(other.onOneLine), which is outside this "
+                + "node's scene_roots; add that folder to work.scene_roots")
+    }
+}
+
+extension Dataset {
+    /// The files whose names are written in this one.
+    fileprivate var namedFiles: [String] {
+        GDALRuntime.capturing {
+            let overviews = GDALGetMetadataItem(handle, "OVERVIEW_FILE", "OVERVIEWS").map {
+                String(cString: $0)
+            }
+            var names = overviews.map { [$0.replacing(":::BASE:::", with: folder + "/")] } ?? []
+            guard !["GTiff", "JP2OpenJPEG"].contains(driver) else { return names }
+            let list = GDALGetFileList(handle)
+            defer { CSLDestroy(list) }
+            names += StringList.strings(list)
+            return driver == "VRT" ? names + sources : names
+        }.value
+    }
+
+    private var folder: String { String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]) }
+
+    /// All sources of a VRT. GDAL's list of files lacks those of masks, and names that are no paths
+    /// (`GTIFF_DIR:1:/a.tif`).
+    private var sources: [String] {
+        guard let text = StringList.strings(GDALMetadataList(handle, "xml:VRT")).first else { return [] }
+        return text.split(separator: "<").compactMap { element in
+            guard element.hasPrefix("SourceFilename") || element.hasPrefix("SourceDataset"),
+                let end = element.firstIndex(of: ">"),
+                let plain = CPLUnescapeString(String(element[end...].dropFirst()), nil, CPLES_XML)
+            else { return nil }
+            defer { VSIFree(plain) }
+            let name = String(cString: plain)
+            let part = SubdatasetName(name)
+            let file = part?.file ?? name
+            if file.hasPrefix("http://") || file.hasPrefix("https://") { return "/vsicurl/" + file }
+            let isRelative = element[..<end].contains("relativeToVRT=\"1\"") && !file.hasPrefix("/")
+            // Other orders to GDAL stay as they are, and no root holds them.
+            return isRelative && !file.contains(":/")
+                ? part?.moved(to: "\(folder)/\(file)") ?? "\(folder)/\(file)" : name
+        }
+    }
+}

@@ -1,0 +1,36 @@
+import NIOCore
+import NIOHTTP1
+
+/// Reads and drops the rest of a request that was answered before its end. Many clients send all of a body
+/// before they look for the answer, and would wait for ever. The idle timeout ends one that goes on sending.
+final class RefusedBody: ChannelDuplexHandler, RemovableChannelHandler {
+    typealias InboundIn = HTTPServerRequestPart
+    typealias InboundOut = HTTPServerRequestPart
+    typealias OutboundIn = HTTPServerResponsePart
+    typealias OutboundOut = HTTPServerResponsePart
+
+    private var isArriving = false
+    private var isDropping = false
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        switch unwrapInboundIn(data) {
+        case .head: isArriving = true
+        case .body: if isDropping { return }
+        case .end: (isArriving, isDropping) = (false, false)
+        }
+        context.fireChannelRead(data)
+    }
+
+    func channelReadComplete(context: ChannelHandlerContext) {
+        if isDropping { context.read() }
+        context.fireChannelReadComplete()
+    }
+
+    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+        let part = unwrapOutboundIn(data)
+        context.write(data, promise: promise)
+        guard case .end = part, isArriving else { return }
+        isDropping = true
+        context.read()
+    }
+}

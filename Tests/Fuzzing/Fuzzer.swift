@@ -1,0 +1,61 @@
+import Foundation
+
+/// Draws the inputs of property tests. A run repeats itself; ARBUTUS_FUZZ_SEED gives other inputs, and
+/// ARBUTUS_FUZZ_SECONDS lets each test go on for so long.
+public struct Fuzzer: RandomNumberGenerator {
+    /// Of this round: as ARBUTUS_FUZZ_SEED, it makes the round the first.
+    public let seed: UInt64
+    private var state: UInt64
+
+    /// Runs at least `count` rounds, each with a fuzzer of its own.
+    public static func rounds(_ count: Int, _ round: (inout Fuzzer) throws -> Void) rethrows {
+        let environment = ProcessInfo.processInfo.environment
+        let first = environment["ARBUTUS_FUZZ_SEED"].flatMap(UInt64.init) ?? 1
+        let end =
+            ContinuousClock.now + .seconds(environment["ARBUTUS_FUZZ_SECONDS"].flatMap(Double.init) ?? 0)
+        var done: UInt64 = 0
+        while done < count || ContinuousClock.now < end {
+            var fuzzer = Fuzzer(seed: first &+ done, state: first &+ done)
+            try round(&fuzzer)
+            done += 1
+        }
+    }
+
+    /// SplitMix64 (Steele, Lea and Flood, 2014).
+    public mutating func next() -> UInt64 {
+        state &+= 0x9E37_79B9_7F4A_7C15
+        var mixed = (state ^ state >> 30) &* 0xBF58_476D_1CE4_E5B9
+        mixed = (mixed ^ mixed >> 27) &* 0x94D0_49BB_1331_11EB
+        return mixed ^ mixed >> 31
+    }
+
+    /// A number from 0 to one less than `count`.
+    public mutating func below(_ count: Int) -> Int { Int.random(in: 0..<count, using: &self) }
+
+    /// One of some choices.
+    public mutating func pick<T>(_ choices: [T]) -> T { choices[below(choices.count)] }
+
+    /// A copy with a few changes, among them words that mean something to the reader.
+    public mutating func damaged(_ bytes: [UInt8], words: [String] = []) -> [UInt8] {
+        let words = words + "<>&\"',;{}[]()0-\n".map { String($0) } + ["1e999", "nan", "9223372036854775807"]
+        var bytes = bytes
+        for _ in 0...below(4) where !bytes.isEmpty {
+            let place = below(bytes.count)
+            let piece = place..<min(bytes.count, place + 1 + below(20))
+            switch below(7) {
+            case 0: bytes[place] = UInt8(below(256))
+            case 1: bytes.removeSubrange(piece)
+            case 2: bytes.insert(contentsOf: bytes[piece], at: place)
+            case 3: bytes.removeSubrange(place...)
+            case 4: bytes.insert(contentsOf: pick(words).utf8, at: place)
+            default: bytes.replaceSubrange(place...place, with: pick(words).utf8)
+            }
+        }
+        return bytes
+    }
+
+    /// The same for a text.
+    public mutating func damaged(_ text: String, words: [String] = []) -> String {
+        String(decoding: damaged(Array(text.utf8), words: words), as: UTF8.self)
+    }
+}

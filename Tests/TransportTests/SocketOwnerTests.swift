@@ -1,0 +1,35 @@
+import Foundation
+import NIOCore
+import NIOPosix
+import Testing
+
+@testable import Transport
+
+/// Whose the other end of a socket on loopback is.
+@Suite struct SocketOwnerTests {
+    private let group = MultiThreadedEventLoopGroup.singleton
+
+    @Test func aConnectionIsItsUsersUntilItIsClosed() async throws {
+        let server = try await ServerBootstrap(group: group).bind(host: "127.0.0.1", port: 0).get()
+        let there = try #require(server.localAddress)
+        let client = try await ClientBootstrap(group: group).connect(to: there).get()
+        let here = try #require(client.localAddress)
+        #expect(SocketOwner.ofListener(there) == geteuid())
+        #expect(SocketOwner.ofConnection(from: here, to: there) == geteuid())
+        // The kernel lists what is left of it as root's.
+        try await client.close()
+        #expect(SocketOwner.ofConnection(from: here, to: there) == nil)
+        try await server.close()
+        #expect(SocketOwner.ofListener(there) == nil)
+        #expect(!SocketOwner.isOwnOrRoot(nil) && !SocketOwner.isOwnOrRoot(geteuid() + 1))
+    }
+
+    @Test func aDatagramIsItsSenders() async throws {
+        let socket = try await DatagramBootstrap(group: group).bind(host: "127.0.0.1", port: 0).get()
+        let address = try #require(socket.localAddress)
+        #expect(SocketOwner.ofSender(address) == geteuid())
+        #expect(
+            SocketOwner.ofSender(try SocketAddress(ipAddress: "127.0.0.2", port: address.port ?? 0)) == nil)
+        try await socket.close()
+    }
+}

@@ -1,0 +1,76 @@
+import Foundation
+import Testing
+
+@testable import Web
+
+/// What one client cannot do to a node: speak for its user, hold its files, or keep it busy.
+@Suite struct ConnectionTests {
+    /// What curl prints as another user.
+    private func asStranger(_ path: String, _ station: Station, _ options: [String] = []) async throws
+        -> String
+    {
+        let (process, out) = (Process(), Pipe())
+        process.executableURL = URL(filePath: "/usr/bin/setpriv")
+        process.arguments =
+            [
+                "--reuid=61002", "--regid=61002", "--clear-groups", "curl", "-s", "--noproxy", "*", "-w",
+                "%{http_code}",
+            ]
+            + options + ["http://127.0.0.1:\(station.port)\(path)"]
+        process.standardOutput = out
+        try process.run()
+        let file = out.fileHandleForReading
+        return try await Station.aside { String(decoding: try file.readToEnd() ?? Data(), as: UTF8.self) }
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "only root can ask as another user"), .timeLimit(.minutes(1)))
+    func anotherUserSeesOnlyWhetherTheNodeIsWell() async throws {
+        let station = try await Station(AccessRules(isOwnUserOnly: true))
+        #expect(try await station.ask("/jobs").status == 200)
+        for path in ["/", "/jobs", "/scenes", "/metrics/../jobs"] {
+            let answer = try await asStranger(path, station, ["-H", "X-Arbutus-User: 0", "--path-as-is"])
+            #expect(answer.hasSuffix("403") && answer.contains("users: all"), "\(path): \(answer)")
+        }
+        #expect(try await asStranger("/jobs/1", station, ["-X", "DELETE"]).hasSuffix("403"))
+        for path in ["/healthz", "/metrics"] { #expect(try await asStranger(path, station).hasSuffix("200")) }
+        try await station.stop()
+    }
+
+    @Test(.timeLimit(.minutes(1)), arguments: [("/stac/search", 413), ("/entries", 401)])
+    func whoSendsAllBeforeReadingGetsTheRefusal(path: String, status: Int) async throws {
+        let station = try await Station(AccessRules(token: "secret word"))
+        let body = String(repeating: " ", count: 30 << 20)
+        let answer = try await station.answer(
+            toLines: ["POST \(path) HTTP/1.1", "Host: localhost", "Content-Length: \(body.utf8.count)"],
+            body: body)
+        #expect(answer.hasPrefix("HTTP/1.1 \(status)"))
+        try await station.stop()
+    }
+
+    @Test(.timeLimit(.minutes(1))) func idleConnectionsGiveWayToNewOnes() async throws {
+        let station = try await Station(mostConnections: 4)
+        let idle = try (0..<12).map { _ in try Station.connect(to: UInt16(station.port)) }
+        defer { for connection in idle { close(connection) } }
+        func open() -> Int {
+            idle.count { connection in
+                var byte: UInt8 = 0
+                return recv(connection, &byte, 1, Int32(MSG_DONTWAIT)) < 0 && errno == EAGAIN
+            }
+        }
+        while open() > 4 { try await Task.sleep(for: .milliseconds(10)) }
+        #expect(try await station.status(ofLines: "GET /jobs HTTP/1.1", "Host: localhost") == 200)
+        #expect(open() > 0)
+        try await station.stop()
+    }
+
+    @Test func aSearchEndsWhenItsTimeIsUsedUp() async {
+        var (time, tested) = (SearchTime(most: .milliseconds(1)), 0)
+        await #expect(throws: Problem.self) {
+            try await time.filter(Array(0..<1000)) { _ in
+                tested += 1
+                return usleep(11_000) == 0
+            }
+        }
+        #expect(tested == 1)
+    }
+}

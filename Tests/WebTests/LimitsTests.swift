@@ -1,0 +1,160 @@
+import Foundation
+import Testing
+
+@testable import Engine
+@testable import Entries
+@testable import Mosaic
+@testable import Raster
+@testable import Web
+
+/// Goes through the tables of Limits.md: one more than each limit is refused, with a sentence that names it.
+@Suite struct LimitsTests {
+    private static let manual = URL(filePath: #filePath).deletingLastPathComponent()
+        .appending(path: "../../Sources/arbutus/Manual.docc/Limits.md")
+
+    /// By what is limited: the limit, and its number as it is written.
+    private static func listed() throws -> [String: (most: Int, number: String)] {
+        var limits: [String: (Int, String)] = [:]
+        for line in try String(contentsOf: manual, encoding: .utf8).split(separator: "\n") {
+            let cells = line.split(separator: "|").map { $0.trimmingCharacters(in: .whitespaces) }
+            guard cells.count == 3, let match = cells[1].wholeMatch(of: /([0-9,]+)( KiB| MiB)?/) else {
+                continue
+            }
+            let number = match.1.filter(\.isNumber)
+            limits[cells[0]] = (
+                try #require(Int(number)) << (match.2.map { $0 == " KiB" ? 10 : 20 } ?? 0), String(number)
+            )
+        }
+        return limits
+    }
+
+    /// Sends something of a size, and gives the refusal.
+    private typealias Probe = (Int) async throws -> String
+
+    private func text(_ count: Int, _ part: String = "x") -> String { String(repeating: part, count: count) }
+
+    private func list(_ count: Int, _ value: (Int) -> String) -> String {
+        "[" + (0..<count).map(value).joined(separator: ",") + "]"
+    }
+
+    private func refusal(_ work: () throws -> Any) -> String {
+        do { return "taken as \(type(of: try work()))" } catch { return "\(error)" }
+    }
+
+    private func overHTTP(_ station: Station) -> [String: Probe] {
+        func post(_ path: String, _ body: String) async throws -> String {
+            let answer = try await station.ask(path, method: "POST", body: body)
+            #expect([400, 413].contains(answer.status), "\(path)")
+            return String(decoding: answer.body, as: UTF8.self)
+        }
+        func announce(_ path: String, _ bytes: Int) async throws -> String {
+            try await station.answer(toLines: [
+                "POST \(path) HTTP/1.1", "Host: localhost", "Content-Length: \(bytes)",
+            ])
+        }
+        /// The server's library refuses these without a sentence.
+        func header(_ lines: [String], _ limit: Int) async throws -> String {
+            let answer = try await station.answer(toLines: ["GET /jobs HTTP/1.1", "Host: localhost"] + lines)
+            return answer.hasPrefix("HTTP/1.1 400") ? "\(limit)" : "taken"
+        }
+        let (job, search) = ("/processes/mosaic/execution", "/stac/search")
+        return [
+            "request of a job": { try await announce(job, $0) },
+            "values in it": { try await post(job, "[" + text($0 - 2, "1,") + "1]") },
+            "depth of it": { try await post(job, text($0, "[") + text($0, "]")) },
+            "STAC search, or entry": { try await announce(search, $0) },
+            "values in these": { try await post(search, "[" + text($0 - 2, "1,") + "1]") },
+            "depth of these": { try await post(search, text($0, "[") + text($0, "]")) },
+            "filter as text": { try await post(search, "{\"filter\":\"\(text($0))\"}") },
+            "parentheses inside each other in it": {
+                try await post(search, "{\"filter\":\"\(text($0, "("))a=1\(text($0, ")"))\"}")
+            },
+            "names in `collections`, `fields` or `sortby`": {
+                try await post(search, "{\"sortby\":\"\(text($0, "a,"))\"}")
+            },
+            "address, or one header": { try await header(["A: " + text($0)], $0 >> 10) },
+            "all headers": { bytes in
+                try await header((1...4).map { "A\($0): " + text(bytes / 4) }, bytes >> 10)
+            },
+            "number of headers": { try await header((3...$0).map { "A\($0): x" }, $0 - 1) },
+            "file of entries": { try await announce("/entries/import?name=a.csv", $0) },
+            "name of an entry": { try await post("/entries", entry("name", text($0))) },
+            "note of an entry": { try await post("/entries", entry("note", text($0))) },
+            "creator of an entry": { try await post("/entries", entry("creator", text($0))) },
+        ]
+    }
+
+    private func entry(_ key: String, _ value: String) -> String {
+        #"{"type":"Feature","geometry":{"type":"Point","coordinates":[15,47]},"properties":{"\#(key)":"\#(value)"}}"#
+    }
+
+    private func inJobs() -> [String: Probe] {
+        func job(_ change: (inout MosaicRequest) -> Void) -> String {
+            var request = MosaicRequest()
+            request.scenes = ["/a"]
+            change(&request)
+            return refusal { try request.validate() }
+        }
+        func formula(_ text: String, name: String = "a") -> String {
+            job { $0.expressions = [NamedExpression(name: name, formula: text)] }
+        }
+        return [
+            "scenes": { count in job { $0.scenes = (0..<count).map { "/\($0)" } } },
+            "bytes of a path": { count in job { $0.scenes = [text(count)] } },
+            "characters of the title": { count in job { $0.title = text(count) } },
+            "clip in the request": { count in job { $0.clip = text(count, "{") } },
+            "fields in the request": { count in job { $0.fields = text(count, "{") } },
+            "`crs`": { count in job { $0.crs = text(count) } },
+            "indices and expressions": { count in
+                job { $0.expressions = (0..<count).map { NamedExpression(name: "a\($0)", formula: "red") } }
+            },
+            "characters of an expression's name": { formula("red", name: text($0)) },
+            "bytes of an expression": { formula(text($0)) },
+            "depth of an expression": { formula(text($0, "(") + "red" + text($0, ")")) },
+            "pixels of a sheet's side": { count in job { $0.sheets = count + 511 } },
+        ]
+    }
+
+    private func inFiles(_ folder: String) -> [String: Probe] {
+        /// A file that begins so, with a hole as the rest.
+        func clip(_ name: String, _ start: String, bytes: Int = 0) throws -> String {
+            try Data(start.utf8).write(to: URL(filePath: "\(folder)/\(name)"))
+            if bytes > 0 { #expect(truncate("\(folder)/\(name)", bytes) == 0) }
+            return refusal {
+                try Clip.read("\(folder)/\(name)", near: Area(west: 0, south: 0, east: 1, north: 1))
+            }
+        }
+        return [
+            "GeoJSON that is no FeatureCollection": { try clip("a.geojson", "{", bytes: $0) },
+            "values in GeoJSON up to that size": { try clip("b.geojson", "{" + text($0 - 2, ",")) },
+            "KML": { try clip("a.kml", "<kml>", bytes: $0) },
+        ]
+    }
+
+    /// Limits that only minutes of input reach. The tests of their modules reach smaller ones.
+    private static let constants = [
+        "mosaics of a series": MosaicPeriod.mostMosaics, "sheets": SheetPart.most, "tasks": Planner.mostTasks,
+        "plan in a cluster": JobContent.byteLimit, "clip near the scenes, as GeoJSON": VectorFile.mostBytes,
+        "fields on a node": FieldLimit.ofNodes.rows, "their corners": FieldLimit.ofNodes.corners,
+        "entries in it": EntryLimits.entries, "points of an entry": Entry.pointLimit,
+        "XML of a scene": MetadataElement.sizeLimit,
+    ]
+
+    @Test(.timeLimit(.minutes(5))) func pastEachLimitIsARefusalThatNamesIt() async throws {
+        let station = try await Station()
+        let probes = overHTTP(station).merging(inJobs()) { $1 }.merging(inFiles(station.folder)) { $1 }
+        let listed = try Self.listed()
+        #expect(Set(listed.keys) == Set(probes.keys).union(Self.constants.keys))
+        for (what, limit) in listed {
+            guard let probe = probes[what] else {
+                #expect(Self.constants[what] == limit.most, "\(what)")
+                continue
+            }
+            let refusal = try await probe(limit.most + 1)
+            #expect(
+                refusal.split { !$0.isNumber }.contains(limit.number[...]), "\(what): \(refusal.prefix(300))")
+        }
+        #expect(try await station.ask("/healthz").status == 200)
+        try await station.stop()
+    }
+}
