@@ -61,7 +61,8 @@ import Wire
     @Test func mutatedMessagesAreReadOrRefused() {
         let clock = ContinuousClock()
         let end = clock.now + .seconds(Self.seconds)
-        var (seed, read, refused) = (UInt64(0), 0, 0)
+        var seed = ProcessInfo.processInfo.environment["ARBUTUS_FUZZ_SEED"].flatMap(UInt64.init) ?? 0
+        var (read, refused) = (0, 0)
         while clock.now < end {
             seed += 1
             var samples = Samples(seed: seed, areExtreme: seed % 2 == 0)
