@@ -14,6 +14,7 @@ cluster:
 web:
   listen: "127.0.0.1:8480"        # for other machines: a reverse proxy with TLS (../reverse-proxy), or
                                   # "0.0.0.0:8480" together with token_file
+  users: all                      # without a token: all users of this machine, a proxy among them
   # advertise: "https://vm1.example.org"    # this VM, as browsers reach its pages; other nodes' pages link it
   # token_file: /etc/arbutus/web.token       # arbutus key new makes one; starting and stopping jobs needs it
   # private: true                           # reading needs the token, too; /healthz and /readyz stay open

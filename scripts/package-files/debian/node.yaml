@@ -9,6 +9,7 @@ outputs:
   store: /var/lib/arbutus/mosaics
 web:
   listen: "127.0.0.1:8480"
+  users: all                          # of this machine
 # cluster:
 #   listen: "0.0.0.0:7480"
 #   advertise: "vm1:7480"             # this machine, as the others reach it
