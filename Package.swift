@@ -180,6 +180,20 @@ let package = Package(
     swiftLanguageModes: [.v6]
 )
 
+// The folders below Sources; Sources/README.md says what each is for.
+let groups = [
+    "Pixels": ["Mosaic", "Raster", "Engine", "CKernels", "Blobs", "Sample"],
+    "Geodata": ["Scenes", "Services"],
+    "Protocol": ["Cluster", "Wire", "Transport", "Simulator"],
+    "Node": ["NodeRuntime", "Journals", "Web", "Client"],
+    "Share": ["Entries", "ShareNode", "ShareWeb", "DataShare"],
+    "Support": ["HTTP", "Threads", "Sodium", "Cipher", "CCurl", "CGDAL", "CISAL", "COpenSSL", "CPostgres", "CSodium"],
+]
+for target in package.targets {
+    guard let group = groups.first(where: { $0.value.contains(target.name) })?.key else { continue }
+    target.path = "Sources/\(group)/\(target.name)"
+}
+
 for target in package.targets where [.regular, .executable, .test].contains(target.type) {
     target.swiftSettings =
         (target.swiftSettings ?? []) + [

@@ -9,7 +9,7 @@ import Testing
     /// Which invariant notices which fault, as the documentation of `DeliberateFault` has it in its tables.
     private static func documented() throws -> [String: String] {
         let root = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../..")
-        let file = root.appending(path: "Sources/Cluster/DeliberateFault.swift")
+        let file = root.appending(path: "Sources/Protocol/Cluster/DeliberateFault.swift")
         var named: [String: String] = [:]
         for line in try String(contentsOf: file, encoding: .utf8).split(separator: "\n") {
             let cells = line.split(separator: "|").map { $0.trimmingCharacters(in: .whitespaces) }

@@ -6,7 +6,7 @@ struct FileCircles {
     /// For each file those that it needs.
     private let needs: [String: [String]]
 
-    /// - Parameter files: by path, `Sources/MODULE/….swift`.
+    /// - Parameter files: by path, `Sources/GROUP/MODULE/….swift`.
     init(_ files: [String: SourceText]) {
         var owners: [String: Set<String>] = [:]
         for (path, source) in files {
@@ -32,7 +32,9 @@ struct FileCircles {
     }
 
     private static func module(_ path: String) -> Substring {
-        path.split(separator: "/").dropFirst().first ?? ""
+        let folders = path.split(separator: "/").dropFirst().dropLast()
+        // The program is in no group.
+        return (folders.first == "arbutus" ? folders.first : folders.dropFirst().first) ?? ""
     }
 
     /// Every word of the code that may be a type's name.

@@ -89,7 +89,9 @@ enum StyleRule {
     }
 
     /// Modules that requests reach in several ways, and not only by options of a command.
-    private static let below = ["Mosaic", "Raster", "Scenes", "Engine", "NodeRuntime", "Blobs"]
+    private static let below = [
+        "Pixels/Mosaic", "Pixels/Raster", "Pixels/Engine", "Pixels/Blobs", "Geodata/Scenes", "Node/NodeRuntime",
+    ]
 
     /// Options of the command line in the sentences of modules that know none.
     private static func options(_ source: SourceText, path: String) -> [Violation] {
@@ -106,7 +108,7 @@ enum StyleRule {
 
     /// Where events, messages and effects are decided about: what a switch does not name there is lost in
     /// silence.
-    private static let deciding = ["Cluster", "Wire", "Simulator/Checkers"]
+    private static let deciding = ["Protocol/Cluster", "Protocol/Wire", "Protocol/Simulator/Checkers"]
 
     private static func openSwitches(_ source: SourceText, path: String) -> [Violation] {
         guard deciding.contains(where: { path.hasPrefix("Sources/\($0)/") }) else { return [] }

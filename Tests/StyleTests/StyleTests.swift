@@ -43,16 +43,16 @@ import Testing
 
     @Test func circlesOfFilesAreFound() {
         let texts = [
-            "Sources/A/One.swift": "struct One { let two: Two }",
-            "Sources/A/Two.swift": "struct Two { var a = Three.b }",
-            "Sources/A/Three.swift": "// One\nenum Three { static let b: One? = nil }",
-            "Sources/A/Four.swift": "struct Four { let one: One }",
-            "Sources/B/Five.swift": "struct Five { let one: One }",
+            "Sources/G/A/One.swift": "struct One { let two: Two }",
+            "Sources/G/A/Two.swift": "struct Two { var a = Three.b }",
+            "Sources/G/A/Three.swift": "// One\nenum Three { static let b: One? = nil }",
+            "Sources/G/A/Four.swift": "struct Four { let one: One }",
+            "Sources/G/B/Five.swift": "struct Five { let one: One }",
         ]
         let circles = FileCircles(texts.mapValues { SourceText($0) })
         #expect(
             circles.larger(than: 2) == [
-                ["Sources/A/One.swift", "Sources/A/Three.swift", "Sources/A/Two.swift"]
+                ["Sources/G/A/One.swift", "Sources/G/A/Three.swift", "Sources/G/A/Two.swift"]
             ])
         #expect(circles.larger(than: 3) == [])
     }
@@ -102,9 +102,9 @@ import Testing
 
     @Test func optionsAreTheCommandLinesAffair() {
         let sentence = "let a = \"check --clip\""
-        #expect(lines(sentence, path: "Sources/Engine/A.swift").count == 1)
+        #expect(lines(sentence, path: "Sources/Pixels/Engine/A.swift").count == 1)
         #expect(lines(sentence, path: "Sources/arbutus/A.swift") == [])
-        #expect(lines("let a = \"check `clip`, a--b\"", path: "Sources/Engine/A.swift") == [])
+        #expect(lines("let a = \"check `clip`, a--b\"", path: "Sources/Pixels/Engine/A.swift") == [])
     }
 
     @Test func swallowedErrorsAndUnfinishedWorkAreFound() {
@@ -119,16 +119,16 @@ import Testing
     }
 
     @Test func switchesOverMessagesNameEveryCase() {
-        func found(_ last: String, path: String = "Sources/Cluster/A.swift") -> [Int] {
+        func found(_ last: String, path: String = "Sources/Protocol/Cluster/A.swift") -> [Int] {
             let text = "func f() {\n    switch a {\n    case .b: c()\n    \(last)\n    }\n}\n"
             return StyleRule.violations(in: text, path: path).map(\.line)
         }
         #expect(found("default: break") == [4])
         #expect(found("case _: break") == [4])
         #expect(found("case .d, .e: break") == [])
-        #expect(found("default: break", path: "Sources/Web/A.swift") == [])
+        #expect(found("default: break", path: "Sources/Node/Web/A.swift") == [])
         let numbers = "    switch a {\n    case 0: b()\n    default: c()\n    }\n"
-        #expect(lines(numbers, path: "Sources/Cluster/A.swift") == [])
+        #expect(lines(numbers, path: "Sources/Protocol/Cluster/A.swift") == [])
     }
 
     @Test func namesThatSayNothingAreFound() {
