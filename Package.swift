@@ -49,21 +49,25 @@ let package = Package(
             name: "Wire",
             dependencies: ["Cluster", .product(name: "SwiftProtobuf", package: "swift-protobuf")],
             exclude: ["Protos"]),
-        .target(name: "Scenes", dependencies: ["Mosaic", "Raster", "Cipher", "Threads"]),
+        .target(name: "Vectors", dependencies: ["Mosaic", "Raster", "CGDAL"]),
+        .target(name: "Archives", dependencies: ["Raster", "CGDAL"]),
+        .target(name: "ObjectStorage", dependencies: ["Raster", "CGDAL"]),
+        .target(name: "Gazetteer", dependencies: ["Mosaic", "Raster", "CGDAL"]),
+        .target(name: "Scenes", dependencies: ["Mosaic", "Raster", "Vectors", "Archives", "Cipher", "Threads"]),
         .target(
             name: "Sample", dependencies: ["Mosaic", "Raster", "Scenes", "CGDAL"], swiftSettings: optimized),
-        .target(name: "Engine", dependencies: ["Mosaic", "Raster", "Blobs", "Scenes", "Threads"]),
+        .target(name: "Engine", dependencies: ["Mosaic", "Raster", "Blobs", "Scenes", "Vectors", "Threads"]),
         .target(
             name: "NodeRuntime",
             dependencies: [
                 "Cluster", "Transport", "Wire", "Sodium", "Cipher", "Engine", "Mosaic", "Raster", "Scenes",
-                "Blobs", "Journals", "Threads", .product(name: "Logging", package: "swift-log"),
+                "Blobs", "Journals", "Threads", "ObjectStorage", "Gazetteer", .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
             name: "Web",
             dependencies: [
                 "NodeRuntime", "Cluster", "Wire", "Mosaic", "Raster", "Scenes", "Sodium", "Blobs",
-                "Transport",
+                "Transport", "Gazetteer",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -85,7 +89,7 @@ let package = Package(
         .target(
             name: "ShareWeb",
             dependencies: [
-                "Web", "ShareNode", "NodeRuntime", "Entries", "Mosaic", "Raster", "Blobs",
+                "Web", "ShareNode", "NodeRuntime", "Entries", "Mosaic", "Raster", "Vectors", "Blobs",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"),
             ], resources: [.copy("Resources")]),
@@ -99,7 +103,7 @@ let package = Package(
             name: "arbutus",
             dependencies: [
                 "Mosaic", "Raster", "Blobs", "Scenes", "Engine", "Sample", "Cluster", "Simulator",
-                "NodeRuntime", "Web", "Client", "Services", "Threads", "Yams",
+                "NodeRuntime", "Web", "Client", "Services", "Threads", "Vectors", "ObjectStorage", "Yams",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
@@ -111,7 +115,8 @@ let package = Package(
         .testTarget(name: "SimulatorTests", dependencies: ["Cluster", "Simulator"]),
         .testTarget(name: "StyleTests"),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP"]),
-        .testTarget(name: "RasterTests", dependencies: ["Raster", "Mosaic", "CKernels", "CGDAL"]),
+        .testTarget(name: "RasterTests", dependencies: ["Raster", "Mosaic", "Vectors", "Archives", "CKernels", "CGDAL"]),
+        .testTarget(name: "GeodataTests", dependencies: ["ObjectStorage", "Gazetteer", "Raster", "Mosaic"]),
         .testTarget(
             name: "JournalsTests", dependencies: ["Journals", .product(name: "GRDB", package: "GRDB.swift")]),
         .testTarget(name: "BlobsTests", dependencies: ["Blobs", "CKernels", "Sodium"]),
@@ -183,7 +188,7 @@ let package = Package(
 // The folders below Sources; Sources/README.md says what each is for.
 let groups = [
     "Pixels": ["Mosaic", "Raster", "Engine", "CKernels", "Blobs", "Sample"],
-    "Geodata": ["Scenes", "Services"],
+    "Geodata": ["Scenes", "Services", "Vectors", "Archives", "ObjectStorage", "Gazetteer"],
     "Protocol": ["Cluster", "Wire", "Transport", "Simulator"],
     "Node": ["NodeRuntime", "Journals", "Web", "Client"],
     "Share": ["Entries", "ShareNode", "ShareWeb", "DataShare"],

@@ -3,6 +3,7 @@ import Foundation
 import Testing
 
 @testable import Raster
+@testable import Vectors
 
 /// GeoPackages and Shapefiles with places, as people have them.
 @Suite struct PlaceFileTests {

@@ -3,6 +3,7 @@ import Foundation
 import Mosaic
 import Testing
 
+@testable import Archives
 @testable import Raster
 @testable import Scenes
 

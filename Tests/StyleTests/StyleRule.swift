@@ -90,7 +90,8 @@ enum StyleRule {
 
     /// Modules that requests reach in several ways, and not only by options of a command.
     private static let below = [
-        "Pixels/Mosaic", "Pixels/Raster", "Pixels/Engine", "Pixels/Blobs", "Geodata/Scenes", "Node/NodeRuntime",
+        "Pixels/Mosaic", "Pixels/Raster", "Pixels/Engine", "Pixels/Blobs", "Geodata/Scenes", "Geodata/Vectors", "Geodata/Archives",
+        "Geodata/ObjectStorage", "Node/NodeRuntime",
     ]
 
     /// Options of the command line in the sentences of modules that know none.

@@ -4,6 +4,7 @@ import NodeRuntime
 import Raster
 import Testing
 
+@testable import ObjectStorage
 @testable import Web
 
 @Suite(.timeLimit(.minutes(2))) struct CopyRoutesTests {

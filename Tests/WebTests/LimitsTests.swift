@@ -5,6 +5,7 @@ import Testing
 @testable import Entries
 @testable import Mosaic
 @testable import Raster
+@testable import Vectors
 @testable import Web
 
 /// Goes through the tables of Limits.md: one more than each limit is refused, with a sentence that names it.

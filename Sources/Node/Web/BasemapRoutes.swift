@@ -1,4 +1,5 @@
 import Foundation
+import Gazetteer
 import HTTPTypes
 import Hummingbird
 import Logging

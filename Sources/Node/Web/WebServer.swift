@@ -1,5 +1,6 @@
 import Cluster
 import Foundation
+import Gazetteer
 import HTTPTypes
 package import Hummingbird
 import HummingbirdCore

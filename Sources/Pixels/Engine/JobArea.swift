@@ -1,5 +1,6 @@
 import Mosaic
 import Raster
+import Vectors
 
 /// The area of a mosaic: what the request asks for, else what its clip leaves of the scenes.
 struct JobArea {

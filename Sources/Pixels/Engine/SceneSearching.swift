@@ -1,6 +1,7 @@
 public import Mosaic
 import Raster
 public import Scenes
+import Vectors
 
 /// A request whose scenes were looked for.
 public struct SettledRequest: Codable, Sendable {

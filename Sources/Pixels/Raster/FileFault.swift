@@ -1,9 +1,9 @@
 /// What is the matter with a file that is no raster and no archive: most are downloads that went wrong. GDAL
 /// says only that it does not know the format.
-enum FileFault {
+package enum FileFault {
     /// Why a file on a disk cannot be what it is called, with the remedy; nil when its beginning does not
     /// tell.
-    static func reason(for path: String) -> String? {
+    package static func reason(for path: String) -> String? {
         guard PeerAddress.isOnDisk(path), SubdatasetName(path) == nil, let status = VirtualFile.status(path),
             !status.isFolder, !status.isSpecial,
             case .success(let start) = Result(catching: { try VirtualFile.start(path, bytes: 1024) })
@@ -30,7 +30,7 @@ enum FileFault {
     }
 
     /// The sentence for a file that is not what it is called.
-    static func error(of path: String, called shown: String, expected: String) -> RasterError {
+    package static func error(of path: String, called shown: String, expected: String) -> RasterError {
         RasterError(
             "cannot read \(shown): \(reason(for: path) ?? "it is not \(expected); check the path")", .damaged)
     }

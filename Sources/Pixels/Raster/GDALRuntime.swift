@@ -34,7 +34,7 @@ public enum GDALRuntime {
     }()
 
     /// Runs `body` with an option that holds on this thread only.
-    static func with<T>(_ key: String, _ value: String, _ body: () throws -> T) rethrows -> T {
+    package static func with<T>(_ key: String, _ value: String, _ body: () throws -> T) rethrows -> T {
         start()
         let before = CPLGetThreadLocalConfigOption(key, nil).map { String(cString: $0) }
         CPLSetThreadLocalConfigOption(key, value)
@@ -43,7 +43,7 @@ public enum GDALRuntime {
     }
 
     /// The same with several options.
-    static func with<T>(_ options: [String: String].SubSequence, _ body: () throws -> T) rethrows -> T {
+    package static func with<T>(_ options: [String: String].SubSequence, _ body: () throws -> T) rethrows -> T {
         guard let (key, value) = options.first else { return try body() }
         return try with(key, value) { try with(options.dropFirst(), body) }
     }
@@ -94,9 +94,9 @@ private final class Complaints {
 }
 
 /// One error of GDAL.
-struct Complaint {
+package struct Complaint {
     /// With files' own addresses.
-    let words: String
+    package let words: String
     /// What it says of the file that was read; nil where it does not tell.
     let failure: ReadFailure?
     /// Whether it is the sentence of a peer's file, which GDAL has only carried.
@@ -108,7 +108,7 @@ public struct Captured<T> {
     public let value: T
     /// In the order in which they came: a driver hides the reason of its trouble behind complaints of its
     /// own.
-    let complaints: [Complaint]
+    package let complaints: [Complaint]
 
     /// The complaint that tells why, else the last one.
     private var telling: Complaint? { complaints.first { $0.failure != nil } ?? complaints.last }

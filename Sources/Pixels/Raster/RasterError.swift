@@ -10,5 +10,5 @@ public struct RasterError: Error, Codable, Hashable, Sendable, CustomStringConve
     }
 
     /// The error as it is, or its sentence.
-    init(_ error: any Error) { self = error as? RasterError ?? RasterError("\(error)") }
+    package init(_ error: any Error) { self = error as? RasterError ?? RasterError("\(error)") }
 }

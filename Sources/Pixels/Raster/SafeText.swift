@@ -23,7 +23,7 @@ extension String {
 
     /// GDAL's message as the reason in a sentence of ours: on one line, without its full stop, and the two
     /// that every user meets in plain words.
-    var asReason: String {
+    package var asReason: String {
         if saysUnknownFormat { return "not a raster that GDAL can read" }
         if contains("does not exist in the file system") { return "no such file" }
         let line = onOneLine
@@ -37,7 +37,7 @@ extension String {
 
     /// GDAL's message as a reason in a sentence that names `address` already: without the address in front,
     /// which GDAL and libtiff write up to three times.
-    func asReason(about address: String) -> String {
+    package func asReason(about address: String) -> String {
         var rest = self[...]
         while rest.hasPrefix(address), rest.dropFirst(address.count).hasPrefix(":") {
             rest = rest.dropFirst(address.count + 1).drop { $0 == " " }

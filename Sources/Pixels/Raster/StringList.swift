@@ -1,9 +1,9 @@
 import CGDAL
 
 /// Lists of strings as GDAL takes options and hands back metadata.
-enum StringList {
+package enum StringList {
     /// Runs `body` with a list that lives as long as the call.
-    static func with<T>(
+    package static func with<T>(
         _ strings: [String], _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?) throws -> T
     ) rethrows -> T {
         var list: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?
@@ -13,7 +13,7 @@ enum StringList {
     }
 
     /// The same for those functions that take the list as constant.
-    static func withConstant<T>(
+    package static func withConstant<T>(
         _ strings: [String], _ body: (UnsafePointer<UnsafePointer<CChar>?>?) throws -> T
     ) rethrows -> T {
         try with(strings) { list in
@@ -22,7 +22,7 @@ enum StringList {
     }
 
     /// Copies a list that GDAL owns.
-    static func strings(_ list: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?) -> [String] {
+    package static func strings(_ list: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?) -> [String] {
         guard let list else { return [] }
         return (0..<Int(CSLCount(list))).compactMap { list[$0].map { String(cString: $0) } }
     }

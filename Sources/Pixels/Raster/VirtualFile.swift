@@ -1,4 +1,4 @@
-import CGDAL
+package import CGDAL
 import CKernels
 import Foundation
 
@@ -155,7 +155,7 @@ public enum VirtualFile {
         return piece(of: file, bytes: count)
     }
 
-    static func open(_ path: String, called address: String? = nil) throws -> GDALFile {
+    package static func open(_ path: String, called address: String? = nil) throws -> GDALFile {
         let shown = (address ?? path).onOneLine
         if !path.hasPrefix("/vsi") {
             try refuseSpecial(path, called: address)
@@ -179,7 +179,7 @@ public enum VirtualFile {
         return String(cString: strerror(errno))
     }
 
-    static func piece(of file: GDALFile, bytes: Int) -> [UInt8] {
+    package static func piece(of file: GDALFile, bytes: Int) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: bytes) { buffer, count in
             count = GDALFileRead(buffer.baseAddress, bytes, file)
         }

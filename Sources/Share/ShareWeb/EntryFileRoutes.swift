@@ -6,6 +6,7 @@ import Hummingbird
 import NodeRuntime
 import Raster
 import ShareNode
+import Vectors
 import Web
 
 // Entries as files, in and out; photos and overlays.

@@ -1,6 +1,7 @@
 import Foundation
 import Mosaic
 import Raster
+import Vectors
 
 extension MosaicRequest {
     /// Takes the fields of a file on this machine into the request, with their names. The nodes then need

@@ -1,5 +1,6 @@
 import Foundation
 import NodeRuntime
+import ObjectStorage
 import Raster
 
 /// Sections `outputs:` and `jobs:` of the settings: where finished mosaics go, and how long they stay.

@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Testing
 
+@testable import ObjectStorage
 @testable import Raster
 
 /// An S3 or Azure server of the tests' own, on loopback. It ends with the process that began it.

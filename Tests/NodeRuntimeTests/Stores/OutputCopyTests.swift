@@ -7,6 +7,7 @@ import FoundationNetworking
 import Testing
 
 @testable import NodeRuntime
+@testable import ObjectStorage
 @testable import Raster
 
 /// Outputs of some kinds of sizes: one part, a little more than Azure takes at once, several parts.

@@ -4,6 +4,7 @@ import Mosaic
 import Testing
 
 @testable import NodeRuntime
+@testable import ObjectStorage
 @testable import Raster
 
 /// Nodes that copy what they made into a folder which stands for object storage.

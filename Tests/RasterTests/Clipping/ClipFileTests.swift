@@ -3,6 +3,7 @@ import Mosaic
 import Testing
 
 @testable import Raster
+@testable import Vectors
 
 /// Clips as people have them.
 @Suite struct ClipFileTests {

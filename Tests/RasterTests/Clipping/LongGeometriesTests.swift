@@ -3,6 +3,7 @@ import Mosaic
 import Testing
 
 @testable import Raster
+@testable import Vectors
 
 /// Polygons of many corners come out as GDAL would have read them.
 @Suite struct LongGeometriesTests {

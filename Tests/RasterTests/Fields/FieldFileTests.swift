@@ -2,6 +2,7 @@ import Mosaic
 import Testing
 
 @testable import Raster
+@testable import Vectors
 
 /// Fields as files have them, and as a request carries them to the nodes.
 @Suite struct FieldFileTests {

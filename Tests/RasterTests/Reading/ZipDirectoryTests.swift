@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Testing
 
+@testable import Archives
 @testable import Raster
 
 @Suite struct ZipDirectoryTests {

@@ -4,6 +4,7 @@ import Mosaic
 import Testing
 
 @testable import Raster
+@testable import Vectors
 
 /// A file inside the roots is no way to one outside.
 @Suite struct NamedFilesTests {

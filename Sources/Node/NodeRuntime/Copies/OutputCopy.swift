@@ -1,6 +1,7 @@
 import Blobs
 import Cluster
 import Engine
+import ObjectStorage
 import Raster
 
 /// The copy of one job's outputs in object storage: whole, or without the `mosaic.json` by which others find

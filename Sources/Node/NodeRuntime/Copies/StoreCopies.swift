@@ -3,6 +3,7 @@ import Engine
 import Foundation
 import Journals
 import Logging
+import ObjectStorage
 public import Raster
 import Synchronization
 import Threads

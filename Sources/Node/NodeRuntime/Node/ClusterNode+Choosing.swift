@@ -1,5 +1,6 @@
 import Cluster
 public import Engine
+import Gazetteer
 public import Mosaic
 public import Raster
 public import Scenes

@@ -2,6 +2,7 @@ import Blobs
 import Mosaic
 import Raster
 import Scenes
+import Vectors
 
 /// The fields of a request while it is planned.
 struct JobFields {

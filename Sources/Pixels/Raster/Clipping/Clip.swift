@@ -1,4 +1,4 @@
-import CGDAL
+package import CGDAL
 public import Mosaic
 
 /// The polygons that cut a mosaic, in longitude and latitude. Used by one thread.
@@ -7,7 +7,7 @@ public final class Clip {
     public let text: String
     let polygons: PolygonList
 
-    init(text: String, polygons: PolygonList) {
+    package init(text: String, polygons: PolygonList) {
         self.text = text
         self.polygons = polygons
     }
@@ -63,7 +63,7 @@ public final class Clip {
 }
 
 extension Bounds {
-    init(of geometry: OGRGeometryH) {
+    package init(of geometry: OGRGeometryH) {
         var extent = OGREnvelope()
         OGR_G_GetEnvelope(geometry, &extent)
         self.init(left: extent.MinX, bottom: extent.MinY, right: extent.MaxX, top: extent.MaxY)

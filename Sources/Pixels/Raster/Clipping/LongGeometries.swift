@@ -3,7 +3,7 @@ import Mosaic
 
 /// The long polygons of a GeoJSON text, taken out before GDAL reads it. GDAL needs 400 bytes for each corner
 /// of a geometry, a gigabyte for a coast; here a corner takes 16. A mark stays in the place of each.
-struct LongGeometries {
+package struct LongGeometries {
     /// Values of a text at most: five million corners.
     static let mostValues = 16_000_000
     /// The same for what GDAL is given at once.
@@ -44,12 +44,12 @@ struct LongGeometries {
         }
     }
 
-    static func tooLarge(_ limit: String) -> RasterError {
+    package static func tooLarge(_ limit: String) -> RasterError {
         RasterError("it is GeoJSON of more than \(limit); simplify it with ogr2ogr -simplify")
     }
 
     /// Whether GDAL reads a text that begins so one feature after the other, with a limit for each.
-    static func isReadByFeature(_ start: [UInt8]) -> Bool {
+    package static func isReadByFeature(_ start: [UInt8]) -> Bool {
         String(decoding: start.prefix(6000), as: UTF8.self).contains("\"features\"")
     }
 

@@ -1,24 +1,26 @@
-import CGDAL
+package import CGDAL
 
 /// Polygons that GDAL holds, each by itself: where two of them overlap is inside, too, and not a hole. They
 /// vanish with the list. Used by one thread.
-final class PolygonList {
+package final class PolygonList {
     private var handles: [OGRGeometryH] = []
     /// Whether a ring lacked its last corner, which is the first again.
-    private(set) var hadOpenRings = false
+    package private(set) var hadOpenRings = false
     /// Of all rings.
-    private(set) var corners = 0
+    package private(set) var corners = 0
+
+    package init() {}
 
     deinit { for handle in handles { OGR_G_DestroyGeometry(handle) } }
 
-    var count: Int { handles.count }
-    var isEmpty: Bool { handles.isEmpty }
+    package var count: Int { handles.count }
+    package var isEmpty: Bool { handles.isEmpty }
 
     /// What `body` makes of each polygon.
-    func map<T>(_ body: (OGRGeometryH) throws -> T) rethrows -> [T] { try handles.map(body) }
+    package func map<T>(_ body: (OGRGeometryH) throws -> T) rethrows -> [T] { try handles.map(body) }
 
     /// Goes through the polygons; none of them outlives the list.
-    func visit(_ body: (OGRGeometryH) throws -> Void) rethrows {
+    package func visit(_ body: (OGRGeometryH) throws -> Void) rethrows {
         for handle in handles { try body(handle) }
     }
 
@@ -29,13 +31,13 @@ final class PolygonList {
     }
 
     /// Takes a polygon over.
-    func append(_ polygon: OGRGeometryH) {
+    package func append(_ polygon: OGRGeometryH) {
         handles.append(polygon)
         corners += Self.corners(of: polygon)
     }
 
     /// Drops the polygons from a place on that are not wanted.
-    func keep(from start: Int, where isWanted: (OGRGeometryH) -> Bool) {
+    package func keep(from start: Int, where isWanted: (OGRGeometryH) -> Bool) {
         let rest = Array(handles[start...])
         handles.removeLast(rest.count)
         for polygon in rest {
@@ -51,7 +53,7 @@ final class PolygonList {
     }
 
     /// Makes a polygon of its rings, the outer one first.
-    func append(_ rings: [Ring]) {
+    package func append(_ rings: [Ring]) {
         guard let polygon = OGR_G_CreateGeometry(wkbPolygon) else { return }
         for ring in rings {
             let line = OGR_G_CreateGeometry(wkbLinearRing)
@@ -62,7 +64,7 @@ final class PolygonList {
     }
 
     /// Takes over all polygons of another list, which is empty then.
-    func take(_ other: PolygonList) {
+    package func take(_ other: PolygonList) {
         handles += other.handles
         corners += other.corners
         (other.handles, other.corners) = ([], 0)
@@ -70,7 +72,7 @@ final class PolygonList {
 
     /// Copies the polygons of a geometry of any kind; arcs become chains of short edges. Lines, points and
     /// polygons without an area enclose nothing and are left out.
-    func copy(of geometry: OGRGeometryH) {
+    package func copy(of geometry: OGRGeometryH) {
         let kind = OGR_GT_Flatten(OGR_G_GetGeometryType(geometry))
         if OGR_G_HasCurveGeometry(geometry, 0) != 0 {
             guard let straight = OGR_G_GetLinearGeometry(geometry, 0, nil) else { return }
@@ -117,17 +119,17 @@ final class PolygonList {
 }
 
 /// The corners of a closed ring.
-struct Ring {
-    var x: [Double]
-    var y: [Double]
+package struct Ring {
+    package var x: [Double]
+    package var y: [Double]
 
-    init(x: [Double], y: [Double]) {
+    package init(x: [Double], y: [Double]) {
         self.x = x
         self.y = y
     }
 
     /// - Parameter ring: of a polygon.
-    init(_ ring: OGRGeometryH) {
+    package init(_ ring: OGRGeometryH) {
         let count = Int(OGR_G_GetPointCount(ring))
         x = [Double](repeating: 0, count: count)
         y = x
@@ -135,7 +137,7 @@ struct Ring {
     }
 
     /// The rings of a polygon, the outer one first.
-    static func all(of polygon: OGRGeometryH) -> [Ring] {
+    package static func all(of polygon: OGRGeometryH) -> [Ring] {
         (0..<OGR_G_GetGeometryCount(polygon)).compactMap { OGR_G_GetGeometryRef(polygon, $0).map(Ring.init) }
     }
 }

@@ -1,31 +1,31 @@
-import CGDAL
+package import CGDAL
 import Foundation
-import Mosaic
+package import Mosaic
 
 /// A vector file that GDAL has open. Used by one thread.
-final class VectorFile {
-    let handle: GDALDatasetH
+package final class VectorFile {
+    package let handle: GDALDatasetH
     /// In memory, for a text.
     private let name: String?
     /// What GDAL could not read, in its own words.
-    private(set) var complaints: [String] = []
+    package private(set) var complaints: [String] = []
     private var long = LongGeometries()
 
     /// A layer's polygons, in its own system.
-    struct Layer {
-        let name: String
+    package struct Layer {
+        package let name: String
         /// nil where the file names none that lies on the Earth.
-        let crs: CRS?
-        let polygons: PolygonList
+        package let crs: CRS?
+        package let polygons: PolygonList
         /// Its features without a polygon.
-        let others: Int
+        package let others: Int
     }
 
     /// Opens GeoJSON text.
     ///
     /// - Parameter option: gave the text.
     /// - Throws: `RasterError` when GDAL takes it for something else.
-    init(geoJSON text: String, for option: String = "clip") throws {
+    package init(geoJSON text: String, for option: String = "clip") throws {
         let name = "/vsimem/clip-\(UUID().uuidString).geojson"
         var bytes = Array(text.utf8)
         long = try LongGeometries(takingFrom: &bytes)
@@ -43,7 +43,7 @@ final class VectorFile {
     ///
     /// - Parameter option: named the file.
     /// - Throws: `RasterError` with GDAL's reason.
-    init(opening path: String, for option: String = "clip") throws {
+    package init(opening path: String, for option: String = "clip") throws {
         let drivers = ["GPKG", "ESRI Shapefile", "LIBKML", "KML", "FlatGeobuf", "GeoJSON"]
         let opened = Self.open(path, drivers: drivers)
         guard let handle = opened.handle else {
@@ -59,7 +59,7 @@ final class VectorFile {
     /// Opens a file that somebody gave as one kind of file and as nothing else.
     ///
     /// - Throws: `RasterError` with GDAL's reason.
-    init(_ path: String, driver: String, options: [String]) throws {
+    package init(_ path: String, driver: String, options: [String]) throws {
         let opened = Self.open(path, drivers: [driver], options: options)
         guard let handle = opened.handle else { throw Self.damaged(opened.complaints.last ?? "") }
         (self.handle, name, complaints) = (handle, nil, opened.complaints)
@@ -71,7 +71,7 @@ final class VectorFile {
     }
 
     /// Whether the layers are the folders of one drawing, as in KML, and not data sets of their own.
-    var hasFolders: Bool {
+    package var hasFolders: Bool {
         let driver = GDALGetDriverShortName(GDALGetDatasetDriver(handle)).map { String(cString: $0) }
         return driver?.hasSuffix("KML") == true
     }
@@ -88,7 +88,7 @@ final class VectorFile {
     }
 
     /// Has GDAL see bytes as a file in memory; whoever calls unlinks it.
-    static func copy(_ bytes: [UInt8], to name: String) -> Bool {
+    package static func copy(_ bytes: [UInt8], to name: String) -> Bool {
         bytes.withUnsafeBufferPointer { source -> Bool in
             // GDAL owns and frees the copy.
             guard let start = source.baseAddress, let copy = VSIMalloc(source.count) else { return false }
@@ -107,13 +107,13 @@ final class VectorFile {
         return all
     }
 
-    static let empty = RasterError("the clip has no polygon; check `clip`")
+    package static let empty = RasterError("the clip has no polygon; check `clip`")
 
     /// The layers that have features.
     ///
     /// - Parameter thin: sees a layer's polygons after each feature, and may drop some, or end the reading.
     /// - Throws: what `thin` throws.
-    func layers(thin: (PolygonList, CRS?) throws -> Void = { _, _ in }) throws -> [Layer] {
+    package func layers(thin: (PolygonList, CRS?) throws -> Void = { _, _ in }) throws -> [Layer] {
         let (layers, found) = Self.collecting {
             Result {
                 try (0..<GDALDatasetGetLayerCount(handle)).compactMap { number in
@@ -126,7 +126,7 @@ final class VectorFile {
     }
 
     /// Copies the polygons of a feature into a list.
-    func copyPolygons(of feature: OGRFeatureH, to list: PolygonList) {
+    package func copyPolygons(of feature: OGRFeatureH, to list: PolygonList) {
         guard let geometry = OGR_F_GetGeometryRef(feature) else { return }
         guard let polygons = long.polygons(for: geometry) else { return list.copy(of: geometry) }
         for rings in polygons {
@@ -153,7 +153,7 @@ final class VectorFile {
             name: String(cString: OGR_L_GetName(layer)), crs: crs, polygons: polygons, others: others)
     }
 
-    static func system(_ layers: OGRSpatialReferenceH) -> CRS? {
+    package static func system(_ layers: OGRSpatialReferenceH) -> CRS? {
         guard let own = OSRClone(layers) else { return nil }
         defer { OSRDestroySpatialReference(own) }
         do {
@@ -166,7 +166,7 @@ final class VectorFile {
 
     // MARK: Complaints
 
-    static func damaged(_ complaint: String) -> RasterError {
+    package static func damaged(_ complaint: String) -> RasterError {
         // Other databases of SQLite, and GeoPackages that hold pictures alone.
         guard !complaint.saysUnknownFormat, !complaint.contains("required GeoPackage tables") else {
             return RasterError("it has no layer with points, lines or polygons; export one as a GeoPackage")
@@ -175,13 +175,13 @@ final class VectorFile {
     }
 
     /// GDAL's words without the name of a file in memory.
-    static func reason(_ complaint: String) -> String {
+    package static func reason(_ complaint: String) -> String {
         let text = complaint.replacing(/\/vsimem\/[^\s\/]+\/places/, with: "the file").asReason
         return text.isEmpty ? "GDAL gave no reason" : text
     }
 
     /// All that GDAL reports while `body` runs: of several errors it remembers the last.
-    static func collecting<T>(_ body: () -> T) -> (T, [String]) {
+    package static func collecting<T>(_ body: () -> T) -> (T, [String]) {
         GDALRuntime.start()
         let heard = Heard()
         CPLPushErrorHandlerEx(

@@ -2,7 +2,7 @@ import CGDAL
 import Foundation
 
 /// Files that servers give, in the ways in which GDAL does not ask by itself.
-enum ServerFile {
+package enum ServerFile {
     /// Pauses before a file is asked for again, in seconds.
     private static let pauses = [0.25, 1.0]
 
@@ -67,7 +67,7 @@ enum ServerFile {
 
     /// What a server says when it is asked for the file anew; nil when it gives it. GDAL reads nothing, and
     /// says nothing, when a server refuses a part of a file that it has begun to give.
-    static func refusal(of path: String) -> (failure: ReadFailure, words: String)? {
+    package static func refusal(of path: String) -> (failure: ReadFailure, words: String)? {
         forget(path)
         let opened = GDALRuntime.capturing { () -> Bool in
             VSIErrorReset()

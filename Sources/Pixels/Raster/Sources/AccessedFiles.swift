@@ -60,15 +60,6 @@ extension VirtualFile {
     }
 }
 
-extension ZipDirectory {
-    /// Compares the directory of a zip with its own end record, as `check(_:)` of its path does.
-    ///
-    /// - Throws: `RasterError` when the file cannot be read or they do not agree.
-    public static func check(_ archive: SourceAccess) throws {
-        try archive.use { try check(archive.path, called: archive.address) }
-    }
-}
-
 extension Dataset {
     /// Whether GDAL knows a file's format as one of rasters.
     public static func isRaster(_ file: SourceAccess) -> Bool { file.use { isRaster(file.path) } }

@@ -7,10 +7,10 @@ import Mosaic
 extension SceneFence {
     /// Endings of the files that GDAL reads beside a raster, and beside a vector file.
     static let besideRasters = [".aux.xml", ".aux", ".msk", ".ovr", ".hdr", ".prj", ".tfw", ".j2w", ".wld"]
-    static let besideVectors = [".shp", ".shx", ".dbf", ".prj", ".cpg", ".qix", ".sbn", "-wal", "-journal"]
+    package static let besideVectors = [".shp", ".shx", ".dbf", ".prj", ".cpg", ".qix", ".sbn", "-wal", "-journal"]
 
     /// - Throws: `RasterError` when the file, or one beside it with one of these endings, lies outside.
-    func check(_ path: String, beside endings: [String]) throws {
+    package func check(_ path: String, beside endings: [String]) throws {
         guard isSet else { return }
         guard allows(path) else { throw RasterError(Self.refusal(path)) }
         let file = SubdatasetName(path)?.file ?? path

@@ -2,7 +2,7 @@ import CGDAL
 import Foundation
 
 /// What a server's refusal means, and what to do about it: names the variable or the setting that is missing.
-struct ReadRemedy {
+package struct ReadRemedy {
     let access: SourceAccess
     let failure: ReadFailure?
     /// What GDAL or the server said.
@@ -13,7 +13,7 @@ struct ReadRemedy {
     }
 
     /// Whether libcurl, with OpenSSL or GnuTLS, met a server that does not speak TLS.
-    static func isPlain(_ words: String) -> Bool {
+    package static func isPlain(_ words: String) -> Bool {
         let signs = [
             "wrong version number", "packet length too long", "record layer failure", "unknown protocol",
             "unexpected TLS packet", "packet with unexpected length",

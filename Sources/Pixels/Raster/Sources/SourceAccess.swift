@@ -35,7 +35,7 @@ public struct SourceAccess: Codable, Hashable, Sendable {
     /// What to do when the server refuses it, as the end of a sentence: who made it knows what opens it.
     public var remedy: String?
     /// What the file may lead to on this machine's disk.
-    var fence = SceneFence()
+    package var fence = SceneFence()
 
     public init(
         _ address: String, by way: Way = .direct, options: [String: String] = [:], end: Date? = nil
@@ -61,7 +61,7 @@ public struct SourceAccess: Codable, Hashable, Sendable {
     public var isEnding: Bool { end.map { $0.timeIntervalSinceNow < 60 } ?? false }
 
     /// What GDAL opens.
-    var path: String {
+    package var path: String {
         switch way {
         case .direct: return address
         case .signed(let path): return path
@@ -75,7 +75,7 @@ public struct SourceAccess: Codable, Hashable, Sendable {
     }
 
     /// Runs `body`, in which GDAL reads the file, with the file's options.
-    func use<T>(_ body: () throws -> T) rethrows -> T {
+    package func use<T>(_ body: () throws -> T) rethrows -> T {
         try GDALRuntime.with(options[...], body)
     }
 }

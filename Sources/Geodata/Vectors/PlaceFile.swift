@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Mosaic
+import Raster
 
 /// The places of a GeoPackage or Shapefile, in longitude and latitude whatever their system was.
 public struct PlaceFile {

@@ -1,5 +1,6 @@
 import Foundation
 import Mosaic
+import Raster
 
 extension FieldFile {
     /// GeoJSON with the fields, their names and nothing else. Who reads it finds the same fields: corners

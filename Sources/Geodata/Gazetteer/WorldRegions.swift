@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import Mosaic
+import Raster
 
 /// The world's countries and provinces from Natural Earth as QGIS packs it (Debian: qgis-common), so that a
 /// map without a network has borders and names.

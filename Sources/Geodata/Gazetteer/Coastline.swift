@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import Raster
 
 /// The world's coastlines from GSHHG as GMT packs it (Debian: gmt-gshhg-low): bins of ten degrees hold pieces
 /// of shore, which are put together to closed rings here, so that a map without a network has land and sea.

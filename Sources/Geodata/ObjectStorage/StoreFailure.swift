@@ -1,4 +1,5 @@
 import Foundation
+import Raster
 
 /// Why a store does not take or give a file, as the end of a sentence: what is wrong, and what to do.
 public struct StoreFailure: Error, Equatable, Sendable, CustomStringConvertible {

@@ -1,4 +1,5 @@
 import Foundation
+import Raster
 
 /// Countries, provinces and cities of at least 15,000 inhabitants as GeoNames lists them (Debian:
 /// libtimezonemap-data).

@@ -1,4 +1,5 @@
 import Mosaic
+import Raster
 
 // The one way from a clip or fields, as a request names them, to GDAL.
 

@@ -1,4 +1,5 @@
 import Mosaic
+import Raster
 
 /// Finds what GDAL leaves out of a GeoJSON text without saying where it stands.
 enum GeoJSONFault {

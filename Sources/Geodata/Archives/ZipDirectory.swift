@@ -1,4 +1,5 @@
 import CGDAL
+import Raster
 
 /// The directory at the end of a zip (PKWARE's APPNOTE.TXT, 4.3). GDAL leaves out, without a word, what it
 /// cannot read there: a scene would lose a band, or its classification and with it the masks of its clouds.
@@ -125,5 +126,14 @@ extension [UInt8] {
             field += 4 + length
         }
         return short
+    }
+}
+
+extension ZipDirectory {
+    /// Compares the directory of a zip with its own end record, as `check(_:)` of its path does.
+    ///
+    /// - Throws: `RasterError` when the file cannot be read or they do not agree.
+    public static func check(_ archive: SourceAccess) throws {
+        try archive.use { try check(archive.path, called: archive.address) }
     }
 }

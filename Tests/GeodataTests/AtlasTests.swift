@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 
+@testable import Gazetteer
 @testable import Raster
 
 /// Borders, names and the search of places.

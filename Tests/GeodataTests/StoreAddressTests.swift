@@ -1,5 +1,6 @@
 import Testing
 
+@testable import ObjectStorage
 @testable import Raster
 
 @Suite struct StoreAddressTests {

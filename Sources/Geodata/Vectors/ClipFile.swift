@@ -1,5 +1,6 @@
 import CGDAL
 public import Mosaic
+import Raster
 
 extension Clip {
     /// Beyond it, polygons far from the scenes stay behind.

@@ -1,4 +1,5 @@
 import CGDAL
+import Raster
 
 /// A folder in object storage, or on a disk, as users write it: `s3://bucket/mosaics`.
 ///

@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 
+@testable import Gazetteer
 @testable import Raster
 
 /// Rings from pieces, and the world as Debian's package has it.

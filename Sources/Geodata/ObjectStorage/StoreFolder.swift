@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import Raster
 
 /// Files in a `StoreAddress`, by way of GDAL. Calls wait for the network.
 public struct StoreFolder: Sendable {

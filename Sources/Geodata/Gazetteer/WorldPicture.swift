@@ -1,4 +1,5 @@
 import Foundation
+import Raster
 
 /// The world's land as a small picture (SVG): what a page shows before its map can draw.
 public struct WorldPicture: Sendable {

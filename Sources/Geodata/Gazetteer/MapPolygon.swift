@@ -1,4 +1,5 @@
 import CGDAL
+import Raster
 
 /// A polygon of a coarse map.
 struct MapPolygon {

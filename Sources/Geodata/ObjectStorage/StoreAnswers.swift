@@ -1,4 +1,5 @@
 import CGDAL
+import Raster
 
 /// What stores answer to a call that fails: GDAL tells it in its notes for programmers, and in its errors
 /// only that something failed.

@@ -1,5 +1,6 @@
 import CGDAL
 import Mosaic
+import Raster
 
 /// How much a file of fields may hold.
 public struct FieldLimit: Equatable, Sendable {
