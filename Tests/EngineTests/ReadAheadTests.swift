@@ -41,7 +41,7 @@ import Testing
     private func run(
         connections: Int? = nil,
         manner: @escaping @Sendable (FileServer.Request) -> FileServer.Manner = { _ in .good }
-    ) throws -> (requests: [FileServer.Request], mostAtOnce: Int) {
+    ) throws -> (requests: [FileServer.Request], maxConcurrent: Int) {
         let trial = try trial()
         let local = try trial.run(into: "local")
         let load = Load()
@@ -98,7 +98,7 @@ import Testing
     }
 
     @Test func aHostIsNotAskedForMoreThanItTakes() throws {
-        #expect(try run(connections: 1).mostAtOnce == 1)
+        #expect(try run(connections: 1).maxConcurrent == 1)
     }
 
     @Test(arguments: [429, 503]) func aServerThatIsBusyInBetweenIsAskedAgain(status: Int) throws {

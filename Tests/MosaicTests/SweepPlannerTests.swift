@@ -45,7 +45,7 @@ import Testing
     @Test(arguments: [0, 1 << 20, 100 << 20, 400 << 20, 1 << 30], [17, 365, 3650])
     func anyMemoryIsKeptAndGivesEachRowOnce(bytes: Int, dates: Int) throws {
         let plan = try plan(.median, dates: dates)
-        let (batches, own) = (batches(plan, bytes: bytes), SweepPlanner(plan).leastBytes(scenes: dates))
+        let (batches, own) = (batches(plan, bytes: bytes), SweepPlanner(plan).minBytes(scenes: dates))
         #expect(batches.flatMap(\.blocks) == Self.blocks)
         for batch in batches {
             let rows = batch.sweeps.map { $0.rows ?? 0..<512 }

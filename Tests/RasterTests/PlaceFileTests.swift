@@ -24,7 +24,7 @@ import Testing
     }
 
     private func read(_ parts: [String: [UInt8]]) throws -> (texts: [[String?]], warnings: [String]) {
-        let file = try PlaceFile(parts, mostFeatures: 3)
+        let file = try PlaceFile(parts, maxFeatures: 3)
         return (
             file.layers.map { $0.map { $0.geometry.map { String(decoding: $0, as: UTF8.self) } } },
             file.warnings

@@ -178,7 +178,7 @@ import Testing
     @Test func aCallerMayNameOnlySoManyKeys() {
         var answerer = LinkHandshake(answeringAs: Fixture.own(2))
         var outcome = Outcome([])
-        for number in 0..<LinkHandshake.mostTries {
+        for number in 0..<LinkHandshake.maxTries {
             let preamble = Preamble(terms: .current, key: KeyID(bits: 100 + UInt32(number)))
             outcome = Outcome(answerer.received(preamble.bytes + [0, 1, 0]))
         }

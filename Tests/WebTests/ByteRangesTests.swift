@@ -40,7 +40,7 @@ struct ByteRangesTests {
     /// So that a short request does not make a long answer.
     @Test func manyOrOverlappingPartsGiveTheWholeFile() {
         #expect(ByteRanges("bytes=0-,0-,0-", of: 100) == .whole)
-        let many = (0...ByteRanges.mostParts).map { "\($0 * 2)-\($0 * 2)" }.joined(separator: ",")
+        let many = (0...ByteRanges.maxParts).map { "\($0 * 2)-\($0 * 2)" }.joined(separator: ",")
         #expect(ByteRanges("bytes=\(many)", of: 100) == .whole)
     }
 }

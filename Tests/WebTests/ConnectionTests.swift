@@ -48,7 +48,7 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(1))) func idleConnectionsGiveWayToNewOnes() async throws {
-        let station = try await Station(mostConnections: 4)
+        let station = try await Station(maxConnections: 4)
         let idle = try (0..<12).map { _ in try Station.connect(to: UInt16(station.port)) }
         defer { for connection in idle { close(connection) } }
         func open() -> Int {

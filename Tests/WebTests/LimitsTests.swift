@@ -134,8 +134,8 @@ import Testing
 
     /// Limits that only minutes of input reach. The tests of their modules reach smaller ones.
     private static let constants = [
-        "mosaics of a series": MosaicPeriod.mostMosaics, "sheets": SheetPart.most, "tasks": Planner.mostTasks,
-        "plan in a cluster": JobContent.byteLimit, "clip near the scenes, as GeoJSON": VectorFile.mostBytes,
+        "mosaics of a series": MosaicPeriod.maxMosaics, "sheets": SheetPart.most, "tasks": Planner.maxTasks,
+        "plan in a cluster": JobContent.byteLimit, "clip near the scenes, as GeoJSON": VectorFile.maxBytes,
         "fields on a node": FieldLimit.ofNodes.rows, "their corners": FieldLimit.ofNodes.corners,
         "entries in it": EntryLimits.entries, "points of an entry": Entry.pointLimit,
         "XML of a scene": MetadataElement.sizeLimit,

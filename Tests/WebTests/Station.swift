@@ -24,7 +24,7 @@ final class Station {
 
     init(
         _ access: AccessRules = AccessRules(), search: SceneSearch? = nil, seeds: [Address] = [],
-        key: UInt8 = 5, mostConnections: Int = ConnectionLimit.usual
+        key: UInt8 = 5, maxConnections: Int = ConnectionLimit.usual
     ) async throws {
         folder = NSTemporaryDirectory() + "arbutus-web-" + UUID().uuidString
         var logger = Logger(label: "web test")
@@ -40,7 +40,7 @@ final class Station {
         clusterPort = try await node.start()
         var server = WebServer(
             node, host: "127.0.0.1", port: 0, access: access, parts: [ShareRoutes()], logger: logger)
-        server.mostConnections = mostConnections
+        server.maxConnections = maxConnections
         self.server = server
         let ports = AsyncStream<Int>.makeStream()
         serving = Task { [server] in

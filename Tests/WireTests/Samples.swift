@@ -82,7 +82,7 @@ struct Samples {
 
     mutating func record() -> AliveRecord {
         let address = areExtreme ? text(255) : "node-\(number(1000)).example:7480"
-        let keys = Set(some(areExtreme ? KeyTable.mostKeys : 3) { KeyID(bits: UInt32($0.word() >> 32)) })
+        let keys = Set(some(areExtreme ? KeyTable.maxKeys : 3) { KeyID(bits: UInt32($0.word() >> 32)) })
         var engine = maybe {
             EngineState(
                 fingerprint: $0.digest(), slots: $0.number($0.areExtreme ? 1 << 32 : 128),
@@ -137,7 +137,7 @@ struct Samples {
 
     mutating func keyTable() -> KeyTable {
         let stages: [ClusterKey.Stage] = [.installed, .narrowed, .retired]
-        let ids = Set(some(areExtreme ? KeyTable.mostKeys : 3) { KeyID(bits: UInt32($0.word() >> 32)) })
+        let ids = Set(some(areExtreme ? KeyTable.maxKeys : 3) { KeyID(bits: UInt32($0.word() >> 32)) })
         let keys = ids.sorted().map { id in
             let stage = stages[number(3)]
             return ClusterKey(id: id, secret: stage == .retired ? [] : bytes(32), stage: stage)
@@ -145,7 +145,7 @@ struct Samples {
         let use = KeyTable.Use(
             key: KeyID(bits: UInt32(word() >> 32)), round: UInt32(number(areExtreme ? 1 << 30 : 50)),
             author: node())
-        let denied = Set(some(areExtreme ? KeyTable.mostDenied : 3) { $0.node() }).sorted()
+        let denied = Set(some(areExtreme ? KeyTable.maxDenied : 3) { $0.node() }).sorted()
         guard let table = KeyTable(keys: keys, use: use, denied: denied) else {
             preconditionFailure("the generator made an impossible table: \(keys) \(use) \(denied.count)")
         }

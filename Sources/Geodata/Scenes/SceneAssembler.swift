@@ -10,7 +10,7 @@ struct SceneAssembler {
     var masks: OwnMasks?
 
     /// Beyond it an offset is a slip, such as DN where reflectance belongs; what `offset` takes.
-    private static let mostOffset = 65_535.0
+    private static let maxOffset = 65_535.0
 
     /// Addresses of the files that the job reads of a scene.
     func files(of draft: SceneDraft) -> [String] {
@@ -161,7 +161,7 @@ struct SceneAssembler {
             try isClassification
             ? Radiometry(scale: 1, offset: 0, origin: .assumed)
             : self.radiometry(source, draft, stored, isCounted: isCounted, look.together[name])
-        if stored.sample.isInteger, stored.sample.bytes <= 2, !(abs(radiometry.offset) <= Self.mostOffset) {
+        if stored.sample.isInteger, stored.sample.bytes <= 2, !(abs(radiometry.offset) <= Self.maxOffset) {
             throw SceneError(
                 "cannot use scene \(draft.address.onOneLine): its metadata specifies an "
                     + "impossible offset of \(radiometry.offset) for \(name); restore the metadata, "

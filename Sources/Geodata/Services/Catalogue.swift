@@ -22,9 +22,9 @@ struct Catalogue: Sendable {
 
     /// All scenes of some searches.
     ///
-    /// - Parameter mostPages: of each search.
+    /// - Parameter maxPages: of each search.
     /// - Throws: `ServiceError`, `SceneError` for an answer that is none, `CancellationError`.
-    func scenes(_ searches: [ItemSearch], reader: ItemReader, mostPages: Int = .max) async throws -> Findings
+    func scenes(_ searches: [ItemSearch], reader: ItemReader, maxPages: Int = .max) async throws -> Findings
     {
         try await withThrowingTaskGroup(of: (Int, ItemPage.Contents).self) { group in
             var findings = Findings()
@@ -32,7 +32,7 @@ struct Catalogue: Sendable {
             for search in searches {
                 var paging = try ItemPaging(search, at: service.url, reader: reader)
                 let first = count
-                while let request = paging.request, count - first < mostPages {
+                while let request = paging.request, count - first < maxPages {
                     guard let page = try await page(request, &paging) else { continue }
                     group.addTask { [count] in (count, page.read()) }
                     count += 1

@@ -94,9 +94,9 @@ public struct SceneSearch: Sendable {
     private func findings(
         _ filter: SceneFilter, _ assets: [String], _ catalogue: Catalogue, _ reader: ItemReader
     ) async throws -> (findings: Catalogue.Findings, cloudier: [FoundScene]) {
-        func search(_ filter: SceneFilter, mostPages: Int = .max) async throws -> Catalogue.Findings {
+        func search(_ filter: SceneFilter, maxPages: Int = .max) async throws -> Catalogue.Findings {
             let searches = ItemSearch.all(filter, collections: filter.collections, assets: assets)
-            return try await catalogue.scenes(searches, reader: reader, mostPages: mostPages)
+            return try await catalogue.scenes(searches, reader: reader, maxPages: maxPages)
         }
         var findings = try await search(filter)
         guard filter.choose(findings.scenes).isEmpty, findings.leftOut.isEmpty else { return (findings, []) }
@@ -111,7 +111,7 @@ public struct SceneSearch: Sendable {
         else { return (findings, cloudier) }
         // Some servers look at the moment of an item alone, and composites have none.
         wider.dates = nil
-        let composites = try await search(wider, mostPages: 1).scenes.filter { $0.period != nil }
+        let composites = try await search(wider, maxPages: 1).scenes.filter { $0.period != nil }
         wider.dates = filter.dates
         findings.scenes += composites
         return (findings, wider.choose(composites))

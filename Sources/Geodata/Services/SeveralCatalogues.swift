@@ -138,7 +138,7 @@ extension SceneSearch {
         do {
             return .success(
                 try await Deadline.within(.seconds(15), orThrow: late) {
-                    filter.choose(try await catalogue.scenes(searches, reader: reader, mostPages: 2).scenes)
+                    filter.choose(try await catalogue.scenes(searches, reader: reader, maxPages: 2).scenes)
                 })
         } catch { return .failure(error) }
     }

@@ -5,10 +5,10 @@ import Raster
 extension Clip {
     /// Beyond it, polygons far from the scenes stay behind.
     private static let usualBytes = 16 << 20
-    /// More corners than these take more than `usualBytes`, and than `VectorFile.mostBytes`.
-    private static let (usualCorners, mostCorners) = (1_700_000, 6_800_000)
+    /// More corners than these take more than `usualBytes`, and than `VectorFile.maxBytes`.
+    private static let (usualCorners, maxCorners) = (1_700_000, 6_800_000)
     private static let tooLarge = RasterError(
-        "its polygons near the scenes take more than the \(VectorFile.mostBytes >> 20) MiB that a job can "
+        "its polygons near the scenes take more than the \(VectorFile.maxBytes >> 20) MiB that a job can "
             + "carry; simplify them with ogr2ogr -simplify")
 
     /// Reads a file as a user has it: GeoJSON, GeoPackage, Shapefile, KML or KMZ, in any system.
@@ -59,7 +59,7 @@ extension Clip {
                 return outer.x.contains { !$0.isFinite } || touches([outer], area)
             }
             seen = (polygons, polygons.count, polygons.corners)
-            guard polygons.corners <= mostCorners else { throw tooLarge }
+            guard polygons.corners <= maxCorners else { throw tooLarge }
         }
     }
 
@@ -85,7 +85,7 @@ extension Clip {
         let polygons = try drawn.flatMap { try $0.inDegrees() }
         guard
             let text = Self.text(of: polygons, within: usualBytes)
-                ?? Self.text(of: polygons.filter { Self.touches($0, area) }, within: VectorFile.mostBytes)
+                ?? Self.text(of: polygons.filter { Self.touches($0, area) }, within: VectorFile.maxBytes)
         else { throw tooLarge }
         let list = PolygonList()
         for rings in polygons { list.append(rings) }

@@ -19,7 +19,7 @@ public struct PlaceFile {
     ///
     /// - Parameter parts: bytes by the endings of their names: `gpkg`, or `shp` with `dbf`, `prj` and others.
     /// - Throws: `RasterError` with the reason and what to do.
-    public init(_ parts: [String: [UInt8]], mostFeatures: Int) throws {
+    public init(_ parts: [String: [UInt8]], maxFeatures: Int) throws {
         isShapefile = parts["shp"] != nil
         let folder = "/vsimem/places-\(UUID().uuidString)"
         defer { VSIRmdirRecursive(folder) }
@@ -43,7 +43,7 @@ public struct PlaceFile {
                 driver: isShapefile ? "ESRI Shapefile" : "GPKG",
                 options: encoding?.name.map { ["ENCODING=\($0)"] } ?? [])
         }
-        try read(file, mostFeatures)
+        try read(file, maxFeatures)
         if isShapefile, parts["dbf"] == nil {
             warnings.append("The names are in the .dbf file. Upload it together with the .shp file.")
         }
@@ -61,14 +61,14 @@ public struct PlaceFile {
         return bytes
     }
 
-    private mutating func read(_ file: VectorFile, _ mostFeatures: Int) throws {
+    private mutating func read(_ file: VectorFile, _ maxFeatures: Int) throws {
         let all = (0..<GDALDatasetGetLayerCount(file.handle)).compactMap {
             GDALDatasetGetLayer(file.handle, $0)
         }
         let count = all.reduce(0) { $0 + Int(OGR_L_GetFeatureCount($1, 1)) }
-        guard count <= mostFeatures else {
+        guard count <= maxFeatures else {
             throw RasterError(
-                "it has \(count) features, more than \(mostFeatures); export only those that you need, for "
+                "it has \(count) features, more than \(maxFeatures); export only those that you need, for "
                     + "example the selected ones in QGIS")
         }
         var complaints: [String] = []

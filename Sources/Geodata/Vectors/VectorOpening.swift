@@ -5,9 +5,9 @@ import Raster
 
 extension VectorFile {
     /// Bytes of GeoJSON that are read whole, and of the text that a plan carries.
-    static let mostBytes = 64 << 20
+    static let maxBytes = 64 << 20
     /// Bytes of KML, which GDAL holds in memory several times over.
-    static let mostKMLBytes = 128 << 20
+    static let maxKMLBytes = 128 << 20
 
     /// Opens GeoJSON, a GeoPackage, a Shapefile, KML or KMZ; an address that is GeoJSON itself is the text.
     ///
@@ -36,20 +36,20 @@ extension VectorFile {
         if let status = isZip ? VirtualFile.status(path) : outer, !status.isFolder {
             let start = try VirtualFile.start(path, called: access.address, bytes: 6000)
             if name.hasSuffix("json") || isJSON(start) {
-                if status.size <= mostBytes { return try whole(text(at: path, called: access.address)) }
+                if status.size <= maxBytes { return try whole(text(at: path, called: access.address)) }
                 guard LongGeometries.isReadByFeature(start) else {
-                    throw LongGeometries.tooLarge("\(mostBytes >> 20) MiB in one piece")
+                    throw LongGeometries.tooLarge("\(maxBytes >> 20) MiB in one piece")
                 }
-            } else if try kmlBytes(path, start, status) > mostKMLBytes {
+            } else if try kmlBytes(path, start, status) > maxKMLBytes {
                 throw RasterError(
-                    "it has more than \(mostKMLBytes >> 20) MiB of KML; convert it: ogr2ogr new.gpkg FILE")
+                    "it has more than \(maxKMLBytes >> 20) MiB of KML; convert it: ogr2ogr new.gpkg FILE")
             }
         }
         return (try VectorFile(opening: path, for: option), nil)
     }
 
     private static func text(at path: String, called address: String) throws -> String {
-        guard let text = String(ofFile: try VirtualFile.read(path, called: address, limit: mostBytes)) else {
+        guard let text = String(ofFile: try VirtualFile.read(path, called: address, limit: maxBytes)) else {
             throw RasterError("it is not text; save it as GeoJSON in UTF-8, or as a GeoPackage")
         }
         return text

@@ -10,7 +10,7 @@ enum ByteRanges: Equatable {
     case beyond
 
     /// More are answered with the whole file: many small parts cost more than they save.
-    static let mostParts = 16
+    static let maxParts = 16
 
     /// - Parameters:
     ///   - text: the field's value.
@@ -33,7 +33,7 @@ enum ByteRanges: Equatable {
             return
         }
         let isThrifty = parts.count == 1 || parts.reduce(0) { $0 + $1.count } < size
-        self = isThrifty && parts.count <= Self.mostParts ? .parts(parts) : .whole
+        self = isThrifty && parts.count <= Self.maxParts ? .parts(parts) : .whole
     }
 
     /// `0-499`, `500-` or `-500`; empty where the file has nothing of it, nil when it is none.

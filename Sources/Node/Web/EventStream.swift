@@ -14,10 +14,10 @@ final class EventClient: Sendable {
     private let farewells = Mutex<[@Sendable () -> Void]?>([])
 
     /// Writes that wait for one client at most.
-    static let mostWaiting = 64
+    static let maxWaiting = 64
 
     init() {
-        (stream, continuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingOldest(Self.mostWaiting))
+        (stream, continuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingOldest(Self.maxWaiting))
         continuation.onTermination = { [weak self] _ in
             let farewells = self?.farewells.withLock { farewells in
                 defer { farewells = nil }

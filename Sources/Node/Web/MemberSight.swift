@@ -30,7 +30,7 @@ final class MemberSight: Sendable {
     private let term = UInt64(Date().timeIntervalSince1970)
 
     private static let every = Duration.seconds(2)
-    private static let mostNews = 256
+    private static let maxNews = 256
 
     init(_ node: ClusterNode, for reader: Reader) { (self.node, self.reader) = (node, reader) }
 
@@ -134,7 +134,7 @@ final class MemberSight: Sendable {
                         id: LiveEventID(term: term, number: state.next),
                         time: (Date().timeIntervalSince1970 * 1000).rounded() / 1000, what: .member(news))
                     state.next += 1
-                    state.news = state.news.suffix(Self.mostNews - 1) + [event]
+                    state.news = state.news.suffix(Self.maxNews - 1) + [event]
                     return event
                 }
                 fan.tell(ByteBuffer(string: ServerSentEvent.text(event)))

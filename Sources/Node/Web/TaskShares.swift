@@ -12,7 +12,7 @@ final class TaskShares: Sendable {
     }
 
     private static let every = Duration.seconds(1)
-    private static let mostAtOnce = 64
+    private static let maxConcurrent = 64
     /// What nobody asked for so long is forgotten.
     private static let memory = Duration.seconds(60)
     /// A list does not wait longer for coordinators; the next one has what they say.
@@ -34,7 +34,7 @@ final class TaskShares: Sendable {
                 // Those that were not asked for the longest time come first.
                 guard let before = known[one.id]?.asked else { return known[other.id] != nil }
                 return known[other.id].map { before < $0.asked } ?? false
-            }.prefix(Self.mostAtOnce)
+            }.prefix(Self.maxConcurrent)
             for job in due { known[job.id, default: Known()].asked = .now }
             return Array(due)
         }

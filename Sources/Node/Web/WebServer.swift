@@ -32,7 +32,7 @@ public struct WebServer: Sendable {
     let places = MapShelf<Atlas>()
     private let bodies = RequestBodies()
     /// Connections at a time.
-    var mostConnections = ConnectionLimit.usual
+    var maxConnections = ConnectionLimit.usual
 
     /// - Parameters:
     ///   - host: the address to listen at; without a token it has to be a loopback one.
@@ -54,7 +54,7 @@ public struct WebServer: Sendable {
     /// - Parameter listening: called with the port when the server listens.
     /// - Throws: when the address cannot be bound.
     public func run(listening: @escaping @Sendable (Int) async -> Void = { _ in }) async throws {
-        let (limit, access) = (ConnectionLimit(most: mostConnections), access)
+        let (limit, access) = (ConnectionLimit(most: maxConnections), access)
         let http = HTTP1Channel.Configuration(
             additionalChannelHandlers: [ConnectionHandlers(limit: limit, access: access)],
             idleTimeout: .seconds(Self.idleSeconds),

@@ -57,7 +57,7 @@ public final class JobRunner: Sendable {
         let folder = try OutputFolder(output, bypassingCache: true)
         let assembly = AssemblyPhase(stop: stop)
         defer { assembly.waitForCogs() }
-        let cacheBytes = need.mostCacheBytes(within: limits, threads: threads)
+        let cacheBytes = need.maxCacheBytes(within: limits, threads: threads)
         let renders = job.passes(cacheBytes: cacheBytes).map { parts in
             RenderPhase(parts: parts, store: store) { stop() || assembly.hasFailed }
         }
@@ -71,7 +71,7 @@ public final class JobRunner: Sendable {
             if isDone { store.collect() }
         }
         try folder.check(job.outputNames, keeping: job.filesRead + inputs)
-        try folder.checkRoom(for: TaskEstimate.leastOutputBytes(of: job))
+        try folder.checkRoom(for: TaskEstimate.minOutputBytes(of: job))
         phases.withLock { $0 = Phases(renders: renders, assembly: assembly) }
         defer { for render in renders { render.forgetHoles() } }
         let cache = BlockCache(limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache) { file, window in

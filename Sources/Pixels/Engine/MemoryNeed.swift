@@ -17,7 +17,7 @@ public struct MemoryNeed: Sendable {
     /// Measured: 40 to 90 MB.
     static let program = 96 << 20
     /// Decoded source blocks that neighbours share, at least.
-    static let leastCache = 32 << 20
+    static let minCache = 32 << 20
     /// Of a node's job, which is not alone.
     static let usualCache = 224 << 20
     /// Beyond it, blocks stay only while an unfinished task wants them: the memory of the others is used
@@ -31,7 +31,7 @@ public struct MemoryNeed: Sendable {
         let sweeps = SweepPlanner(plan)
         // A pixel of true colour takes hardly more than one float in a blob, but three at work.
         let indices = max(plan.indices.count, plan.choices.planeCount)
-        let stack = sweeps.leastBytes(scenes: plan.tasks.map(\.scenes.count).max() ?? 1)
+        let stack = sweeps.minBytes(scenes: plan.tasks.map(\.scenes.count).max() ?? 1)
         let perBlock = block * (4 * plan.usedBands.count + 32 + 20 * indices) + stack
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
         let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * MosaicPlan.blockEdge)
@@ -41,7 +41,7 @@ public struct MemoryNeed: Sendable {
         series = deep.map { sweeps.wantedBytes(of: plan.blocks(of: $0), scenes: $0.scenes) }.max() ?? 0
         // Four blocks of 1024 × 1024 samples of each band.
         scene = deep.isEmpty ? 0 : plan.usedBands.count * (8 << 20)
-        ahead = plan.files.contains(where: ServerPart.isAtServer) ? ServerReads.mostBytes : 0
+        ahead = plan.files.contains(where: ServerPart.isAtServer) ? ServerReads.maxBytes : 0
         remedy =
             strip > perBlock + perTask
             ? "skip the picture of \(plan.grid.columns) columns with `png=false`, or choose a "
@@ -51,7 +51,7 @@ public struct MemoryNeed: Sendable {
 
     /// Bytes that the program itself and the smallest cache leave for workers.
     public static func forWorkers(within limits: MachineLimits) -> Int {
-        max(0, limits.memory - program - leastCache)
+        max(0, limits.memory - program - minCache)
     }
 
     /// Workers that fit in the machine's limits: as many as there are threads, or fewer.
@@ -61,7 +61,7 @@ public struct MemoryNeed: Sendable {
         let fit = max(0, Self.forWorkers(within: limits) - ahead) / worker
         guard fit >= 1 else {
             throw EngineError(
-                "the job needs \((Self.program + Self.leastCache + ahead + worker) >> 20) MiB "
+                "the job needs \((Self.program + Self.minCache + ahead + worker) >> 20) MiB "
                     + "of memory, and the limit is \(limits.memory >> 20) MiB; raise `memory`, or "
                     + "\(remedy)")
         }
@@ -71,7 +71,7 @@ public struct MemoryNeed: Sendable {
     /// Bytes that the program holds with so many workers, their series and their shared cache, at most.
     public func bytes(within limits: MachineLimits, threads: Int) -> Int {
         Self.program + ahead + threads * worker + seriesBytes(within: limits, threads: threads)
-            + mostCacheBytes(within: limits, threads: threads)
+            + maxCacheBytes(within: limits, threads: threads)
     }
 
     /// Bytes that deep tasks borrow, all together. One gets what it wants if that can be had, since several
@@ -79,21 +79,21 @@ public struct MemoryNeed: Sendable {
     public func seriesBytes(within limits: MachineLimits, threads: Int) -> Int {
         guard series > 0 else { return 0 }
         let spare = spare(within: limits, threads: threads)
-        let room = max(0, spare - max(Self.leastCache, min(threads * scene, spare / 4)))
+        let room = max(0, spare - max(Self.minCache, min(threads * scene, spare / 4)))
         let tasks = min(threads, max(threads / 4, Self.tidyCache / series))
         return min(room, series * max(1, min(tasks, room / 2 / series)))
     }
 
     /// Bytes for the cache of decoded blocks on a node, which has other jobs too.
     public func cacheBytes(within limits: MachineLimits, threads: Int) -> Int {
-        min(max(Self.usualCache, threads * scene), mostCacheBytes(within: limits, threads: threads))
+        min(max(Self.usualCache, threads * scene), maxCacheBytes(within: limits, threads: threads))
     }
 
     /// Bytes for the cache of decoded blocks where the job has the machine for itself: the larger a mosaic
     /// is, the more blocks wait for tasks that come much later. A quarter of what is left stays in reserve.
-    func mostCacheBytes(within limits: MachineLimits, threads: Int) -> Int {
+    func maxCacheBytes(within limits: MachineLimits, threads: Int) -> Int {
         let left = spare(within: limits, threads: threads) - seriesBytes(within: limits, threads: threads)
-        return max(Self.leastCache, left / 4 * 3)
+        return max(Self.minCache, left / 4 * 3)
     }
 
     private func spare(within limits: MachineLimits, threads: Int) -> Int {

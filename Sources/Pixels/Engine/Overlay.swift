@@ -10,7 +10,7 @@ import Raster
 struct Overlay {
     private static let webMercator = CRS("EPSG:3857")
     /// Pixels a side at most.
-    private static let mostPixels = 4096.0
+    private static let maxPixels = 4096.0
     let grid: Grid
 
     /// The overlay's grid for a mosaic's.
@@ -33,9 +33,9 @@ struct Overlay {
         let bounds = try wanted?.bounds(in: Self.webMercator) ?? whole
         let width = bounds.right - bounds.left
         let height = bounds.top - bounds.bottom
-        let pixel = max(finest, max(width, height) / Self.mostPixels)
-        let columns = min(Int(Self.mostPixels), max(1, Int((width / pixel).rounded(.up))))
-        let rows = min(Int(Self.mostPixels), max(1, Int((height / pixel).rounded(.up))))
+        let pixel = max(finest, max(width, height) / Self.maxPixels)
+        let columns = min(Int(Self.maxPixels), max(1, Int((width / pixel).rounded(.up))))
+        let rows = min(Int(Self.maxPixels), max(1, Int((height / pixel).rounded(.up))))
         grid = Grid(
             crs: Self.webMercator, originX: bounds.left, originY: bounds.top,
             pixelWidth: wanted == nil ? pixel : width / Double(columns),

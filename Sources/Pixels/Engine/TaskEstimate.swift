@@ -49,7 +49,7 @@ public struct TaskEstimate: Hashable, Sendable {
 
     /// Bytes that the outputs are sure to need unless the scenes are mostly clouds: one for each pixel of an
     /// index that some scene covers. 0 with a clip, which may leave little of them.
-    static func leastOutputBytes(of job: RenderPlan) -> Int {
+    static func minOutputBytes(of job: RenderPlan) -> Int {
         let plan = job.plan
         guard plan.rules.clip == nil, plan.fields == nil else { return 0 }
         let pixel = plan.grid.pixelWidth * plan.grid.pixelHeight

@@ -11,7 +11,7 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
     public init(name: String, scenes: [Int]) { (self.name, self.scenes) = (name, scenes) }
 
     /// A job makes at most so many files of values.
-    public static let mostMosaics = 2000
+    public static let maxMosaics = 2000
 
     /// The periods that have scenes, the earliest first.
     ///
@@ -27,10 +27,10 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
             }
             found[date.text(rule), default: []].append(number)
         }
-        guard found.count * indices <= mostMosaics else {
+        guard found.count * indices <= maxMosaics else {
             throw PlanError(
                 "`each=\(rule.rawValue)` would make \(found.count * indices) mosaics, and a job "
-                    + "makes at most \(mostMosaics); choose longer periods, fewer indices or fewer "
+                    + "makes at most \(maxMosaics); choose longer periods, fewer indices or fewer "
                     + "scenes")
         }
         // Years have four digits, so names are in the order of time.

@@ -21,7 +21,7 @@ public enum Planner {
     /// Pixels on a side above which a mosaic cannot be written as TIFF or PNG.
     public static let largestSide = Int(Int32.max)
     /// Tasks above which a job is refused as absurd.
-    public static let mostTasks = 4_000_000
+    public static let maxTasks = 4_000_000
 
     /// How much finer than the scenes a mosaic may be; beyond, a slip of the pen (degrees for metres) is
     /// likelier.
@@ -108,10 +108,10 @@ public enum Planner {
     /// - Throws: `PlanError` when a mosaic of this size would have an absurd number of tasks.
     public static func checkTasks(columns: Int, rows: Int, edge: Int) throws {
         let tasks = Double((columns + edge - 1) / edge) * Double((rows + edge - 1) / edge)
-        guard tasks <= Double(mostTasks) else {
+        guard tasks <= Double(maxTasks) else {
             throw PlanError(
                 "the mosaic would have \(columns) × \(rows) pixels in \(Int(tasks)) tasks, and "
-                    + "the limit is \(mostTasks) tasks; choose a smaller area or a coarser "
+                    + "the limit is \(maxTasks) tasks; choose a smaller area or a coarser "
                     + "`resolution`")
         }
     }

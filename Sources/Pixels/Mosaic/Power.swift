@@ -2,7 +2,7 @@
 /// where the processor can fuse multiplications and additions.
 public enum Power {
     /// Whole exponents up to this are products.
-    private static let mostFactors: Float = 64
+    private static let maxFactors: Float = 64
 
     /// `base` to the power of `exponent`; NaN where that is no real number, as for the root of a negative
     /// one.
@@ -11,7 +11,7 @@ public enum Power {
         if exponent == 0.5 { return base.squareRoot() }
         guard base.isFinite, exponent.isFinite else { return .nan }
         let isWhole = exponent == exponent.rounded(.towardZero)
-        if isWhole, exponent.magnitude <= mostFactors { return product(base, Int(exponent)) }
+        if isWhole, exponent.magnitude <= maxFactors { return product(base, Int(exponent)) }
         guard base != 0 else { return exponent > 0 ? 0 : .infinity }
         guard base > 0 || isWhole else { return .nan }
         let size = Float(positive(Double(base.magnitude), Double(exponent)))

@@ -83,7 +83,7 @@ public struct SweepPlanner: Sendable {
     }
 
     /// Bytes of series that every worker has room for, where tasks have so many scenes at most.
-    public func leastBytes(scenes: Int) -> Int {
+    public func minBytes(scenes: Int) -> Int {
         min(scenes, Self.shallowScenes) * stackedPlanes.reduce(0, +) * 4 * Self.blockPixels
     }
 
@@ -138,7 +138,7 @@ public struct SweepPlanner: Sendable {
         }
     }
 
-    private var ownBytes: Int { leastBytes(scenes: .max) + Self.blockPixels * resultBytes }
+    private var ownBytes: Int { minBytes(scenes: .max) + Self.blockPixels * resultBytes }
 
     private func dateCount(_ scenes: [Int]) -> Int { (dates(of: scenes).max() ?? -1) + 1 }
 

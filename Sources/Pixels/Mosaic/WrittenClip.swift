@@ -33,9 +33,9 @@ struct WrittenClip: Decodable {
             if value.decodeNil() {
                 self = .none
             } else if var list = tried({ try decoder.unkeyedContainer() }) {
-                guard list.count ?? 0 <= Self.mostMembers else {
+                guard list.count ?? 0 <= Self.maxMembers else {
                     throw RequestError(
-                        "the clip has a list of more than \(Self.mostMembers) values; simplify it, or give "
+                        "the clip has a list of more than \(Self.maxMembers) values; simplify it, or give "
                             + "the path of a file")
                 }
                 var parts: [Part] = []
@@ -57,7 +57,7 @@ struct WrittenClip: Decodable {
         }
 
         /// More do not fit into a clip's 4 MiB.
-        private static let mostMembers = 420_000
+        private static let maxMembers = 420_000
 
         /// Equal values give equal text.
         var text: String {

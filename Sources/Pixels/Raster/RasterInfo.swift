@@ -221,7 +221,7 @@ extension Dataset {
                     + "× \(blockRows) pixels, but the raster has \(columns) × \(rows); restore the "
                     + "file or remove it from the job")
         }
-        guard bytes <= Self.mostBlockBytes else {
+        guard bytes <= Self.maxBlockBytes else {
             throw RasterError(
                 "cannot use \(shownAddress): its blocks of \(blockColumns) × \(blockRows) "
                     + "pixels take \(Int(bytes / 0x1p20)) MiB each; rewrite it in smaller ones with "
@@ -232,7 +232,7 @@ extension Dataset {
     /// Blocks up to this size are nothing to ask about.
     private static let usualBlockBytes = 0x1p26
     /// A granule of doubles in one strip has less.
-    private static let mostBlockBytes = 0x1p30
+    private static let maxBlockBytes = 0x1p30
 
     private func sampleType(of band: GDALRasterBandH, number: Int) throws -> SampleType {
         let type = GDALGetRasterDataType(band)

@@ -31,7 +31,7 @@ public struct Configuration: Equatable, Sendable {
     /// A suspicion that nobody shares lasts this long.
     public var suspicionCeiling = Span.seconds(20)
     /// Independent confirmations that bring a suspicion from the ceiling to the floor, at most.
-    public var mostConfirmations = 3
+    public var maxConfirmations = 3
     /// The suspicion of a member whose host refused a connection.
     public var refusedSuspicion = Span.seconds(1)
     /// The hearers of a suspicion that probe its subject themselves, on average.
@@ -49,7 +49,7 @@ public struct Configuration: Equatable, Sendable {
     /// handle.
     public var lagExtension = 0.75
     /// One suspicion is extended by at most this much for our own stalls.
-    public var mostExtension = Span.seconds(10)
+    public var maxExtension = Span.seconds(10)
     /// A step this late is a suspend: we rejoin with a new incarnation.
     public var suspendThreshold = Span.seconds(30)
 
@@ -84,11 +84,11 @@ public struct Configuration: Equatable, Sendable {
     /// A dead member whose address another one has now is forgotten after this time.
     public var forgetReplaced = Span.seconds(60)
     /// Tombstones kept, the newest.
-    public var mostTombstones = 1024
+    public var maxTombstones = 1024
     /// Members kept; further ones are refused.
-    public var mostMembers = 16_384
+    public var maxMembers = 16_384
     /// Probes that we relay for others at one time.
-    public var mostRelayed = 256
+    public var maxRelayed = 256
 
     /// What a link between two nodes is taken to give, while it is not measured.
     public var link = LinkMeasure(roundTrip: .milliseconds(2), bytesPerSecond: 100e6)

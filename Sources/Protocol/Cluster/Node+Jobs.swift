@@ -15,7 +15,7 @@ struct JobsPort: Sendable {
     var seenChanges = -1
 
     /// Frames that wait for one link, at most; the oldest go first.
-    static let mostWaiting = 256
+    static let maxWaiting = 256
     static let compareEvery = Span.seconds(10)
     /// The same while rumours were too many to be told.
     static let compareSoon = Span.seconds(1)
@@ -161,7 +161,7 @@ extension Node {
         guard !membership.sendFrame(frame, to: peer), membership.table[peer]?.standing.isPresent == true
         else { return }
         port.waiting[peer, default: []].append(frame)
-        if let count = port.waiting[peer]?.count, count > JobsPort.mostWaiting {
+        if let count = port.waiting[peer]?.count, count > JobsPort.maxWaiting {
             port.waiting[peer]?.removeFirst()
         }
     }

@@ -37,8 +37,8 @@ extension ProtoKeyTable {
 
 extension KeyTable {
     init(_ proto: ProtoKeyTable) throws(WireError) {
-        try Field.count(proto.keys.count, most: KeyTable.mostKeys, "keys.keys")
-        try Field.count(proto.denied.count, most: KeyTable.mostDenied, "keys.denied")
+        try Field.count(proto.keys.count, most: KeyTable.maxKeys, "keys.keys")
+        try Field.count(proto.denied.count, most: KeyTable.maxDenied, "keys.denied")
         var keys: [ClusterKey] = []
         for key in proto.keys {
             let id = KeyID(bits: try Field.given(key.hasID, key.id, "keys.id"))

@@ -15,7 +15,7 @@ public import Cluster
 
 extension AliveClaim {
     /// What the subject signs: the canonical bytes of the claim. The address has at most 255 bytes, and at
-    /// most `KeyTable.mostKeys` keys are named; the settings and the key table see to it.
+    /// most `KeyTable.maxKeys` keys are named; the settings and the key table see to it.
     public var signedBytes: [UInt8] {
         let text = Array(address.text.utf8)
         precondition(text.count <= 255 && keys.count <= 255, "a claim that cannot be told: \(self)")
@@ -136,7 +136,7 @@ private struct ClaimReader {
             throw .refused("record.address", "it is not UTF-8")
         }
         let keyCount = Int(try number(UInt8.self))
-        try Field.count(keyCount, most: KeyTable.mostKeys, "record.keys")
+        try Field.count(keyCount, most: KeyTable.maxKeys, "record.keys")
         var keys: [KeyID] = []
         for _ in 0..<keyCount {
             let key = KeyID(bits: try number(UInt32.self))

@@ -31,7 +31,7 @@ struct EntryCollector {
     /// Decides by the first rows which column names the entries.
     mutating func chooseName(among rows: some Sequence<[Field]>) {
         var names = NameColumn()
-        for fields in rows.prefix(NameColumn.mostRows) { names.add(fields) }
+        for fields in rows.prefix(NameColumn.maxRows) { names.add(fields) }
         (nameColumn, uses) = (names.choice, [:])
     }
 

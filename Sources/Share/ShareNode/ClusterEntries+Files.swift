@@ -56,7 +56,7 @@ extension ClusterEntries {
         var lacking = Set(namedFiles().filter { !files.has($0) && belongs($0, among: living) })
         for node in living.shuffled() where node != own && !lacking.isEmpty && !isOver.isSet {
             do {
-                let asked = Array(lacking.prefix(EntryQuestion.mostNames))
+                let asked = Array(lacking.prefix(EntryQuestion.maxNames))
                 let answer = EntryQuestion.lines(try ask(.files(asked), node))
                 for digest in answer.compactMap({ ContentHash(hexadecimal: $0) }) where !isOver.isSet {
                     try copy(digest, from: node)

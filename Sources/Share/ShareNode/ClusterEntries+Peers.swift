@@ -106,7 +106,7 @@ extension ClusterEntries {
             let theirs = Set(EntryQuestion.lines(try ask(.list, node)))
             var wanted = theirs.subtracting(self.state.withLock { $0.shelf.names })
             while !wanted.isEmpty {
-                let piece = Array(wanted.prefix(EntryQuestion.mostNames))
+                let piece = Array(wanted.prefix(EntryQuestion.maxNames))
                 let lines = EntryLine.all(in: try ask(.get(piece), node)).lines
                 // What it has replaced meanwhile comes with the next comparison.
                 if lines.isEmpty { wanted.subtract(piece) }

@@ -13,7 +13,7 @@ extension ClusterEntries {
     /// Sides of small pictures, in pixels.
     private static let smallSide = 320
     /// Photos of an entry at most.
-    private static let mostPhotos = 50
+    private static let maxPhotos = 50
     /// Bytes of a photo at most: it is cleaned in memory.
     private static let photoLimit = 100_000_000
 
@@ -21,8 +21,8 @@ extension ClusterEntries {
     ///
     /// - Throws: `EntryRefusal`, `EntryError` or `RasterError` as a sentence.
     func entry(_ draft: EntryDraft, id: UUID) throws -> Entry {
-        guard draft.photos.count <= Self.mostPhotos else {
-            throw EntryRefusal("an entry can have at most \(Self.mostPhotos) photos; split it in two")
+        guard draft.photos.count <= Self.maxPhotos else {
+            throw EntryRefusal("an entry can have at most \(Self.maxPhotos) photos; split it in two")
         }
         var draft = draft
         let former = state.withLock { $0.shelf.shown(id).compactMap(\.record.entry) }

@@ -21,7 +21,7 @@ enum EntryQuestion: Equatable {
     /// Bytes of an answer, unless a single line has more.
     static let answerBytes = 16 << 20
     /// Names in one message.
-    static let mostNames = 5000
+    static let maxNames = 5000
 
     var bytes: [UInt8] {
         switch self {

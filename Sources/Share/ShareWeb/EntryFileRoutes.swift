@@ -28,8 +28,8 @@ extension WebServer {
         let isShared = fields["shared"].map { $0 == "true" }
         let again = fields["again"] == "true"
         return try await editing { known in
-            var read = try EntryFile.read(bytes, name: name) { files, mostFeatures in
-                let places = try PlaceFile(files, mostFeatures: mostFeatures)
+            var read = try EntryFile.read(bytes, name: name) { files, maxFeatures in
+                let places = try PlaceFile(files, maxFeatures: maxFeatures)
                 return (places.layers, places.warnings)
             }
             for index in read.entries.indices {

@@ -13,7 +13,7 @@ struct EntryQuery {
     var start = 0
 
     /// Entries in one answer at most.
-    static let mostEntries = 10_000
+    static let maxEntries = 10_000
     /// Characters of a creator's name, as many as the first system's table holds.
     static let creatorLimit = 25
 
@@ -49,7 +49,7 @@ struct EntryQuery {
                 }
                 filter.isShared = flag
             case "q": filter.text = text
-            case "limit": limit = min(try Self.number(key, text, from: 1), Self.mostEntries)
+            case "limit": limit = min(try Self.number(key, text, from: 1), Self.maxEntries)
             case "offset": start = try Self.number(key, text, from: 0)
             default: break
             }

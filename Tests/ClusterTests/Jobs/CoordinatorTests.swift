@@ -82,10 +82,10 @@ import Testing
         }
         let tooNew = "says that it keeps revision \(revision + 1) of \(first), which is at \(revision)"
         #expect(told(revision + 1, TaskSet()) == [.drop(node(2), reason: tooNew)])
-        let beyond = TaskSet(JobPlan.mostTasks, JobPlan.mostTasks + 1)
+        let beyond = TaskSet(JobPlan.maxTasks, JobPlan.maxTasks + 1)
         #expect(
             told(revision, beyond) == [
-                .drop(node(2), reason: "a log of task \(JobPlan.mostTasks), beyond any plan")
+                .drop(node(2), reason: "a log of task \(JobPlan.maxTasks), beyond any plan")
             ])
         #expect(machine.coordinators[job(1)]?.diskCount == 0)
     }

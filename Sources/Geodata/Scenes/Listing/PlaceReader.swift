@@ -8,9 +8,9 @@ public final class PlaceReader {
     private var transforms: [CRS: CoordinateTransform] = [:]
 
     /// Folders with more JSON files hold no band folder's item, and reading all of them takes long.
-    private static let mostItems = 1000
+    private static let maxItems = 1000
     /// Rasters of a folder that are opened to see whether they are scenes of their own.
-    private static let mostRasters = 1000
+    private static let maxRasters = 1000
     /// Folders of a product whose rasters are no images.
     private static let besideImages = ["AUX_DATA", "QI_DATA"]
 
@@ -81,7 +81,7 @@ public final class PlaceReader {
         into place: inout ListedPlace
     ) throws {
         let items = entries.files.count { $0.lowercased().hasSuffix("json") }
-        guard items <= Self.mostItems else {
+        guard items <= Self.maxItems else {
             throw SceneError(
                 "\(path.onOneLine) contains rasters and \(items) JSON files, too many to search "
                     + "for their item; move the scenes to separate folders")
@@ -94,10 +94,10 @@ public final class PlaceReader {
             guard error is NoScene || !isMeant else { throw error }
         }
         let single = rasters.filter { !$0.contains("/") }
-        guard single.count <= Self.mostRasters else {
+        guard single.count <= Self.maxRasters else {
             throw SceneError(
                 "\(path.onOneLine) contains \(single.count) rasters whose names do not say "
-                    + "which bands they are, and at most \(Self.mostRasters) are opened; move the "
+                    + "which bands they are, and at most \(Self.maxRasters) are opened; move the "
                     + "scenes to separate folders")
         }
         place.inner += single

@@ -9,7 +9,7 @@ struct LandsatMetadata: Equatable {
     private(set) var cloudCover: Double?
 
     /// It has some 20 kB, and this is in its first half.
-    private static let mostBytes = 1 << 18
+    private static let maxBytes = 1 << 18
 
     /// Reads `CLOUD_COVER = 12.3` and `"CLOUD_COVER": "12.3"` alike.
     init(_ text: String) {
@@ -35,7 +35,7 @@ struct LandsatMetadata: Equatable {
         let endings = ["_MTL.txt", "_MTL.json"]
         for ending in endings {
             for name in names where name.hasSuffix(ending) && band.hasPrefix(name.dropLast(ending.count)) {
-                let bytes = try files.start(SourceAddress.join(folder, name), bytes: mostBytes)
+                let bytes = try files.start(SourceAddress.join(folder, name), bytes: maxBytes)
                 return LandsatMetadata(String(decoding: bytes, as: UTF8.self))
             }
         }

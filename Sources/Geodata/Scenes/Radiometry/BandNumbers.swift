@@ -13,7 +13,7 @@ struct BandNumbers: Equatable {
         let found = sample.values.filter { $0.isFinite && $0 != 0 && $0 != nodata }
         let isNamed = nodata.map(sample.values.contains) ?? false
         let positive = found.filter { $0 > 0 && !Self.isTop($0) }.sorted()
-        let isCounted = isInteger || positive.quantile(0.5) ?? 0 > SceneNumbers.mostPercent
+        let isCounted = isInteger || positive.quantile(0.5) ?? 0 > SceneNumbers.maxPercent
         let impossible = found.filter {
             Self.isTop($0) || $0 < Self.least || $0 == -999 || !isCounted && $0 < 0 && $0 == $0.rounded()
         }

@@ -43,21 +43,21 @@ struct SceneNumbers: Equatable {
     }
 
     /// Reflectance is about 0 to 1.5 over anything.
-    static let mostReflectance = 2.0
+    static let maxReflectance = 2.0
     /// Per cent end here.
-    static let mostPercent = 150.0
+    static let maxPercent = 150.0
     /// Of the brightest band over dark water; less is no reflectance.
-    private static let leastReflectance = 0.005
+    private static let minReflectance = 0.005
     /// Zero reflectance in level 2 of Landsat's Collection 2 is 7273. What counts in ten-thousandths is
     /// below, but for clouds and snow.
-    private static let leastOfLandsat = 5000.0
+    private static let minLandsatNumber = 5000.0
 
     var kind: Kind {
-        typical <= Self.mostReflectance ? .reflectance : typical <= Self.mostPercent ? kindOfSmall : .counted
+        typical <= Self.maxReflectance ? .reflectance : typical <= Self.maxPercent ? kindOfSmall : .counted
     }
 
     /// Whether a Landsat scene counts reflectance in ten-thousandths, as Collection 1 did and exports do.
-    var isInTenThousandths: Bool { lowest < Self.leastOfLandsat && typical < 2 * Self.leastOfLandsat }
+    var isInTenThousandths: Bool { lowest < Self.minLandsatNumber && typical < 2 * Self.minLandsatNumber }
 
     /// The radiometry that the numbers have, where `claimed` would give values that no land has.
     ///
@@ -83,7 +83,7 @@ struct SceneNumbers: Equatable {
         guard (found.scale, found.offset) != (claimed.scale, claimed.offset) else { return nil }
         guard fits(found) else {
             // Water may be darker than any land.
-            guard brightest(claimed) > Self.mostReflectance else { return nil }
+            guard brightest(claimed) > Self.maxReflectance else { return nil }
             throw RasterError(
                 "cannot use scene \(address.onOneLine): its numbers, about \(shown(typical)) in the "
                     + "brightest band, are reflectance in no usual unit; convert them to reflectance, for "
@@ -98,7 +98,7 @@ struct SceneNumbers: Equatable {
     }
 
     private func fits(_ radiometry: Radiometry) -> Bool {
-        (Self.leastReflectance...Self.mostReflectance).contains(brightest(radiometry))
+        (Self.minReflectance...Self.maxReflectance).contains(brightest(radiometry))
     }
 
     /// Whether numbers without a known scale count as Landsat's Collection 2 does: then all lie high, and

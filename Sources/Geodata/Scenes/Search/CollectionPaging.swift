@@ -14,7 +14,7 @@ public struct CollectionPaging {
     private var pages = 0
 
     /// Pages that are asked for, at most: who links to more of them goes round in a circle.
-    private static let mostPages = 100
+    private static let maxPages = 100
     /// Sizes of the first page, the last one being the server's own.
     private var sizes: [Int?] = [1000, 100, nil]
 
@@ -52,7 +52,7 @@ public struct CollectionPaging {
         names += new
         pages += 1
         let ways = way.map { root.next(after: json, by: $0) } ?? []
-        way = new.isEmpty || pages == Self.mostPages ? nil : ways.first
+        way = new.isEmpty || pages == Self.maxPages ? nil : ways.first
         spares = Array(ways.dropFirst())
     }
 

@@ -31,14 +31,14 @@ final class BulkConversation: BulkReceiver, Sendable {
         /// - Returns: whether the peer may go on after a pause.
         mutating func took(_ bytes: Int) -> Bool {
             waitingBytes -= bytes
-            guard isPaused, waitingBytes < BulkConversation.mostWaiting / 2 else { return false }
+            guard isPaused, waitingBytes < BulkConversation.maxWaiting / 2 else { return false }
             isPaused = false
             return true
         }
     }
 
     /// Bytes that wait to be taken before the peer is held back.
-    private static let mostWaiting = 16 << 20
+    private static let maxWaiting = 16 << 20
 
     init(_ link: BulkLink, frames: SpareFrames) { (self.link, self.frames) = (link, frames) }
 
@@ -118,7 +118,7 @@ final class BulkConversation: BulkReceiver, Sendable {
             guard state.streams[stream] != nil else { return }
             state.streams[stream]?.append(part)
             if case .data(let bytes) = part { state.waitingBytes += bytes.count }
-            if state.waitingBytes > Self.mostWaiting, !state.isPaused {
+            if state.waitingBytes > Self.maxWaiting, !state.isPaused {
                 state.isPaused = true
                 link.setReading(false)
             }

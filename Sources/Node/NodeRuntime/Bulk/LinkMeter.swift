@@ -5,10 +5,10 @@ import Synchronization
 /// is worth its way (Stealing.md, What a victim gives).
 final class LinkMeter: Sendable {
     /// Transfers of fewer bytes say more of the delay than of the speed.
-    static let leastBytes = 64 << 10
+    static let minBytes = 64 << 10
     /// The newest transfer's share of the average.
     private static let newShare = 0.2
-    private static let leastChange = 0.05
+    private static let minChange = 0.05
     /// Without news the protocol takes the link to be idle, so even the same is told so often.
     private static let longestSilence = Span.milliseconds(400)
 
@@ -43,14 +43,14 @@ final class LinkMeter: Sendable {
             _ firstAfter: Double, _ bytes: Int, _ seconds: Double, _ now: Instant
         ) -> LinkMeasure? {
             delay = delay == 0 ? firstAfter : min(firstAfter, Self.average(delay, firstAfter))
-            if bytes >= LinkMeter.leastBytes {
+            if bytes >= LinkMeter.minBytes {
                 let rate = Double(bytes) / max(1e-6, seconds)
                 speed = speed == 0 ? rate : Self.average(speed, rate)
             }
             guard speed > 0 else { return nil }
             let measure = LinkMeasure(roundTrip: .seconds(max(0, min(10, delay))), bytesPerSecond: speed)
             if let told, now - told.at < LinkMeter.longestSilence,
-                abs(told.link.bytesPerSecond - speed) < LinkMeter.leastChange * speed
+                abs(told.link.bytesPerSecond - speed) < LinkMeter.minChange * speed
             {
                 return nil
             }

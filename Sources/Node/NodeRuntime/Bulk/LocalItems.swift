@@ -55,7 +55,7 @@ struct LocalItems: Sendable {
         case .sceneRange(let path, let version, let offset, let count):
             return .bytes(
                 try roots.read(
-                    path, version: version, offset: offset, count: min(count, SceneRoots.mostBytes)))
+                    path, version: version, offset: offset, count: min(count, SceneRoots.maxBytes)))
         case .question(let question): return try answer(question).map(Source.bytes)
         case .rest(let item, _), .part(let item, _, _): return try open(item)
         case .sceneStatus, .sceneFolder, .instruction: return nil

@@ -40,7 +40,7 @@ final class PeerScenes: PeerFileSource {
     /// An owner that could not be reached is not asked again for so long: a task has many blocks, and each
     /// would wait for it anew.
     private static let rest = Duration.seconds(2)
-    private static let mostKnown = 8192
+    private static let maxKnown = 8192
 
     private let own: NodeID
     private let roots: SceneRoots
@@ -69,10 +69,10 @@ final class PeerScenes: PeerFileSource {
             if case .status(let status) = reply { PeerFileStatus(status) } else { nil }
         }
         state.withLock { state in
-            if state.known.count >= Self.mostKnown {
+            if state.known.count >= Self.maxKnown {
                 state.known = state.known.filter { $0.value.until > now }
             }
-            if state.known.count >= Self.mostKnown { state.known = [:] }
+            if state.known.count >= Self.maxKnown { state.known = [:] }
             state.known[place] = Known(status: status, until: now + Self.memory)
         }
         return status

@@ -20,7 +20,7 @@ struct UplinkLoad {
         var isWaiting = true
     }
 
-    private static let leastPeers = 2
+    private static let minPeers = 2
     /// Shares of the time that bytes waited: from the first on the way is full, below the second it is free.
     private static let (full, free) = (0.9, 0.5)
 
@@ -37,7 +37,7 @@ struct UplinkLoad {
         }
         before = Dictionary(readings.map { ($0.link, $0.held) }) { $1 }
         let least = isFull ? Self.free : Self.full
-        isFull = shares.values.count { $0 >= least } >= Self.leastPeers
+        isFull = shares.values.count { $0 >= least } >= Self.minPeers
     }
 }
 

@@ -87,7 +87,7 @@ struct HistoryWriter: Sendable {
 
     mutating func reads(_ scenes: [HistoryChapter.SceneName]) {
         chapter.sceneCount = scenes.count
-        chapter.scenes = Array(scenes.prefix(HistoryChapter.mostScenes))
+        chapter.scenes = Array(scenes.prefix(HistoryChapter.maxScenes))
     }
 
     /// What operators call nodes, as far as it is known.

@@ -23,7 +23,7 @@ final class JobBeginnings: Sendable {
     private let known = Mutex<[JobID: Beginning?]>([:])
     /// When the histories of which jobs are asked for again: nodes that have them may have been away.
     private let asked = Mutex<[JobID: (next: ContinuousClock.Instant, pause: Duration)]>([:])
-    private static let mostAsked = 20
+    private static let maxAsked = 20
     private let start = Date().timeIntervalSince1970
 
     init(journal: Journal, logger: Logger) { (self.journal, self.logger) = (journal, logger) }
@@ -53,7 +53,7 @@ final class JobBeginnings: Sendable {
         let now = ContinuousClock.now
         return asked.withLock { asked in
             let due = jobs.filter { job in asked[job.id].map { $0.next <= now } ?? true }
-                .prefix(Self.mostAsked)
+                .prefix(Self.maxAsked)
             for job in due {
                 let pause = asked[job.id].map { $0.pause * 2 } ?? .seconds(5)
                 asked[job.id] = (now + pause, pause)

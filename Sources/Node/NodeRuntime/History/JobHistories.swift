@@ -23,9 +23,9 @@ final class JobHistories: @unchecked Sendable {
     private static let soon = Duration.milliseconds(200)
     private static let bytesPerSecond = 50_000.0
     /// A receiver that is away is tried again for two minutes.
-    private static let mostTries = 24
+    private static let maxTries = 24
     private static let retryAfter = Duration.seconds(5)
-    private static let mostSent = 1_000_000
+    private static let maxSent = 1_000_000
 
     private let own: NodeID
     private let journal: Journal
@@ -279,7 +279,7 @@ final class JobHistories: @unchecked Sendable {
     }
 
     private func send(_ bytes: [UInt8], _ job: JobID, to nodes: [NodeID], tries: Int) {
-        guard !nodes.isEmpty, tries < Self.mostTries, bytes.count <= Self.mostSent else { return }
+        guard !nodes.isEmpty, tries < Self.maxTries, bytes.count <= Self.maxSent else { return }
         sending.add { [self] in
             let left = nodes.filter { node in
                 let answer = Result {

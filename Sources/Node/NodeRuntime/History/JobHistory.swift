@@ -21,10 +21,10 @@ public struct JobHistory: Codable, Equatable, Sendable {
     public private(set) var requests: [Request] = []
     public private(set) var chapters: [HistoryChapter] = []
 
-    static let mostRequests = 200
-    static let mostChapters = 40
+    static let maxRequests = 200
+    static let maxChapters = 40
     /// Bytes as JSON, roughly: a control frame carries a megabyte.
-    static let mostBytes = 650_000
+    static let maxBytes = 650_000
 
     /// Takes over what another node, or the writer of a chapter, knows.
     mutating func unite(_ other: JobHistory) {
@@ -32,7 +32,7 @@ public struct JobHistory: Codable, Equatable, Sendable {
             ($0.time, $0.node, $0.wish.rawValue) < ($1.time, $1.node, $1.wish.rawValue)
         }
         // The first one says who began the job.
-        requests = Array(all.prefix(1) + all.dropFirst().suffix(Self.mostRequests - 1))
+        requests = Array(all.prefix(1) + all.dropFirst().suffix(Self.maxRequests - 1))
         for chapter in other.chapters { add(chapter) }
         bound()
     }
@@ -55,10 +55,10 @@ public struct JobHistory: Codable, Equatable, Sendable {
 
     /// Keeps the first and the latest chapters, and of long ones less detail.
     private mutating func bound() {
-        if chapters.count > Self.mostChapters {
-            chapters = Array(chapters.prefix(1) + chapters.suffix(Self.mostChapters - 1))
+        if chapters.count > Self.maxChapters {
+            chapters = Array(chapters.prefix(1) + chapters.suffix(Self.maxChapters - 1))
         }
-        while chapters.reduce(0, { $0 + $1.bytes }) > Self.mostBytes,
+        while chapters.reduce(0, { $0 + $1.bytes }) > Self.maxBytes,
             let longest = chapters.indices.max(by: { chapters[$0].bytes < chapters[$1].bytes })
         {
             let before = chapters[longest].bytes
@@ -109,9 +109,9 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
     /// Tasks of the plan.
     public internal(set) var tasks = 0
 
-    static let mostScenes = 300
-    private static let mostSteps = 400
-    private static let mostWork = 12_000
+    static let maxScenes = 300
+    private static let maxSteps = 400
+    private static let maxWork = 12_000
 
     var id: String { "\(term) \(node)" }
 
@@ -134,12 +134,12 @@ public struct HistoryChapter: Codable, Equatable, Sendable {
         } else {
             steps.append(step)
         }
-        if steps.count > Self.mostSteps { thinSteps() }
+        if steps.count > Self.maxSteps { thinSteps() }
     }
 
     mutating func add(_ work: HistoryWork) {
         self.work.append(work)
-        if self.work.count > Self.mostWork { coarsenWork() }
+        if self.work.count > Self.maxWork { coarsenWork() }
     }
 
     /// Less of everything.

@@ -40,7 +40,7 @@ public struct JobTimeline: Codable, Equatable, Sendable {
     public let reason: String?
 
     /// Bars of one slot at most: a screen shows no more.
-    private static let mostBars = 400
+    private static let maxBars = 400
 
     /// - Returns: nil when nobody remembers the run.
     init?(_ history: JobHistory, run: UInt32, isLive: Bool, names: [String: String], now: Double) {
@@ -108,7 +108,7 @@ public struct JobTimeline: Codable, Equatable, Sendable {
 
     /// Bars that a screen would not tell apart become one.
     private static func joined(_ bars: [Bar], within seconds: Double) -> [Bar] {
-        let gap = seconds / Double(mostBars)
+        let gap = seconds / Double(maxBars)
         var lanes: [String: [Bar]] = [:]
         for bar in bars.sorted(by: { ($0.begin, $0.task) < ($1.begin, $1.task) }) {
             let name = "\(bar.kind) \(bar.lane)"

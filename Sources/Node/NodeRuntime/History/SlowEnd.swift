@@ -25,7 +25,7 @@ struct SlowEnd {
     private static let least = 1.0
     /// So long it takes at most to notice that a node is gone.
     private static let notice = 5.0
-    private static let mostNames = 4
+    private static let maxNames = 4
 
     init(
         seconds: Double, phases: [JobTimeline.Phase], rows: [JobTimeline.Row],
@@ -91,7 +91,7 @@ struct SlowEnd {
     /// `node c was missing for the last 57 s, node b for 12 s`
     private func words(_ lost: [Absence]) -> String {
         let names = lost.map(\.name).reduce(into: [String]()) { if !$0.contains($1) { $0.append($1) } }
-        let parts = names.prefix(Self.mostNames).enumerated().map { place, name in
+        let parts = names.prefix(Self.maxNames).enumerated().map { place, name in
             let own = lost.filter { $0.name == name }
             let time = own.reduce(0) { $0 + ($1.end ?? seconds) - $1.begin }
             let isOnce = own.count == 1 && own[0].end == nil

@@ -51,7 +51,7 @@ final class ChildChannel: Sendable {
     struct Ended: Error {}
 
     /// Bytes of a message at most: more than the largest plan.
-    private static let mostBytes = 96 << 20
+    private static let maxBytes = 96 << 20
 
     private let socket: Int32
 
@@ -74,7 +74,7 @@ final class ChildChannel: Sendable {
         guard poll(&waited, 1, milliseconds) != 0 else { return nil }
         let head = try read(8)
         let sizes = [head[..<4], head[4...]].map { $0.reversed().reduce(0) { $0 << 8 | Int($1) } }
-        guard sizes.allSatisfy({ $0 <= Self.mostBytes }) else { throw Ended() }
+        guard sizes.allSatisfy({ $0 <= Self.maxBytes }) else { throw Ended() }
         let text = try read(sizes[0])
         let bytes = try read(sizes[1])
         guard

@@ -14,7 +14,7 @@ extension JobShell {
     /// - Throws: `PlanError` when there would be too many.
     func cutIfNeeded(_ content: JobContent, of job: JobID) throws -> JobContent {
         guard content.request.fields == nil, content.plan.fields == nil else { return content }
-        let room = mostRoom.withLock { $0 }
+        let room = maxRoom.withLock { $0 }
         let side =
             content.request.sheets ?? formerPlan(of: job)?.sheet?.side
             ?? SheetCut.side(for: content.plan, room: room)

@@ -78,7 +78,7 @@ final class JobShell: Sendable {
     /// For requests and plans, which must not wait behind mosaics.
     private let contentTransfers = TransferQueue(atOnce: 4)
     /// The most bytes that are free on the disk of any node, if this one has not enough. May block.
-    let mostRoom = Mutex<@Sendable (_ enough: Int) -> Int>({ _ in .max })
+    let maxRoom = Mutex<@Sendable (_ enough: Int) -> Int>({ _ in .max })
     let isClosing = StopSignal()
 
     /// - Parameter post: takes events to the protocol; from any thread.

@@ -68,7 +68,7 @@ final class MadeLog: Sendable {
         if let made = state.made[job] { return made }
         do {
             guard let bytes = try journal.value(Self.name(job)), bytes.count >= 32,
-                let tasks = TaskSet(decoding: Array(bytes[32...]), count: JobPlan.mostTasks)
+                let tasks = TaskSet(decoding: Array(bytes[32...]), count: JobPlan.maxTasks)
             else { return nil }
             return Made(plan: Digest(bytes: Array(bytes[..<32])), tasks: tasks)
         } catch {

@@ -24,7 +24,7 @@ struct TaskLedger: Sendable {
             let parts = text.split(separator: "-", omittingEmptySubsequences: false)
             guard parts.count == 3, let job = JobID(String(parts[0])),
                 let plan = ContentHash(hexadecimal: String(parts[1])), let task = Int(parts[2]),
-                (0..<JobPlan.mostTasks).contains(task)
+                (0..<JobPlan.maxTasks).contains(task)
             else { return nil }
             self.init(job, Digest(plan), TaskID(task))
         }

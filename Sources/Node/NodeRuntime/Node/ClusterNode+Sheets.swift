@@ -121,7 +121,7 @@ extension ClusterNode {
     // MARK: Room
 
     /// The most bytes that are free on a node's disk; others are asked only if this one has too few. Blocks.
-    func mostRoom(enough: Int) -> Int {
+    func maxRoom(enough: Int) -> Int {
         let own = freeBytes
         guard own < enough else { return own }
         let others = Result {

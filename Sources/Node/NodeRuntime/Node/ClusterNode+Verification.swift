@@ -159,7 +159,7 @@ extension ClusterNode {
         if node == id { return madeLog.tasks(of: job) }
         do {
             let answer = try await instruct(node, .made(job))
-            return TaskSet(decoding: Array(answer), count: JobPlan.mostTasks) ?? TaskSet()
+            return TaskSet(decoding: Array(answer), count: JobPlan.maxTasks) ?? TaskSet()
         } catch {
             logger.debug("node \(node) did not return its result of job \(job): \(error)")
             return TaskSet()

@@ -198,7 +198,7 @@ public final class ClusterNode: Sendable {
         wires.listens(at: port)
         let own = setup.advertise ?? setup.listen.specific(port: port) ?? Address("")
         instructions.begin { [weak self] in try self?.obey($0, from: $1) }
-        shell.mostRoom.withLock { $0 = { [weak self] in self?.mostRoom(enough: $0) ?? .max } }
+        shell.maxRoom.withLock { $0 = { [weak self] in self?.maxRoom(enough: $0) ?? .max } }
         loop.start(setup.node(id, startID, at: own, engine, premises.persisted))
         answers.live.start()
         answers.part?.start()

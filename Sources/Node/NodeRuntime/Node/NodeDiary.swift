@@ -22,7 +22,7 @@ final class NodeDiary: Sendable {
 
     /// A complaint about the same address is written again after so long.
     private static let quiet = Duration.seconds(600)
-    private static let mostComplaints = 1000
+    private static let maxComplaints = 1000
 
     init(_ logger: Logger) { self.logger = logger }
 
@@ -188,7 +188,7 @@ final class NodeDiary: Sendable {
         let isDue = state.withLock { state in
             let name = what.joined(separator: " ")
             if let last = state.complaints[name], now - last < Self.quiet { return false }
-            if state.complaints.count >= Self.mostComplaints { state.complaints = [:] }
+            if state.complaints.count >= Self.maxComplaints { state.complaints = [:] }
             state.complaints[name] = now
             return true
         }

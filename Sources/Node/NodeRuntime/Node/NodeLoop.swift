@@ -10,7 +10,7 @@ import Threads
 public final class NodeLoop: Sendable {
     /// Inputs that wait at most; what comes beyond is dropped, as a network drops packets. The protocol
     /// survives that, and memory stays bounded.
-    static let mostWaiting = 65_536
+    static let maxWaiting = 65_536
 
     private let clock = MonotonicClock()
     private let state = Monitor(State())
@@ -47,7 +47,7 @@ public final class NodeLoop: Sendable {
     /// Hands an input to the node; from any thread.
     public func post(_ input: Input) {
         state.change { state in
-            if state.waiting.count < Self.mostWaiting {
+            if state.waiting.count < Self.maxWaiting {
                 state.waiting.append(input)
             } else {
                 state.dropped += 1

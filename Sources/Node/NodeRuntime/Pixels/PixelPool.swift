@@ -12,14 +12,14 @@ final class PixelPool: Sendable {
         private var order: [String] = []
         private var probe: (name: String, isQuick: Bool, probe: PixelProbe)?
 
-        private static let mostOpen = 8
+        private static let maxOpen = 8
 
         /// An opened COG; the ones that were used longest ago are closed.
         func cog(_ path: String, _ grid: Grid) throws -> CogPixels {
             order.removeAll { $0 == path }
             order.append(path)
             if let cog = open[path] { return cog }
-            if order.count > Self.mostOpen { open[order.removeFirst()] = nil }
+            if order.count > Self.maxOpen { open[order.removeFirst()] = nil }
             let cog = try CogPixels(path: path, grid: grid)
             open[path] = cog
             return cog
@@ -41,7 +41,7 @@ final class PixelPool: Sendable {
     private let threads: WorkThreads<Work>
 
     /// Requests that wait at most, or a few more.
-    static let mostWaiting = 2048
+    static let maxWaiting = 2048
 
     init(threads: Int) {
         self.threads = WorkThreads("tiles", count: threads) { next in
@@ -56,7 +56,7 @@ final class PixelPool: Sendable {
     func run<T: Sendable>(_ work: @escaping @Sendable (Desk) throws -> T) throws -> T {
         let result = Awaited<T>()
         let isTaken =
-            threads.count < Self.mostWaiting
+            threads.count < Self.maxWaiting
             && threads.add { desk in
                 guard let desk else { return result.give(.failure(Self.isBusy)) }
                 result.give(Result { try work(desk) })

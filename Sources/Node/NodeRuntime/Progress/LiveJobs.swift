@@ -28,9 +28,9 @@ final class LiveJobs: Sendable {
         mutating func forgetTheQuiet(_ coordinated: Set<JobID>) {
             forgotten = forgotten.filter { coordinated.contains($0) && entries[$0] == nil }
             let ended = entries.filter { !$0.value.trace.sight.header.isLive }
-            guard ended.count > LiveJobs.mostJobs else { return }
+            guard ended.count > LiveJobs.maxJobs else { return }
             let quietFirst = ended.sorted { ($0.value.touched, $0.key) < ($1.value.touched, $1.key) }
-            for (job, _) in quietFirst.dropLast(LiveJobs.mostJobs) {
+            for (job, _) in quietFirst.dropLast(LiveJobs.maxJobs) {
                 entries[job] = nil
                 if coordinated.contains(job) { forgotten.insert(job) }
             }
@@ -38,9 +38,9 @@ final class LiveJobs: Sendable {
     }
 
     /// Events kept of one job.
-    static let mostEvents = 4096
+    static let maxEvents = 4096
     /// Ended jobs whose traces are kept; the ones that were quiet longest go first.
-    static let mostJobs = 64
+    static let maxJobs = 64
     private static let every = DispatchTimeInterval.milliseconds(300)
 
     private let queue = DispatchQueue(label: "arbutus live")
@@ -247,8 +247,8 @@ final class LiveJobs: Sendable {
                 entry.events.append(LiveEvent(id: id, time: time, what: happening))
                 entry.next += 1
             }
-            if entry.events.count > Self.mostEvents {
-                entry.events.removeFirst(entry.events.count - Self.mostEvents * 3 / 4)
+            if entry.events.count > Self.maxEvents {
+                entry.events.removeFirst(entry.events.count - Self.maxEvents * 3 / 4)
             }
             state.entries[job] = entry
         }

@@ -9,7 +9,7 @@ final class ReadingMark {
     private let former: (path: String, deaths: Int)?
     private let file: Int32
 
-    private static let mostDeaths = 2
+    private static let maxDeaths = 2
 
     /// - Throws: `RuntimeError` when the file cannot be made.
     init(_ path: String) throws {
@@ -27,7 +27,7 @@ final class ReadingMark {
     deinit { close(file) }
 
     /// The path that ended several processes in turn.
-    var deadly: String? { former.flatMap { $0.deaths >= Self.mostDeaths ? $0.path : nil } }
+    var deadly: String? { former.flatMap { $0.deaths >= Self.maxDeaths ? $0.path : nil } }
 
     /// The path is read from now on.
     func begin(_ path: String) {

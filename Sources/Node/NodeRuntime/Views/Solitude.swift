@@ -27,7 +27,7 @@ final class MissedDials: Sendable {
 
     /// While keys are changed, a node may be refused for a moment.
     static let patience = Duration.seconds(10)
-    private static let mostNamed = 3
+    private static let maxNamed = 3
 
     /// A dial ended without a link.
     func failed(_ address: Address, _ failure: FailedDial, at now: ContinuousClock.Instant = .now) {
@@ -76,7 +76,7 @@ final class MissedDials: Sendable {
     }
 
     private static func list(_ all: [String]) -> String {
-        let rest = all.count - mostNamed
-        return all.prefix(mostNamed).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
+        let rest = all.count - maxNamed
+        return all.prefix(maxNamed).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
     }
 }

@@ -6,7 +6,7 @@ struct CqlText {
     private var tokens: [CqlToken]
     private var depth = 0
     /// Parentheses inside each other, at most.
-    private static let mostDepth = 64
+    private static let maxDepth = 64
     /// Bytes of a text at most.
     private static let longest = 256 << 10
 
@@ -54,8 +54,8 @@ struct CqlText {
 
     private mutating func descend() throws {
         depth += 1
-        guard depth <= Self.mostDepth + 1 else {
-            throw Problem(.badRequest, "`filter` has too many parentheses; nest at most \(Self.mostDepth)")
+        guard depth <= Self.maxDepth + 1 else {
+            throw Problem(.badRequest, "`filter` has too many parentheses; nest at most \(Self.maxDepth)")
         }
     }
 

@@ -17,8 +17,8 @@ struct StacForm {
     init(order: JSONValue?, fields: JSONValue?) throws {
         if let order { self.order = try Self.order(order) }
         let tooMany = Problem(
-            .badRequest, "`sortby` or `fields` has more than \(StacQuery.mostNames) names; name fewer")
-        guard self.order.count <= StacQuery.mostNames else { throw tooMany }
+            .badRequest, "`sortby` or `fields` has more than \(StacQuery.maxNames) names; name fewer")
+        guard self.order.count <= StacQuery.maxNames else { throw tooMany }
         guard let fields else { return }
         var (more, less) = ([String](), [String]())
         if let text = fields.text {
@@ -36,7 +36,7 @@ struct StacForm {
         } else {
             throw Problem(.badRequest, "`fields` must be an object, such as {\"include\": [\"properties\"]}")
         }
-        guard more.count + less.count <= StacQuery.mostNames else { throw tooMany }
+        guard more.count + less.count <= StacQuery.maxNames else { throw tooMany }
         included = (Self.least + ["stac_version", "collection"] + more).map(Self.path)
         excluded = less.map(Self.path)
     }

@@ -22,9 +22,9 @@ struct StacQuery {
     /// As it was asked, for the link to the rest.
     private let asked: [String: JSONValue]
 
-    private static let mostItems = 1000
+    private static let maxItems = 1000
     /// Of collections, of fields, and of properties to sort by.
-    static let mostNames = 256
+    static let maxNames = 256
 
     /// The parameters, and how a text becomes the value of each.
     private static let known: [(name: String, kind: Kind)] = [
@@ -120,14 +120,14 @@ struct StacQuery {
         (ids, collections) = (try texts("ids").map(Set.init), try texts("collections"))
         datetime = try text("datetime")
         start = min(max(0, Int(try text("token") ?? "0") ?? 0), .max / 2)
-        guard collections?.count ?? 0 <= Self.mostNames else {
-            throw Problem(.badRequest, "`collections` has more than \(Self.mostNames) names; name fewer")
+        guard collections?.count ?? 0 <= Self.maxNames else {
+            throw Problem(.badRequest, "`collections` has more than \(Self.maxNames) names; name fewer")
         }
         if let value = fields["limit"] {
             guard let number = value.number.flatMap({ Int(exactly: $0) }), number >= 1 else {
                 throw Problem(.badRequest, "invalid value for limit; use a whole number from 1")
             }
-            limit = min(number, Self.mostItems)
+            limit = min(number, Self.maxItems)
         }
         bbox = try fields["bbox"].map(Self.box)
         intersects = fields["intersects"]

@@ -4,14 +4,14 @@ public struct Footprint: Codable, Hashable, Sendable {
     public var rings: [[Double]]
 
     /// Corners of an outline that are kept; a finer one becomes the rectangle around it.
-    private static let mostCorners = 64
+    private static let maxCorners = 64
 
     /// - Parameter rings: outer rings of polygons; the corners [longitude, latitude] of each.
     public init(_ rings: [[[Double]]]) {
         self.rings = rings.compactMap { ring in
             let corners = ring.filter { $0.count >= 2 && $0[0].isFinite && $0[1].isFinite }
             guard corners.count >= 3 else { return nil }
-            let kept = corners.count <= Self.mostCorners ? corners : Self.rectangle(around: corners)
+            let kept = corners.count <= Self.maxCorners ? corners : Self.rectangle(around: corners)
             return kept.flatMap { [Self.rounded($0[0]), Self.rounded($0[1])] }
         }
     }

@@ -5,9 +5,9 @@ import Mosaic
 /// of a geometry, a gigabyte for a coast; here a corner takes 16. A mark stays in the place of each.
 package struct LongGeometries {
     /// Values of a text at most: five million corners.
-    static let mostValues = 16_000_000
+    static let maxValues = 16_000_000
     /// The same for what GDAL is given at once.
-    private static let mostValuesAtOnce = 2_000_000
+    private static let maxValuesAtOnce = 2_000_000
     /// Bytes of coordinates from which they are taken out.
     private static let long = 64 << 10
     /// The second coordinate of a mark; the first is its number.
@@ -21,8 +21,8 @@ package struct LongGeometries {
     /// - Throws: `RasterError` when the text is more than a node can read.
     init(takingFrom text: inout [UInt8]) throws {
         guard text.count > Self.long else { return }
-        guard JsonSize(text).values <= Self.mostValues else {
-            throw Self.tooLarge("\(Self.mostValues) values")
+        guard JsonSize(text).values <= Self.maxValues else {
+            throw Self.tooLarge("\(Self.maxValues) values")
         }
         var isCollection = Self.isReadByFeature(text)
         // GDAL also takes some texts that are no JSON.
@@ -39,8 +39,8 @@ package struct LongGeometries {
             }
             if from > 0 { text = short + text[from...] }
         }
-        guard isCollection || JsonSize(text).values <= Self.mostValuesAtOnce else {
-            throw Self.tooLarge("\(Self.mostValuesAtOnce) values beside its polygons")
+        guard isCollection || JsonSize(text).values <= Self.maxValuesAtOnce else {
+            throw Self.tooLarge("\(Self.maxValuesAtOnce) values beside its polygons")
         }
     }
 

@@ -10,7 +10,7 @@ package final class OutputDisk: Sendable {
     /// A disk may keep what went past the system's cache in one of its own. Told to bring much of it to
     /// safety (fsync(2)) it takes a second and more, in which whoever reads from it waits: so it is told each
     /// time that this much has gathered.
-    private static let mostUnsafeBytes = 1 << 26
+    private static let maxUnsafeBytes = 1 << 26
 
     private struct State {
         var bypassesCache: Bool
@@ -51,7 +51,7 @@ package final class OutputDisk: Sendable {
             return 0
         }
         state.unsafeBytes += count
-        guard state.unsafeBytes >= Self.mostUnsafeBytes else { return 0 }
+        guard state.unsafeBytes >= Self.maxUnsafeBytes else { return 0 }
         state.unsafeBytes = 0
         return fdatasync(file.descriptor) == 0 ? 0 : errno
     }

@@ -9,7 +9,7 @@ public struct MapPicture: Sendable {
 
     private static let webMercator = CRS("EPSG:3857")
     /// Pixels at most: what a browser shows without trouble.
-    private static let mostPixels = 8e6
+    private static let maxPixels = 8e6
     /// Where web maps end, in metres from the middle.
     private static let edge = MapTilePainter.halfWorld
 }
@@ -24,7 +24,7 @@ extension MapPicture {
             throw RasterError("the corners of the picture are beyond 85° north or south; choose others")
         }
         let (columns, rows) = picture.size
-        let scale = min(1, (Self.mostPixels / (Double(columns) * Double(rows))).squareRoot())
+        let scale = min(1, (Self.maxPixels / (Double(columns) * Double(rows))).squareRoot())
         let (width, height) = (Int(Double(columns) * scale), Int(Double(rows) * scale))
         let pixels = try PicturePixels(picture.handle, columns: max(1, width), rows: max(1, height))
         let png = try SmallPicture.png(columns: pixels.columns, rows: pixels.rows, planes: pixels.planes)
@@ -103,9 +103,9 @@ extension MapPicture {
             throw RasterError(
                 "the picture is outside the area of web maps; check its coordinate reference system")
         }
-        let pixel = max(transform[1], (width * height / mostPixels).squareRoot())
-        frame.columns = max(1, min(Int(mostPixels), Int((width / pixel).rounded())))
-        frame.rows = max(1, min(Int(mostPixels) / frame.columns, Int((height / pixel).rounded())))
+        let pixel = max(transform[1], (width * height / maxPixels).squareRoot())
+        frame.columns = max(1, min(Int(maxPixels), Int((width / pixel).rounded())))
+        frame.rows = max(1, min(Int(maxPixels) / frame.columns, Int((height / pixel).rounded())))
         return frame
     }
 

@@ -20,9 +20,9 @@ public final class UserPicture {
     }
 
     /// Pixels at most: decoding more keeps a node busy for minutes.
-    private static let mostPixels = 4e9
+    private static let maxPixels = 4e9
     /// Bytes of a stored block at most, which GDAL holds whole.
-    private static let mostBlockBytes = 0x1p28
+    private static let maxBlockBytes = 0x1p28
 
     let handle: GDALDatasetH
     private let format: Format
@@ -48,7 +48,7 @@ public final class UserPicture {
         GDALGetBlockSize(band, &blockColumns, &blockRows)
         let sample = Double(GDALGetDataTypeSizeBytes(GDALGetRasterDataType(band)))
         let block = Double(blockColumns) * Double(blockRows) * sample * Double(bandCount)
-        guard Double(size.columns) * Double(size.rows) <= Self.mostPixels, block <= Self.mostBlockBytes else {
+        guard Double(size.columns) * Double(size.rows) <= Self.maxPixels, block <= Self.maxBlockBytes else {
             throw RasterError(
                 "the picture is too large: \(size.columns) × \(size.rows) pixels in blocks of "
                     + "\(blockColumns) × \(blockRows); reduce it, or write it in tiles "

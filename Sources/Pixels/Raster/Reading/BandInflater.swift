@@ -7,7 +7,7 @@ import CKernels
 /// Whatever else comes up, damage among it, is left to `Inflater`, which has the words for it.
 final class BandInflater {
     /// The kernel's last round and its end cost as much as some thousand bytes.
-    private static let leastBytes = 1 << 16
+    private static let minBytes = 1 << 16
     private let space = UnsafeMutableRawPointer.allocate(byteCount: arb_inflate_space(), alignment: 64)
 
     deinit { space.deallocate() }
@@ -15,7 +15,7 @@ final class BandInflater {
     /// Whether the kernel is the faster one. ISA-L is for long matches, and for the literals alone that
     /// samples of other sizes leave.
     static func suits(_ compressedBytes: Int, of bytes: Int, sampleBytes: Int) -> Bool {
-        sampleBytes == 2 && compressedBytes >= max(leastBytes, bytes / 6)
+        sampleBytes == 2 && compressedBytes >= max(minBytes, bytes / 6)
     }
 
     /// Fills `output` with exactly what the zlib stream `input` holds (RFC 1950).

@@ -30,7 +30,7 @@ public final class SourceReader {
     /// Files of which a block could not be had: for the others no time is lost on asking again.
     private var givenUp: Set<String> = []
     /// Files kept open by a worker; the ones used longest ago are closed.
-    private static let mostOpen = 96
+    private static let maxOpen = 96
 
     /// Since `takeReads`.
     private var reads = SourceReads()
@@ -290,8 +290,8 @@ public final class SourceReader {
     }
 
     private func keep<Reader: BlockSource>(_ reader: Reader) -> Reader {
-        if max(open.count, datasets.count) >= Self.mostOpen,
-            Set(open.keys.map(\.address)).union(datasets.keys).count >= Self.mostOpen
+        if max(open.count, datasets.count) >= Self.maxOpen,
+            Set(open.keys.map(\.address)).union(datasets.keys).count >= Self.maxOpen
         {
             closeOldest()
         }

@@ -171,7 +171,7 @@ public final class ReadAhead: Sendable {
             let own = add(number) { $0.parts(of: $1) }
             (bytes, largest) = (bytes + own, max(largest, own))
             // A classification that came too early would be forgotten among the bands before it.
-            let ahead = max(2, min(stepsAhead, ServerReads.mostAhead / largest))
+            let ahead = max(2, min(stepsAhead, ServerReads.maxAhead / largest))
             while classified < min(number + ahead, steps.upperBound) {
                 bytes += add(classified) { $0.classParts(of: $1) }
                 classified += 1
@@ -188,7 +188,7 @@ public final class ReadAhead: Sendable {
     )]] {
         var (batches, bytes) = ([[(part: ServerPart, task: Int)]](), Int.max / 2)
         for part in parts {
-            if bytes + part.part.count > ServerReads.mostAhead / 2 {
+            if bytes + part.part.count > ServerReads.maxAhead / 2 {
                 batches.append([])
                 bytes = 0
             }

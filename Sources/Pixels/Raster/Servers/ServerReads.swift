@@ -11,12 +11,12 @@ public final class ServerReads: Sendable {
     /// Those of this process.
     public static let shared = ServerReads()
     /// Bytes that GDAL keeps of servers' files. A part counts as new again when it is read, so it takes twice
-    /// `mostAhead` and more to keep the parts that wait.
+    /// `maxAhead` and more to keep the parts that wait.
     static let memory = 60 << 20
     /// Bytes that are fetched before they are read.
-    static let mostAhead = 24 << 20
+    static let maxAhead = 24 << 20
     /// What a process needs for all this, at most: GDAL's memory, and answers on their way.
-    public static let mostBytes = memory + mostAhead
+    public static let maxBytes = memory + maxAhead
 
     /// Who is going to read a part.
     private struct Reader: Equatable {
@@ -192,7 +192,7 @@ public final class ServerReads: Sendable {
         let bytes = parts.reduce(0) { $0 + $1.part.count }
         return state.wait { state in
             guard state.errands.contains(errand) else { return false }
-            guard state.expectedBytes == 0 || state.expectedBytes + bytes <= Self.mostAhead else {
+            guard state.expectedBytes == 0 || state.expectedBytes + bytes <= Self.maxAhead else {
                 return nil
             }
             for (part, task) in parts

@@ -289,8 +289,8 @@ public struct Coordinator: Sendable {
     ) -> [JobAction] {
         guard awaits(new, of: run) else { return [] }
         guard new.count > 0 else { return fail("the plan has no tasks") }
-        guard new.count <= JobPlan.mostTasks else {
-            return fail("the plan has \(new.count) tasks, above \(JobPlan.mostTasks); take a smaller area")
+        guard new.count <= JobPlan.maxTasks else {
+            return fail("the plan has \(new.count) tasks, above \(JobPlan.maxTasks); take a smaller area")
         }
         phase = .working(Work(.sharing, PlanResults(of: new, known: log), phase.legacy, record))
         let actions = record.change {

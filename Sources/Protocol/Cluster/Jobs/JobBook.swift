@@ -244,7 +244,7 @@ public struct JobBook: Sendable {
         var questions: [Action] = []
         if let first = verdict.doubted.first, let others = view?.others, !others.isEmpty {
             // Others each time, so that the work is shared.
-            questions = (0..<min(JobLifetime.mostAsked, others.count)).map { place in
+            questions = (0..<min(JobLifetime.maxAsked, others.count)).map { place in
                 let peer = others[(Int(first.low % UInt64(others.count)) + place) % others.count]
                 return .send(.want(verdict.doubted), to: peer.id)
             }

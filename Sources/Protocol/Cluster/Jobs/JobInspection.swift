@@ -167,7 +167,7 @@ extension Node {
     public var jobBounds: [JobBound] {
         let waiting = port.waiting.values.map(\.count).max() ?? 0
         return (port.jobs?.bounds ?? []) + [
-            JobBound(what: "frames that wait for one link", count: waiting, limit: JobsPort.mostWaiting),
+            JobBound(what: "frames that wait for one link", count: waiting, limit: JobsPort.maxWaiting),
             JobBound(
                 what: "nodes for which frames wait", count: port.waiting.count,
                 limit: membership.table.count),

@@ -5,7 +5,7 @@ struct JobLifetime: Sendable {
     static let lookingAround = Span.seconds(600)
     static let answersWithin = Span.seconds(60)
     /// Nodes that are asked about a job.
-    static let mostAsked = 5
+    static let maxAsked = 5
 
     /// What to do with jobs that seem old enough.
     struct Verdict {

@@ -29,7 +29,7 @@ public struct PlannedTask: Hashable, Sendable {
 /// (Stealing.md, Plans and costs).
 public struct JobPlan: Sendable {
     /// The most tasks of a plan: a message that names later ones is refused before anything is sized by it.
-    public static let mostTasks = 1 << 20
+    public static let maxTasks = 1 << 20
     /// The plan's own content digest.
     public let digest: Digest
     /// The engine fingerprint that the task keys contain.

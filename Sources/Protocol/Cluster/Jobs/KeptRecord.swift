@@ -152,7 +152,7 @@ struct KeptRecord: Sendable {
             return "says that it keeps revision \(revision) of \(term), which is at \(header.reign.revision)"
         }
         if !term.isPlausible { return "says that it keeps a term that cannot be" }
-        return logged.upper > JobPlan.mostTasks ? "a log of task \(logged.upper - 1), beyond any plan" : nil
+        return logged.upper > JobPlan.maxTasks ? "a log of task \(logged.upper - 1), beyond any plan" : nil
     }
 
     /// A keeper or candidate has the whole record on disk; if this node lacked it, it is fetched from there.

@@ -113,7 +113,7 @@ extension NodeJobs {
         guard let header = book[message.job], header.isLive, message.run == header.state.run else {
             return []
         }
-        guard grant.tasks.upper <= JobPlan.mostTasks else {
+        guard grant.tasks.upper <= JobPlan.maxTasks else {
             return [.drop(peer, reason: "grants task \(grant.tasks.upper - 1), beyond any plan")]
         }
         if let request = grant.request {

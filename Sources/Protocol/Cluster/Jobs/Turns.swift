@@ -6,7 +6,7 @@ extension NodeJobs {
     /// Jobs that a node has at work at a time, as long as they are enough for all slots.
     static let fewJobs = 8
     /// The same when their tasks are too few for that.
-    static let mostJobs = 64
+    static let maxJobs = 64
 
     /// Lets the next jobs begin.
     mutating func giveTurns(_ now: Instant) -> [JobAction] {
@@ -20,7 +20,7 @@ extension NodeJobs {
         let slots = view.peers.reduce(0) { $0 + (view.isAlive($1.id) ? $1.slots : 0) }
         var actions: [JobAction] = []
         for (id, _) in waiting.sorted(by: { ($0.value.since, $0.key) < ($1.value.since, $1.key) }) {
-            guard jobs < Self.fewJobs || (tasks < 2 * slots && jobs < Self.mostJobs) else { break }
+            guard jobs < Self.fewJobs || (tasks < 2 * slots && jobs < Self.maxJobs) else { break }
             jobs += 1
             tasks += 1
             coordinators[id]?.hasTurn = true

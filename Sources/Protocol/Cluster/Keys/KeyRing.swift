@@ -23,7 +23,7 @@ public enum KeyRefusal: Error, Equatable, Sendable, CustomStringConvertible {
             "key \(key) is already in the cluster, so the node to ban may know it; create a new one"
         case .inUse(let key): "key \(key) is active; switch to another one first"
         case .tooMany:
-            "the limit of \(KeyTable.mostKeys) keys or \(KeyTable.mostDenied) banned nodes is reached"
+            "the limit of \(KeyTable.maxKeys) keys or \(KeyTable.maxDenied) banned nodes is reached"
         case .notHeldBy(let key, let nodes):
             "key \(key) is missing on \(nodes.map(\.description).joined(separator: ", ")); wait "
                 + "for these nodes, or force the change"
@@ -85,7 +85,7 @@ public struct KeyRing: Equatable, Sendable {
             if known.stage == .retired { throw .alreadyRetired(key) }
             return
         }
-        guard table.keys.count < KeyTable.mostKeys else { throw .tooMany }
+        guard table.keys.count < KeyTable.maxKeys else { throw .tooMany }
         table.keys.append(ClusterKey(id: key, secret: secret, stage: .installed))
         table.tidy()
     }
@@ -118,7 +118,7 @@ public struct KeyRing: Equatable, Sendable {
 
     private mutating func deny(_ node: NodeID, _ key: KeyID, _ secret: [UInt8]) throws(KeyRefusal) {
         guard node != me else { throw .ourselves }
-        guard table.denied.count < KeyTable.mostDenied else { throw .tooMany }
+        guard table.denied.count < KeyTable.maxDenied else { throw .tooMany }
         if let known = table[key] {
             // The same once more changes nothing; otherwise who is denied may know the key.
             if table.isDenied(node), table.use.key == key { return }

@@ -44,9 +44,9 @@ public struct ClusterKey: Equatable, Sendable {
 /// Every key, the one in use, and who is denied.
 public struct KeyTable: Equatable, Sendable {
     /// Keys kept, retired names included; more are refused.
-    public static let mostKeys = 16
+    public static let maxKeys = 16
     /// Nodes denied; more are refused.
-    public static let mostDenied = 1024
+    public static let maxDenied = 1024
 
     /// A decision about the key in use. The higher (round, author) wins.
     public struct Use: Equatable, Sendable {
@@ -118,7 +118,7 @@ public struct KeyTable: Equatable, Sendable {
 
     /// Whether a receiver should look at it at all (Invariants.md, S11).
     public var isPlausible: Bool {
-        keys.count <= KeyTable.mostKeys && denied.count <= KeyTable.mostDenied && use.round < 1 << 30
+        keys.count <= KeyTable.maxKeys && denied.count <= KeyTable.maxDenied && use.round < 1 << 30
             && keys.allSatisfy { $0.secret.count <= 64 }
     }
 
@@ -129,12 +129,12 @@ public struct KeyTable: Equatable, Sendable {
             if let at = keys.firstIndex(where: { $0.id == key.id }) {
                 keys[at].stage = max(keys[at].stage, key.stage)
                 if keys[at].secret.isEmpty { keys[at].secret = key.secret }
-            } else if keys.count < KeyTable.mostKeys {
+            } else if keys.count < KeyTable.maxKeys {
                 keys.append(key)
             }
         }
         if other.use.beats(use) { use = other.use }
-        for node in other.denied where !denied.contains(node) && denied.count < KeyTable.mostDenied {
+        for node in other.denied where !denied.contains(node) && denied.count < KeyTable.maxDenied {
             denied.append(node)
         }
         tidy()

@@ -84,7 +84,7 @@ public struct AliveRecord: Equatable, Sendable {
 
     /// Whether a receiver should keep it: absurd counters and sizes are dropped (Invariants.md, S11).
     public var isPlausible: Bool {
-        version.isPlausible && claim.keys.count <= KeyTable.mostKeys && claim.address.text.utf8.count <= 255
+        version.isPlausible && claim.keys.count <= KeyTable.maxKeys && claim.address.text.utf8.count <= 255
     }
 
     /// Bytes on the wire: public key 32, signature 64, id 8, start id 8, version 8, address, keys, engine,

@@ -169,7 +169,7 @@ extension Membership {
         var kept = echoes ? rumours.filter { $0.subject != id || $0.standing != .alive } : rumours
         guard let first else { return kept }
         kept.removeAll { $0 == first }
-        let fixed = Datagram.overhead + Datagram.Message.mostBesideRumours
+        let fixed = Datagram.overhead + Datagram.Message.maxBesideRumours
         var size = kept.reduce(first.encodedSize + fixed) { $0 + $1.encodedSize }
         while size > configuration.datagramLimit, let last = kept.popLast() { size -= last.encodedSize }
         kept.insert(first, at: 0)

@@ -154,7 +154,7 @@ extension Membership {
         if !record.isPlausible { return .implausible }
         if record.address.isLoopback, !address.isLoopback { return .loopbackAddress }
         if keys.table.isDenied(record.id), !configuration.fault.is.deniedLetIn { return .deniedNode }
-        if table.count >= configuration.mostMembers, table.slot(of: record.id) == nil { return .tableFull }
+        if table.count >= configuration.maxMembers, table.slot(of: record.id) == nil { return .tableFull }
         return nil
     }
 
@@ -270,7 +270,7 @@ extension Membership {
                     ? .left(member.id, member.version)
                     : .dead(member.id, member.version, hasShutDown: member.hasShutDown))
         }
-        tombstones.removeFirst(max(0, tombstones.count - configuration.mostTombstones))
+        tombstones.removeFirst(max(0, tombstones.count - configuration.maxTombstones))
         table.removeAll(where: isOver)
         tour = []
         tourAt = 0

@@ -53,7 +53,7 @@ extension Membership {
                 $0.linkUsed = now
             }
             heardFrame(peer)
-        } else if target != nil, strangers.count < configuration.mostRelayed {
+        } else if target != nil, strangers.count < configuration.maxRelayed {
             strangers.append(peer)
         }
         settleWitness(peer, refused: false)
@@ -131,7 +131,7 @@ extension Membership {
 
     /// Another node was refused by `target`: try it from here.
     mutating func witness(_ target: NodeID, for asker: NodeID, at address: Address, _ nonce: UInt64) {
-        guard let slot = table.slot(of: target), witnessing.count < configuration.mostRelayed else { return }
+        guard let slot = table.slot(of: target), witnessing.count < configuration.maxRelayed else { return }
         if table.rows[slot].link.isUp {
             send(.ping(generator.next()), [], overLinkTo: slot)
             return outbox.append(

@@ -31,7 +31,7 @@ public struct OtherStart: Equatable, Sendable {
     private let fault: DeliberateFault?
     private static let echoInterval = Span.milliseconds(500)
     /// Who asks so often has not heard our answers.
-    private static let mostQuestions = 3
+    private static let maxQuestions = 3
 
     public init(_ configuration: Configuration) {
         patience = configuration.echoSpan
@@ -71,7 +71,7 @@ public struct OtherStart: Equatable, Sendable {
         } else {
             asker = Asker(start: other, nonces: [nonce])
         }
-        return asker.map { $0.nonces.count >= Self.mostQuestions ? [.giveWay] : [] } ?? []
+        return asker.map { $0.nonces.count >= Self.maxQuestions ? [.giveWay] : [] } ?? []
     }
 
     /// A clone answered. The one that has run for a shorter time goes, so that a copy never stops its

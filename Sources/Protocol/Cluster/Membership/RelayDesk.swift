@@ -27,7 +27,7 @@ public struct RelayDesk: Equatable, Sendable {
     public init(_ configuration: Configuration) {
         let half = configuration.verdictSpan - configuration.directSpan
         patience = half * 0.8
-        most = configuration.fault.is.relayUnbounded ? .max : configuration.mostRelayed
+        most = configuration.fault.is.relayUnbounded ? .max : configuration.maxRelayed
     }
 
     /// Errands under way.

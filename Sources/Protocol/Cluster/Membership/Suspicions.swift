@@ -18,8 +18,8 @@ public struct Suspicions: Equatable, Sendable {
     private let floor: Span
     private let ceiling: Span
     private let refusedSpan: Span
-    private let mostExtension: Span
-    private let mostConfirmations: Int
+    private let maxExtension: Span
+    private let maxConfirmations: Int
     private let neverEnds: Bool
     /// Confirmations that are asked for now.
     private(set) var needed = 0
@@ -30,8 +30,8 @@ public struct Suspicions: Equatable, Sendable {
         floor = configuration.suspicionFloor
         ceiling = configuration.suspicionCeiling
         refusedSpan = configuration.refusedSuspicion
-        mostExtension = configuration.mostExtension
-        mostConfirmations = configuration.mostConfirmations
+        maxExtension = configuration.maxExtension
+        maxConfirmations = configuration.maxConfirmations
         neverEnds = configuration.fault.is.suspicionNeverEnds
     }
 
@@ -49,7 +49,7 @@ public struct Suspicions: Equatable, Sendable {
     /// Members that we see alive, ourselves included, decide how many confirmations can be hoped for. The one
     /// that suspects first is counted in, hence the one less.
     public mutating func liveMembers(_ alive: Int) {
-        let wanted = max(0, min(mostConfirmations, 3, (alive - 1) / 2))
+        let wanted = max(0, min(maxConfirmations, 3, (alive - 1) / 2))
         guard wanted != needed else { return }
         needed = wanted
         refreshDeadline()
@@ -105,7 +105,7 @@ public struct Suspicions: Equatable, Sendable {
     /// We were not there to hear objections: every suspicion gets the time back, but one at most 10 s in all.
     public mutating func stalled(_ lateness: Span) {
         for at in entries.indices {
-            let grant = min(lateness, mostExtension - entries[at].extended)
+            let grant = min(lateness, maxExtension - entries[at].extended)
             entries[at].since = entries[at].since + grant
             entries[at].extended = entries[at].extended + grant
         }

@@ -5,7 +5,7 @@
 /// Decides which running task an idle node may copy, at the coordinator.
 public struct Copies: Equatable, Sendable {
     /// The most speculative copies of one task.
-    public static let mostOfATask = 2
+    public static let maxPerTask = 2
     /// The share of a job's CPU time that speculation may take.
     public static let share = 0.05
     static let stuckAtLeast = Span.seconds(3)
@@ -103,7 +103,7 @@ public struct Copies: Equatable, Sendable {
             guard let at = racing[task]?.firstIndex(where: { $0.node == node }), let racer = racing[task]?[at]
             else { continue }
             if listed.contains(task) {
-                let isCrowd = racers(of: task).count > Self.mostOfATask && !fault.is.tooManyCopies
+                let isCrowd = racers(of: task).count > Self.maxPerTask && !fault.is.tooManyCopies
                 let mayGo = isOverspent && !racer.isFree || isCrowd || racer.isStopped
                 let isStopped = mayGo && isDoneElsewhere(task, node, claims)
                 racing[task]?[at].isStopped = isStopped
@@ -188,7 +188,7 @@ public struct Copies: Equatable, Sendable {
                 let racers = racers(of: task).filter(view.isAlive)
                 guard !claimants.contains(thief), !racers.contains(thief) else { continue }
                 guard
-                    claimants.count <= Self.mostOfATask && racers.count < Self.mostOfATask
+                    claimants.count <= Self.maxPerTask && racers.count < Self.maxPerTask
                         || fault.is.tooManyCopies
                 else { continue }
                 if left - copy > best?.gain ?? 0 { best = (task, left - copy) }

@@ -285,15 +285,15 @@ final class Checks {
     private var inputsNow: (second: Int64, counts: [Int: Int]) = (0, [:])
     /// In a large cluster a coordinator hears so much from each node, once: a thousand that join its job in
     /// the same half second send some twenty frames each.
-    private var mostInputs: Int { max(20_000, 64 * options.nodes) }
+    private var maxInputs: Int { max(20_000, 64 * options.nodes) }
 
     /// S11: a node that never comes to rest works without end, at no virtual time at all or nearly.
     private func countInput(_ time: Int64, _ machine: Int) {
         let second = time / 1_000_000_000
         if inputsNow.second != second { inputsNow = (second, [:]) }
         inputsNow.counts[machine, default: 0] += 1
-        if inputsNow.counts[machine] == mostInputs {
-            fail("S11", "machine \(machine) has \(mostInputs) inputs in a second", time)
+        if inputsNow.counts[machine] == maxInputs {
+            fail("S11", "machine \(machine) has \(maxInputs) inputs in a second", time)
         }
     }
 

@@ -147,7 +147,7 @@ extension Checks {
         guard let view = machine.node.jobs?.view, let open = coordinator.claims?.open else { return }
         for task in coordinator.copies.raced.intersection(open).tasks {
             let racers = coordinator.copies.racers(of: task).filter(view.isAlive)
-            if racers.count > Copies.mostOfATask {
+            if racers.count > Copies.maxPerTask {
                 fail(
                     "S13",
                     "node \(machine.identity.id), job \(coordinator.job): \(racers.count) speculative "

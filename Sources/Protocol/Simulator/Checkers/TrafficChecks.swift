@@ -40,7 +40,7 @@ extension Checks {
     /// S11 after each step, as far as it is cheap.
     func stepped(_ machine: Machine, _ world: World) {
         let relayed = machine.node.membership.relayedProbes
-        if relayed > world.configuration.mostRelayed {
+        if relayed > world.configuration.maxRelayed {
             fail("S11", "node \(machine.identity.id) relays \(relayed) probes", world.time)
         }
     }
@@ -52,7 +52,7 @@ extension Checks {
         if membership.queuedRumours > 2 * membership.table.count + 65 {
             fail("S11", "node \(machine.identity.id) queues \(membership.queuedRumours) rumours", world.time)
         }
-        if membership.table.count > configuration.mostMembers {
+        if membership.table.count > configuration.maxMembers {
             fail("S11", "node \(machine.identity.id) holds \(membership.table.count) members", world.time)
         }
         if membership.suspicionCount != membership.table.count(.suspect) {

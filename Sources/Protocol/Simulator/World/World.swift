@@ -61,7 +61,7 @@ final class World {
     }
 
     /// Inputs that wait for a process, as in `NodeLoop`.
-    static let mostWaiting = 65_536
+    static let maxWaiting = 65_536
 
     func addMachine(_ index: Int) {
         let identity = makeIdentity()
@@ -135,7 +135,7 @@ final class World {
     func deliver(_ machine: Machine, _ input: Input) {
         guard machine.isRunning else { return }
         if time < machine.stalledUntil || machine.turn.isBusy {
-            if machine.backlog.count < World.mostWaiting { machine.backlog.append(input) }
+            if machine.backlog.count < World.maxWaiting { machine.backlog.append(input) }
             return
         }
         step(machine, input)

@@ -70,7 +70,7 @@ struct LinkHandshake: Sendable {
     /// Bytes of a handshake message at most; ours have 160.
     static let messageLimit = 1024
     /// Keys that a caller may name, one after another.
-    static let mostTries = KeyTable.mostKeys
+    static let maxTries = KeyTable.maxKeys
 
     private let own: Own
     private let purpose: LinkPurpose
@@ -81,7 +81,7 @@ struct LinkHandshake: Sendable {
     init(answeringAs own: Own) {
         self.own = own
         purpose = .control
-        state = .preambleAwaited(tries: Self.mostTries)
+        state = .preambleAwaited(tries: Self.maxTries)
     }
 
     /// The calling side, and its first bytes.
@@ -188,7 +188,7 @@ struct LinkHandshake: Sendable {
 
     /// The caller asked with keys that we do not hold, and with no other yet.
     var lacksCallersKey: Bool {
-        if case .preambleAwaited(let tries) = state { tries < Self.mostTries } else { false }
+        if case .preambleAwaited(let tries) = state { tries < Self.maxTries } else { false }
     }
 
     private mutating func called(tries: Int) throws(HandshakeFailure) -> [Action] {

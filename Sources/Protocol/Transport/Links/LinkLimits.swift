@@ -23,7 +23,7 @@ public struct LinkLimits: Equatable, Sendable {
     /// it takes: a lossy way carries some kilobytes a second.
     public var stall = 15.0
     /// Bytes by which it must grow: a peer that sends fewer does not try.
-    public var leastGrowth = 1024
+    public var minGrowth = 1024
     /// A link that was told goodbye is cut after this time, whether the peer answers or not.
     public var goodbye = 2.0
     /// A call that crosses ours arrives within this time after ours was confirmed.

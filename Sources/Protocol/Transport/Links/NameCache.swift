@@ -12,7 +12,7 @@ final class NameCache {
     }
 
     /// Callers that may wait for one name; further datagrams are dropped, as the network would.
-    private static let mostWaiting = 32
+    private static let maxWaiting = 32
 
     private var entries: [Address: Entry] = [:]
     private let loop: any EventLoop
@@ -34,7 +34,7 @@ final class NameCache {
         switch entries[address] {
         case .known(let socket, let until) where until > now: return use(socket)
         case .sought(var callers):
-            guard callers.count < Self.mostWaiting else { return use(nil) }
+            guard callers.count < Self.maxWaiting else { return use(nil) }
             callers.append(use)
             entries[address] = .sought(callers)
             return

@@ -10,7 +10,7 @@ final class OpenLink {
     private let opener: FrameOpener
     /// Buffers that were written, to be used again.
     private var spare: [ByteBuffer] = []
-    private static let mostSpare = 8
+    private static let maxSpare = 8
 
     /// Sealed bytes that the network has not taken.
     private(set) var waitingBytes = 0
@@ -51,7 +51,7 @@ final class OpenLink {
         let bytes = opener.partialCount
         if bytes == 0 {
             partial = nil
-        } else if hasFrame || partial.map({ bytes >= $0.bytes + limits.leastGrowth }) ?? true {
+        } else if hasFrame || partial.map({ bytes >= $0.bytes + limits.minGrowth }) ?? true {
             partial = (lastHeard, bytes)
         }
     }
@@ -89,7 +89,7 @@ final class OpenLink {
         promise.futureResult.assumeIsolated().whenComplete { [buffer] _ in
             self.waitingBytes -= size
             self.lastMoved = .now()
-            if self.spare.count < Self.mostSpare { self.spare.append(buffer) }
+            if self.spare.count < Self.maxSpare { self.spare.append(buffer) }
             whenSent?()
         }
     }
@@ -97,7 +97,7 @@ final class OpenLink {
     /// The peer's machine has so many bytes of ours. It confirms for a process that hangs, too, until its
     /// memory is full: signs of life are too few bytes to count.
     func confirms(_ bytes: UInt64) {
-        if bytes >= confirmed.bytes + UInt64(limits.leastGrowth) { confirmed = (bytes, .now()) }
+        if bytes >= confirmed.bytes + UInt64(limits.minGrowth) { confirmed = (bytes, .now()) }
     }
 
     /// Why the link should be cut, if it should.

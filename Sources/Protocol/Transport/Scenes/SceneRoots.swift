@@ -51,9 +51,9 @@ public struct SceneRoots: Sendable {
     public let roots: [String]
 
     /// Names in a folder that are listed at most.
-    public static let mostNames = 100_000
+    public static let maxNames = 100_000
     /// Bytes that are read at once at most.
-    public static let mostBytes = 4 << 20
+    public static let maxBytes = 4 << 20
 
     /// - Parameter roots: absolute paths of folders, as the configuration lists them. They may be links
     ///   themselves.
@@ -80,7 +80,7 @@ public struct SceneRoots: Sendable {
         let found = try status(file, path)
         guard !found.isFolder, offset >= 0, count >= 0 else { throw .wrongKind(path) }
         guard found.version == version else { throw .changed(path) }
-        let wanted = max(0, min(count, Self.mostBytes, found.size - offset))
+        let wanted = max(0, min(count, Self.maxBytes, found.size - offset))
         var failure: Int32 = 0
         let bytes = [UInt8](unsafeUninitializedCapacity: wanted) { memory, filled in
             while filled < wanted {
@@ -107,7 +107,7 @@ public struct SceneRoots: Sendable {
         }
         defer { closedir(stream) }
         var names: [String] = []
-        while names.count < Self.mostNames, let entry = readdir(stream) {
+        while names.count < Self.maxNames, let entry = readdir(stream) {
             let type = Int(entry.pointee.d_type)
             guard [Int(DT_REG), Int(DT_DIR), Int(DT_UNKNOWN)].contains(type) else { continue }
             let name = withUnsafePointer(to: &entry.pointee.d_name) {

@@ -30,7 +30,7 @@ struct RequestQueue: Sendable {
     /// How long a lease holds after it was renewed, in seconds.
     static let lease = 15
     /// Requests that a node answers at the same time.
-    static let mostHeld = 100
+    static let maxHeld = 100
     /// How often a row of `overlays` is tried; who wrote it cannot ask anew.
     private static let overlayAttempts = 3
 
@@ -68,7 +68,7 @@ struct RequestQueue: Sendable {
                     ORDER BY created LIMIT $3::integer FOR UPDATE SKIP LOCKED) AS free
                 WHERE r.id = free.id
                 RETURNING r.id, r.job, r.request, r.overlay
-                """, [node, Self.array(held), "\(max(0, Self.mostHeld - held.count))"])
+                """, [node, Self.array(held), "\(max(0, Self.maxHeld - held.count))"])
         }
         return try rows.map { row in
             ClaimedRequest(

@@ -6,7 +6,7 @@ enum TableReader {
     static func read(_ text: [UInt8], _ collector: EntryCollector) throws -> ReadEntries {
         var collector = collector
         let header = try TableHeader(text)
-        collector.chooseName(among: header.firstRows(NameColumn.mostRows).map(header.fields))
+        collector.chooseName(among: header.firstRows(NameColumn.maxRows).map(header.fields))
         var rows = header.rows
         while let row = try rows.next() {
             if row.isEmpty || row.cells.count == 1 && row.cells[0].hasPrefix("#") { continue }

@@ -36,7 +36,7 @@ struct NameColumn {
     }
 
     /// Rows that decide.
-    static let mostRows = 500
+    static let maxRows = 500
 
     private var columns: [Column] = []
     private var places: [String: Int] = [:]

@@ -22,7 +22,7 @@ public struct EntryRecord: Equatable, Sendable {
 
     /// Names in `follows` at most: who was away while an entry was changed more often may show an old
     /// version beside the new one.
-    public static let mostFollowed = 200
+    public static let maxFollowed = 200
 }
 
 extension EntryRecord {

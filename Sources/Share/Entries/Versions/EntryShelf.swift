@@ -88,7 +88,7 @@ public struct EntryShelf: Sendable {
             }
         }
         var seen: Set<String> = []
-        return Array(all.filter { seen.insert($0).inserted }.prefix(EntryRecord.mostFollowed))
+        return Array(all.filter { seen.insert($0).inserted }.prefix(EntryRecord.maxFollowed))
     }
 
     /// Forgets entries that were deleted before a time.
