@@ -23,7 +23,7 @@ struct Arbutus: ParsableCommand {
             WatchCommand.self, CancelCommand.self, ResumeCommand.self, FetchCommand.self, VerifyCommand.self,
             RemoveCommand.self,
             MembersCommand.self, DrainCommand.self, KeyCommand.self,
-        ] + SharePart.commands + [
+        ] + ShareExtension.commands + [
             VersionCommand.self, RenderTaskCommand.self, MeasureTransferCommand.self,
             ThumbnailCommand.self,
         ])

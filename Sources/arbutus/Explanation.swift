@@ -34,7 +34,7 @@ struct Explanation: Codable {
     /// - Parameter sources: says how files are read here.
     /// - Throws: `RequestError` when the point lies outside the mosaic.
     init(
-        _ plan: MosaicPlan, from sources: any SourceOpener = SourcePlaces(), longitude: Double,
+        _ plan: MosaicPlan, from sources: any SourceOpener = SourceLocations(), longitude: Double,
         latitude: Double
     ) throws {
         let transform = try CoordinateTransform(from: CRS("EPSG:4326"), to: plan.grid.crs)

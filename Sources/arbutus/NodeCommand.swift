@@ -129,7 +129,7 @@ struct NodeCommand: ParsableCommand {
             access: AccessRules(
                 token: token, names: settings.names, origins: settings.origins,
                 isPrivate: settings.isPrivate, isOwnUserOnly: settings.isOwnUserOnly),
-            parts: SharePart.routes, logger: quiet)
+            parts: ShareExtension.routes, logger: quiet)
         return NodeLife(node: node, server: server, settings: settings, logger: logger)
     }
 

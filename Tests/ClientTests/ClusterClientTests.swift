@@ -148,7 +148,7 @@ import Testing
         let last = client([try left.url])
         try await eventually("the mosaic counts as lost") { try await last.job(id).job.lacksHolders }
         var revival = MosaicRevival(last, job: id)
-        revival.patience = 2
+        revival.timeout = 2
         let job = try await revival.run { _ in }
         #expect(job.ending == .done && job.run == 2)
         #expect(job.holders == ["\(left.node.id)"])

@@ -74,15 +74,15 @@ import Testing
             WatchPrinter.bar(.stands(counted), columns: 110, colour: false)?.hasPrefix("███████░░░") == true)
         #expect(WatchPrinter.line(.silence("vm1 fell silent")) == "arbutus: vm1 fell silent; trying again")
         #expect(
-            JobTable.text([job]).split(separator: "\n").last?.hasPrefix(job.jobID + "  running  ") == true)
-        #expect(JobTable.text([counted]).contains("  12 of 48, 25 %  "))
-        #expect(JobTable.text(counted).contains("12 of 48, 25 %"))
+            JobListing.text([job]).split(separator: "\n").last?.hasPrefix(job.jobID + "  running  ") == true)
+        #expect(JobListing.text([counted]).contains("  12 of 48, 25 %  "))
+        #expect(JobListing.text(counted).contains("12 of 48, 25 %"))
         var dated = counted
         dated.created = "2026-07-15T12:05:31Z"
-        #expect(JobTable.text([dated]).contains("  2026-07-15 "))
+        #expect(JobListing.text([dated]).contains("  2026-07-15 "))
         let names = NodeNames([member(job.coordinator, "vm1"), member("aa", "vm2")])
         #expect(WatchPrinter.line(.stands(counted), names).hasSuffix("coordinated by vm1"))
-        #expect(JobTable.text(counted, names).contains("coordinator  vm1"))
+        #expect(JobListing.text(counted, names).contains("coordinator  vm1"))
         let progress = JobFetch.Progress(
             file: "ndvi.tif", bytesDone: 12_300_000, bytesTotal: 45_600_000, filesDone: 2, filesTotal: 8)
         #expect(FetchPrinter.line(progress) == "downloading ndvi.tif: 12.3 MB of 45.6 MB, 2 of 8 files")

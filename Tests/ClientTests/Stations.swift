@@ -102,7 +102,7 @@ func eventually(_ what: String, within seconds: Double = 30, _ isSo: () async th
 
 /// A client that waits long enough for a busy machine.
 func client(_ nodes: [NodeURL], token: String? = nil) -> ClusterClient {
-    var patience = ClusterClient.Patience()
-    (patience.connect, patience.answer, patience.slowAnswer) = (5, 40, 55)
-    return ClusterClient(nodes, token: token, patience: patience)
+    var timeouts = ClusterClient.Timeouts()
+    (timeouts.connect, timeouts.answer, timeouts.slowAnswer) = (5, 40, 55)
+    return ClusterClient(nodes, token: token, timeouts: timeouts)
 }

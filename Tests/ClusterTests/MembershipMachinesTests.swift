@@ -12,7 +12,7 @@ import Testing
     // MARK: Relay desk
 
     @Test func aRelayAnswersOrSaysNack() {
-        var desk = RelayDesk(Configuration())
+        var desk = ProbeRelay(Configuration())
         #expect(desk.asked(b, for: a, at: home, 5, nonce: 9, now: .zero) == [.ping(b, 9)])
         #expect(desk.acked(8) == [])
         #expect(desk.acked(9) == [.ack(a, home, 5)])
@@ -22,7 +22,7 @@ import Testing
     }
 
     @Test func aRelayTakesNoMoreThanItsBound() {
-        var desk = RelayDesk(Configuration())
+        var desk = ProbeRelay(Configuration())
         for nonce in 0..<300 { _ = desk.asked(b, for: a, at: home, 5, nonce: UInt64(nonce), now: .zero) }
         #expect(desk.count == 256)
     }

@@ -37,7 +37,7 @@ func result(_ task: Int) -> TaskResult { TaskResult(task: TaskID(task), digest: 
 struct TestWorld {
     enum Event {
         case message(JobMessage, from: NodeID, to: NodeID, start: UInt64)
-        case exchange(BookMessage, from: NodeID, to: NodeID)
+        case exchange(JobTableMessage, from: NodeID, to: NodeID)
         case rumour(JobRumour, from: NodeID, to: NodeID)
         case shell(NodeID, start: UInt64, (inout NodeJobs, Instant) -> [JobAction])
         case wake(NodeID)

@@ -8,7 +8,7 @@ import Testing
 /// The entries of a cluster, without one.
 private final class Cluster: EntryDesk {
     private struct State {
-        var shelf = EntryShelf()
+        var shelf = EntryIndex()
         var files: [String: [UInt8]] = [:]
     }
 
@@ -29,7 +29,7 @@ private final class Cluster: EntryDesk {
     func keep(_ versions: [SharedVersion]) async throws {
         state.withLock { state in
             for version in versions {
-                state.shelf.add(EntryShelf.Version(name: version.name, record: version.record))
+                state.shelf.add(EntryIndex.Version(name: version.name, record: version.record))
             }
         }
     }
@@ -53,7 +53,7 @@ private final class Cluster: EntryDesk {
             var record = record
             record.follows = state.shelf.follows(of: record.id, named: former)
             let version = Self.version(record)
-            state.shelf.add(EntryShelf.Version(name: version.name, record: record))
+            state.shelf.add(EntryIndex.Version(name: version.name, record: record))
             return version.name
         }
     }

@@ -9,7 +9,7 @@ import Testing
 @testable import NodeRuntime
 
 /// A node that makes mosaics when the test says so.
-private final class StandIn: JobDesk {
+private final class StandIn: JobService {
     /// Jobs, and whether they have ended.
     private let known = Mutex<[JobID: Bool]>([:])
     private let waits = Mutex<[JobID]>([])
@@ -17,7 +17,7 @@ private final class StandIn: JobDesk {
 
     func submit(
         _ request: MosaicRequest, id: JobID?, reading scenes: ReadableScenes
-    ) async throws(DeskRefusal) -> (id: JobID, copies: Int) {
+    ) async throws(SubmitError) -> (id: JobID, copies: Int) {
         guard let id, scenes == .shared else { throw .wrong("the data share names its jobs") }
         known.withLock { $0[id] = $0[id] ?? false }
         return (id, 1)

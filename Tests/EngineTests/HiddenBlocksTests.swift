@@ -105,7 +105,7 @@ import Testing
         trial.request.offset = 0
         let job = try trial.job()
         let cache = BlockCache(limit: 1 << 24)
-        let finder = try PartsAhead(RenderContext(plan: job.plan, cache: cache, sources: job.sources))
+        let finder = try PrefetchPlanner(RenderContext(plan: job.plan, cache: cache, sources: job.sources))
         let steps = job.plan.tasks.indices.map { finder.step(of: $0, depth: 1) }
         let parts = { steps.flatMap(finder.parts) }
         #expect(parts().count == 4)

@@ -134,7 +134,7 @@ import Testing
         let content = JobContent(
             request: job.request, plan: job.plan, fingerprint: "test", signed: places.signed)
         let read = try JobContent(reading: content.bytes()).job
-        #expect(read.keys == job.keys && (read.sources as? SourcePlaces)?.signed == places.signed)
+        #expect(read.keys == job.keys && (read.sources as? SourceLocations)?.signed == places.signed)
         let file = try #require(read.plan.scenes[0].bands["nir"]?.file)
         #expect(file.address == "/vsicurl/\(server.address)/nir.tif?id=7")
         #expect(try read.sources.open(file).bandCount == 1)

@@ -94,7 +94,7 @@ import Testing
             try await once.send(request("http://127.0.0.1:1/"))
         }
         var asking = request(silent.url())
-        asking.patience.answer = 0.3
+        asking.timeouts.answer = 0.3
         await #expect(throws: HTTPError(.tooSlow, "no answer in time")) { try await once.send(asking) }
         let halved = ScriptedServer { _, _ in Data("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf".utf8)
         }

@@ -64,7 +64,7 @@ import Testing
         }
         #expect(await a.job(job) == nil)
         // Its id is not free for a client that repeats its request.
-        await #expect(throws: DeskRefusal.self) { _ = try await back.submit(request, id: job) }
+        await #expect(throws: SubmitError.self) { _ = try await back.submit(request, id: job) }
         await group.stop()
     }
 

@@ -25,14 +25,14 @@ import Testing
     private func sight(
         done: TaskSet = TaskSet(), fresh: [TaskID: NodeID] = [:], took: [TaskID: Span] = [:],
         attempts: [FailedAttempt] = [], running: [(NodeID, Int)] = []
-    ) -> JobSight {
+    ) -> JobSnapshot {
         let shares = [a, b].map { node in
             let own = running.filter { $0.0 == node }.map { $0.1 }
-            return JobSight.Share(
+            return JobSnapshot.Share(
                 node: node, owned: TaskSet(own.map { TaskID($0) }),
                 running: own.map { RunningTask(task: TaskID($0), progress: 1, isCopy: false) })
         }
-        return JobSight(
+        return JobSnapshot(
             header: header(.running), count: 4, done: done, fresh: fresh, shares: shares, took: took,
             attempts: attempts)
     }

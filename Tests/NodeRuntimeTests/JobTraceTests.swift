@@ -12,8 +12,8 @@ import Testing
     private func sight(
         done: TaskSet = TaskSet(), fresh: [TaskID: NodeID] = [:], waiting: TaskSet = TaskSet(),
         givenUp: TaskSet = TaskSet(), reasons: [TaskID: String] = [:], took: [TaskID: Span] = [:],
-        _ shares: JobSight.Share...
-    ) -> JobSight {
+        _ shares: JobSnapshot.Share...
+    ) -> JobSnapshot {
         var header = JobHeader(
             id: JobID(high: 1, low: 2), title: "test", request: Digest(9, 9, 9, 9),
             term: Term(counter: 1, node: a, start: 1))
@@ -21,12 +21,12 @@ import Testing
         (reign.plan, reign.phase) = (plan, .running)
         header = JobHeader(
             id: header.id, title: header.title, request: header.request, reign: reign, state: header.state)
-        return JobSight(
+        return JobSnapshot(
             header: header, count: 4, done: done, fresh: fresh, waiting: waiting, givenUp: givenUp,
             reasons: reasons, shares: shares, took: took)
     }
 
-    private func trace(_ first: JobSight) -> JobTrace {
+    private func trace(_ first: JobSnapshot) -> JobTrace {
         JobTrace(
             first, plan: plan,
             worth: (0..<4).map { _ in JobTrace.Worth(pixels: 100, bytes: 40, cost: 2) })

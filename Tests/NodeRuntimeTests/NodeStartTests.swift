@@ -112,12 +112,12 @@ import Testing
         let first = try DataFolder(folder)
         var said: [String] = []
         let refusal = #expect(throws: RuntimeError.self) {
-            try DataFolder(folder, patience: .milliseconds(200)) { said.append($0) }
+            try DataFolder(folder, timeout: .milliseconds(200)) { said.append($0) }
         }
         #expect(said.count == 1)
         #expect(refusal?.description.contains("another node uses the data folder") == true)
         first.release()
-        try DataFolder(folder, patience: .milliseconds(200)).release()
+        try DataFolder(folder, timeout: .milliseconds(200)).release()
     }
 
     @Test(.timeLimit(.minutes(1))) func aJournalThatIsGoneIsSaidAndDeathsAreCounted() async throws {

@@ -90,7 +90,7 @@ import Testing
         request.scenes = (0..<5000).map { "\(group.folder)/no-scene-\($0)" }
         request.indices = ["ndvi"]
         let large = request
-        await #expect(throws: DeskRefusal.self) { _ = try await node.submit(large) }
+        await #expect(throws: SubmitError.self) { _ = try await node.submit(large) }
         #expect(group.log.count("a", "disk full") == 1)
         await group.stop()
     }

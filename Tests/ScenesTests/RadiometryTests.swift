@@ -224,9 +224,9 @@ import Testing
 /// The scene after a look at the bands that it has.
 func settled(_ scene: Scene) -> Scene {
     let witnesses = scene.bands.mapValues { band in
-        RadiometryGuard.Witness(file: band.file, number: band.number, nodata: band.nodata, isNear: true)
+        RadiometryGuard.ReferenceBand(file: band.file, number: band.number, nodata: band.nodata, isNear: true)
     }
-    return RadiometryGuard(witnesses: witnesses, sources: SourcePlaces()).settled(scene)
+    return RadiometryGuard(witnesses: witnesses, sources: SourceLocations()).settled(scene)
 }
 
 @Suite struct SceneDuplicatesTests {

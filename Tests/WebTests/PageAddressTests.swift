@@ -23,7 +23,7 @@ struct PageAddressTests {
     private func offered(
         at address: String, host: String, advertised: String? = nil, to reader: Reader
     ) -> String? {
-        var place = WebPlace()
+        var place = WebEndpoint()
         place.listener = (host, 8480)
         (place.clusterAddress, place.advertised) = (address, advertised)
         return offered(Self.facts(place.address, pages: advertised), at: address, to: reader).pages

@@ -38,7 +38,7 @@ extension Samples {
     }
 
     /// Every kind of message about the book, once.
-    mutating func bookMessages() -> [BookMessage] {
+    mutating func bookMessages() -> [JobTableMessage] {
         [
             .root(word(), word()),
             .buckets((0..<256).map { _ in word() }, answer: flag()),
@@ -46,7 +46,7 @@ extension Samples {
                 some(areExtreme ? 30 : 5) {
                     AgedHeader(header: $0.header(), finishedFor: $0.span(86_400))
                 }),
-            .want(some(JobBook.chunk) { $0.job() }),
+            .want(some(JobTable.chunk) { $0.job() }),
         ]
     }
 

@@ -32,9 +32,9 @@ struct SceneAssembler {
         if names.contains("nir"), draft.sources["nir"] == nil, draft.about.sensor == .sentinel2 {
             scene.warnings.append("it has no B08; using B8A (nir08, 20 m) as nir")
         }
-        var look = NumbersLook()
+        var look = PixelSample()
         do {
-            look = try NumbersLook(at: sources.filter { names.contains($0.key) }, of: draft)
+            look = try PixelSample(at: sources.filter { names.contains($0.key) }, of: draft)
         } catch let error as RasterError {
             // Whether holes end the job is for its tasks to say.
             scene.warnings.append(
@@ -67,7 +67,7 @@ struct SceneAssembler {
     /// The bands that bear witness of a scene's offset, read by the job or not; none where it is settled.
     ///
     /// One on a disk that cannot be opened is no reason to stop: the scene gets a warning.
-    func witnesses(of scene: inout Scene, _ draft: SceneDraft) -> [String: RadiometryGuard.Witness] {
+    func witnesses(of scene: inout Scene, _ draft: SceneDraft) -> [String: RadiometryGuard.ReferenceBand] {
         guard
             scene.bands.values.contains(where: {
                 RadiometryGuard.isQuestionable($0) || scene.sensor == .sentinel2 && RadiometryGuard.isOpen($0)
@@ -77,7 +77,7 @@ struct SceneAssembler {
             OffsetEvidence.infrared.first { scene.bands[$0] != nil }
             ?? OffsetEvidence.infrared.first { draft.sources[$0]?.isLocal == true }
             ?? OffsetEvidence.infrared.first { draft.sources[$0] != nil }
-        var found: [String: RadiometryGuard.Witness] = [:]
+        var found: [String: RadiometryGuard.ReferenceBand] = [:]
         for name in OffsetEvidence.visible.keys.sorted() + [infrared].compactMap({ $0 }) {
             if let band = scene.bands[name] {
                 found[name] = .init(file: band.file, number: band.number, nodata: band.nodata, isNear: true)
@@ -132,7 +132,7 @@ struct SceneAssembler {
     }
 
     private func band(
-        _ name: String, _ source: SceneDraft.Source, _ draft: SceneDraft, _ look: NumbersLook = NumbersLook()
+        _ name: String, _ source: SceneDraft.Source, _ draft: SceneDraft, _ look: PixelSample = PixelSample()
     ) throws -> Band {
         let info: RasterInfo
         do {

@@ -85,7 +85,7 @@ extension MosaicPlan {
     ///   - own: the planning node's id.
     ///   - places: where planning found the files.
     /// - Throws: `SceneError` for a file that only its own machine can read.
-    public func owners(own: String, _ places: SourcePlaces) throws -> [String: String] {
+    public func owners(own: String, _ places: SourceLocations) throws -> [String: String] {
         var owners: [String: String] = [:]
         let bands = scenes.flatMap { Array($0.bands.values) + ($0.classification.map { [$0] } ?? []) }
         for address in Set(bands.map(\.file.address)) where PeerAddress.isOnDisk(address) {

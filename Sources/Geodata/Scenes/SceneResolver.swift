@@ -49,7 +49,7 @@ public struct SceneResolver: Sendable {
         }
         try refuseTwins()
         let found = try drafts()
-        let chosen = try SceneChoice(request).choose(found.drafts, besides: foundDrafts.count)
+        let chosen = try SceneSelector(request).choose(found.drafts, besides: foundDrafts.count)
         var drafts = chosen.kept + foundDrafts
         for index in drafts.indices where !drafts[index].takes(request.bands) {
             drafts[index].warnings.append(

@@ -26,7 +26,7 @@ extension SceneSearch {
     /// Bytes of a quick look, at most.
     private static let largestPicture = 8 << 20
     /// Seconds for a quick look, item and redirects included.
-    private static let patience = Duration.seconds(25)
+    private static let timeout = Duration.seconds(25)
 
     /// The picture that the service's item names. The item may name anything: what comes has to begin like a
     /// picture.
@@ -43,7 +43,7 @@ extension SceneSearch {
             throw RequestError("\(RequestError.quoted(name)) is not a valid name of an item or a collection")
         }
         let catalogue = try catalogue(service)
-        return try await Deadline.within(Self.patience, orThrow: Self.late(service.name)) {
+        return try await Deadline.within(Self.timeout, orThrow: Self.late(service.name)) {
             try await Self.picture(of: scene, from: catalogue)
         }
     }

@@ -9,7 +9,7 @@ import Synchronization
 /// what is cancelled.
 public final class ClusterClient: Sendable {
     /// How long to wait for what, in seconds.
-    public struct Patience: Sendable {
+    public struct Timeouts: Sendable {
         /// For a connection.
         public var connect = 3.0
         /// For the head of an answer that the node has at hand.
@@ -70,7 +70,7 @@ public final class ClusterClient: Sendable {
 
     /// In the order in which they are asked at first.
     public let nodes: [NodeURL]
-    private let patience: Patience
+    private let timeouts: Timeouts
     private let token: String?
     /// Which of the nodes answered last.
     private let current = Mutex(0)
@@ -81,9 +81,9 @@ public final class ClusterClient: Sendable {
     /// - Parameters:
     ///   - nodes: at least one.
     ///   - token: shown with every request; nil: none.
-    public init(_ nodes: [NodeURL], token: String? = nil, patience: Patience = Patience()) {
+    public init(_ nodes: [NodeURL], token: String? = nil, timeouts: Timeouts = Timeouts()) {
         precondition(!nodes.isEmpty, "a client without nodes")
-        (self.nodes, self.token, self.patience) = (nodes, token, patience)
+        (self.nodes, self.token, self.timeouts) = (nodes, token, timeouts)
     }
 
     /// The node that is asked next.
@@ -100,7 +100,7 @@ public final class ClusterClient: Sendable {
     ///
     /// - Throws: `ClientError`: nobody answers, or the one who does refuses; `CancellationError`.
     public func send(_ call: Call) async throws -> Answer {
-        let end = ContinuousClock.now + .seconds(call.isRepeated ? patience.confirmation : 0)
+        let end = ContinuousClock.now + .seconds(call.isRepeated ? timeouts.confirmation : 0)
         while true {
             var reasons: [String] = []
             var refusals: [ClientError] = []
@@ -198,9 +198,9 @@ public final class ClusterClient: Sendable {
             request.body = body
         }
         request.fields.merge(call.fields) { $1 }
-        request.patience.connect = patience.connect
-        request.patience.answer = call.isSlow ? patience.slowAnswer : patience.answer
-        request.patience.silence = patience.silence
+        request.timeouts.connect = timeouts.connect
+        request.timeouts.answer = call.isSlow ? timeouts.slowAnswer : timeouts.answer
+        request.timeouts.silence = timeouts.silence
         do {
             let (head, body) = try await HTTPClient().open(request)
             return Answer(node: node, head: head, body: body)

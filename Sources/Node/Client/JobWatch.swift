@@ -17,7 +17,7 @@ public struct JobWatch: Sendable {
     /// Seconds between two questions without a stream, and between two looks at the job with one.
     var period = 1.0
     /// Seconds without any answer after which the watch gives up; a machine restarts within them.
-    var patience = 300.0
+    var timeout = 300.0
 
     /// - Parameter job: its whole id.
     public init(_ client: ClusterClient, job: String) { (self.client, self.job) = (client, job) }
@@ -39,7 +39,7 @@ public struct JobWatch: Sendable {
                 heard = .now
                 if last.ending == nil { try await Task.sleep(for: .seconds(period)) }
             } catch let error as ClientError {
-                guard Self.mayPass(error), ContinuousClock.now - heard < .seconds(patience) else {
+                guard Self.mayPass(error), ContinuousClock.now - heard < .seconds(timeout) else {
                     throw error
                 }
                 report(.silence("\(error)"))

@@ -6,7 +6,7 @@ public struct MosaicRevival: Sendable {
     private let client: ClusterClient
     private let job: String
     /// A node that has just started, and is asked here, meets the others within so many seconds.
-    var patience = 10.0
+    var timeout = 10.0
     /// Seconds between two looks.
     var period = 1.0
 
@@ -17,7 +17,7 @@ public struct MosaicRevival: Sendable {
     /// - Returns: the job, which has ended if it had before.
     /// - Throws: `ClientError`; `CancellationError`.
     public func run(saying tell: @Sendable (String) -> Void) async throws -> JobReport {
-        let end = ContinuousClock.now + .seconds(patience)
+        let end = ContinuousClock.now + .seconds(timeout)
         var now = try await look()
         if now.lacksHolders {
             tell("arbutus: no reachable node has the mosaic of job \(job); waiting for one")

@@ -66,10 +66,10 @@ final class JobStreams: Sendable {
     /// How long an ended job's coordinator is asked for the last events.
     private static let afterglow = Duration.seconds(10)
 
-    private let desk: any JobDesk
+    private let desk: any JobService
     private let watches = Mutex<[JobID: Watch]>([:])
 
-    init(_ desk: any JobDesk) { self.desk = desk }
+    init(_ desk: any JobService) { self.desk = desk }
 
     /// Clients on all streams.
     var count: Int { watches.withLock { $0.values.reduce(0) { $0 + $1.fan.count } } }

@@ -201,7 +201,7 @@ extension WebServer {
                 throw Self.lackOfPixels(job)
             }
             return try Self.json(answer)
-        } catch let outside as PlaceOutside {
+        } catch let outside as PointOutside {
             throw Problem(.notFound, "\(outside)")
         }
     }

@@ -4,7 +4,7 @@ import NodeRuntime
 
 extension WebServer {
     /// The members, with addresses that the client can use.
-    func members(for request: Request) -> MemberSight {
+    func members(for request: Request) -> MemberCache {
         Reader(request.head) == .here ? members : distantMembers
     }
 

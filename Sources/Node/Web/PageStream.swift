@@ -24,7 +24,7 @@ extension WebServer {
 
     /// One stream of the members and of what happens to some jobs. A sign of life each second tells a page
     /// that its node is well.
-    func pageStream(of wishes: [JobWish], _ members: MemberSight) -> EventClient {
+    func pageStream(of wishes: [JobWish], _ members: MemberCache) -> EventClient {
         let client = EventClient()
         client.tell(ServerSentEvent.alive)
         let tasks = [

@@ -19,17 +19,17 @@ public struct WebServer: Sendable {
     /// Who may ask.
     let access: AccessRules
     let streams: JobStreams
-    private let shares: TaskShares
+    private let shares: TaskProgress
     /// For readers on this machine.
-    let members: MemberSight
+    let members: MemberCache
     /// For all others.
-    let distantMembers: MemberSight
+    let distantMembers: MemberCache
     let files: WebFiles
-    private let parts: [any WebPart]
-    let stac = StacShelf()
-    let coast = MapShelf<WorldCoast>()
-    let fineCoast = MapShelf<[UInt8]>()
-    let places = MapShelf<Atlas>()
+    private let parts: [any WebExtension]
+    let stac = StacCache()
+    let coast = MapCache<WorldCoast>()
+    let fineCoast = MapCache<[UInt8]>()
+    let places = MapCache<Atlas>()
     private let bodies = RequestBodies()
     /// Connections at a time.
     var maxConnections = ConnectionLimit.usual
@@ -38,14 +38,14 @@ public struct WebServer: Sendable {
     ///   - host: the address to listen at; without a token it has to be a loopback one.
     ///   - parts: what this program has besides.
     package init(
-        _ node: ClusterNode, host: String, port: Int, access: AccessRules, parts: [any WebPart] = [],
+        _ node: ClusterNode, host: String, port: Int, access: AccessRules, parts: [any WebExtension] = [],
         logger: Logger
     ) {
         (self.node, self.host, self.port, self.parts) = (node, host, port, parts)
         (self.access, self.logger) = (access, logger)
         streams = JobStreams(node)
-        (members, distantMembers) = (MemberSight(node, for: .here), MemberSight(node, for: .elsewhere))
-        shares = TaskShares(node)
+        (members, distantMembers) = (MemberCache(node, for: .here), MemberCache(node, for: .elsewhere))
+        shares = TaskProgress(node)
         files = WebFiles(parts: parts.map(\.module), logger: logger)
     }
 
@@ -159,7 +159,7 @@ public struct WebServer: Sendable {
             response.status = .created
             response.headers[.location] = "/jobs/\(job)"
             return response
-        } catch let refusal as DeskRefusal {
+        } catch let refusal as SubmitError {
             let status: HTTPResponse.Status =
                 switch refusal {
                 case .wrong: .badRequest

@@ -15,7 +15,7 @@ public struct InputCheck: Sendable {
     /// - Parameter sources: says how files are read here.
     /// - Throws: `SceneError` or `RasterError` about the first damaged or unreadable file in plan order.
     public static func run(
-        _ plan: MosaicPlan, from sources: any SourceOpener = SourcePlaces(), threads: Int
+        _ plan: MosaicPlan, from sources: any SourceOpener = SourceLocations(), threads: Int
     ) throws -> InputCheck {
         let files = self.files(of: plan)
         let next = Atomic<Int>(0)

@@ -86,6 +86,6 @@ public struct JobContent: Codable, Sendable {
     public var job: RenderPlan {
         RenderPlan(
             request: request, plan: plan, fingerprint: fingerprint,
-            sources: SourcePlaces(signed: signed ?? [:]))
+            sources: SourceLocations(signed: signed ?? [:]))
     }
 }

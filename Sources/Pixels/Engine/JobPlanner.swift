@@ -20,7 +20,7 @@ public struct RenderPlan: Sendable {
     ///   - sources: the ways to the files, as planning found them.
     public init(
         request: MosaicRequest, plan: MosaicPlan, fingerprint: String,
-        sources: any SourceOpener = SourcePlaces()
+        sources: any SourceOpener = SourceLocations()
     ) {
         self.request = request
         self.plan = plan

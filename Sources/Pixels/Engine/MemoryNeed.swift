@@ -41,7 +41,7 @@ public struct MemoryNeed: Sendable {
         series = deep.map { sweeps.wantedBytes(of: plan.blocks(of: $0), scenes: $0.scenes) }.max() ?? 0
         // Four blocks of 1024 × 1024 samples of each band.
         scene = deep.isEmpty ? 0 : plan.usedBands.count * (8 << 20)
-        ahead = plan.files.contains(where: ServerPart.isAtServer) ? ServerReads.maxBytes : 0
+        ahead = plan.files.contains(where: ServerRange.isAtServer) ? ServerReads.maxBytes : 0
         remedy =
             strip > perBlock + perTask
             ? "skip the picture of \(plan.grid.columns) columns with `png=false`, or choose a "

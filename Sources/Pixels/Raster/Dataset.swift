@@ -106,7 +106,7 @@ public final class Dataset {
     /// Runs `body`, in which GDAL opens a JPEG 2000 or is asked for masks and overviews: it then looks for
     /// files beside this one, also where it was told not to, and asks servers for nine that are not there.
     static func alone<T>(_ path: String, _ body: () throws -> T) rethrows -> T {
-        guard ServerPart.isAtServer(path) else { return try body() }
+        guard ServerRange.isAtServer(path) else { return try body() }
         return try GDALRuntime.with("CPL_VSIL_CURL_ALLOWED_FILENAME", path, body)
     }
 

@@ -27,7 +27,7 @@ extension Dataset {
 
     /// The file's first bytes, which GDAL has read; nil when they cannot be had.
     private var beginning: String? {
-        let start = Result { try VirtualFile.start(path, bytes: ServerLook.length) }
+        let start = Result { try VirtualFile.start(path, bytes: ServerProbe.length) }
         return if case .success(let bytes) = start { Checksum.text(bytes) } else { nil }
     }
 
@@ -148,7 +148,7 @@ extension SourceFile {
         }
         var dates: Set<Int> = []
         for _ in 0..<6 where path.hasPrefix("/vsicurl/") {
-            guard let look = ServerLook(at: path) else { return false }
+            guard let look = ServerProbe(at: path) else { return false }
             if let modified = look.modified { dates.insert(modified) }
             let isLike = look.size == size && (beginning == nil || [nil, beginning].contains(look.beginning))
             guard isTwin(look) || dates.count > 1 && isLike else { continue }
@@ -161,7 +161,7 @@ extension SourceFile {
     }
 
     /// Whether an answer is of the planned file, or of the same bytes on another machine.
-    private func isTwin(_ look: ServerLook) -> Bool {
+    private func isTwin(_ look: ServerProbe) -> Bool {
         if let etag = look.headers["etag"], version?.contains(Self.mark + etag) == true { return true }
         // Programs date what they make while they send it by the clock.
         if let date = look.headers["last-modified"], date == look.headers["date"] { return true }

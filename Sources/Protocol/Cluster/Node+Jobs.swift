@@ -84,7 +84,7 @@ extension Node {
         // All that waited was heard before the timer: only now is anybody judged for silence, and a node that
         // is behind looks at its jobs once for many messages.
         if isTimer, port.due <= now {
-            port.jobs?.patience.sickness = membership.health.score
+            port.jobs?.backoff.healthScore = membership.health.score
             actions += port.jobs?.advance(now: now, using: &port.generator) ?? []
             port.settled()
         }

@@ -49,7 +49,7 @@ public enum WireFrame {
             return .entries(rows, wanted: [UInt8](entries.wanted))
         case .keys(let table): return .keys(try KeyTable(table))
         case .job(let message): return .job(try JobMessage(message))
-        case .book(let message): return .book(try BookMessage(message))
+        case .book(let message): return .book(try JobTableMessage(message))
         }
     }
 

@@ -191,7 +191,7 @@ extension RunState {
 }
 
 extension ProtoBookMessage {
-    init(_ message: BookMessage) {
+    init(_ message: JobTableMessage) {
         self.init()
         says =
             switch message {
@@ -222,7 +222,7 @@ extension ProtoBookMessage {
     }
 }
 
-extension BookMessage {
+extension JobTableMessage {
     init(_ proto: ProtoBookMessage) throws(WireError) {
         switch try Field.known(proto.says, "book message") {
         case .root(let root): self = .root(root.high, root.low)
@@ -230,7 +230,7 @@ extension BookMessage {
             try Field.count(buckets.digests.count, most: 256, "book.buckets")
             self = .buckets(buckets.digests, answer: buckets.answer)
         case .headers(let headers):
-            try Field.count(headers.headers.count, most: JobBook.chunk, "book.headers")
+            try Field.count(headers.headers.count, most: JobTable.chunk, "book.headers")
             var aged: [AgedHeader] = []
             for item in headers.headers {
                 guard item.hasHeader else { throw .missing("book.header") }
@@ -244,7 +244,7 @@ extension BookMessage {
             guard want.jobs.count % 16 == 0 else {
                 throw .refused("book.want", "\(want.jobs.count) bytes are not whole ids")
             }
-            try Field.count(want.jobs.count / 16, most: JobBook.chunk, "book.want")
+            try Field.count(want.jobs.count / 16, most: JobTable.chunk, "book.want")
             self = .want(Field.jobs(want.jobs))
         }
     }

@@ -35,7 +35,7 @@ public actor ShareService {
     }
 
     private let options: Options
-    private let desk: any JobDesk
+    private let desk: any JobService
     private let entries: (any EntryDesk)?
     private let logger: Logger
     private let queue: RequestQueue
@@ -60,7 +60,7 @@ public actor ShareService {
     ///
     /// - Parameter entries: those that the cluster keeps; nil: they are not exchanged.
     public init(
-        _ options: Options, desk: any JobDesk, entries: (any EntryDesk)? = nil, logger: Logger
+        _ options: Options, desk: any JobService, entries: (any EntryDesk)? = nil, logger: Logger
     ) {
         (self.options, self.desk, self.entries, self.logger) = (options, desk, entries, logger)
         queue = RequestQueue(node: options.node, name: options.name)
@@ -180,7 +180,7 @@ public actor ShareService {
             let wanted = try options.rules.request(request.text)
             // One that is known was begun by another node, or by this one before it was started again.
             while await desk.job(id) == nil {
-                do throws(DeskRefusal) {
+                do throws(SubmitError) {
                     _ = try await desk.submit(wanted, id: id, reading: .shared)
                     break
                 } catch {
@@ -189,7 +189,7 @@ public actor ShareService {
                     try Task.checkCancellation()
                 }
             }
-        } catch let refusal as DeskRefusal {
+        } catch let refusal as SubmitError {
             switch refusal {
             case .wrong(let reason): return .failed(reason)
             case .idTaken:
@@ -214,7 +214,7 @@ public actor ShareService {
             return .failed("job \(job.id) has no mosaic.json; run arbutus resume \(job.id) to create it")
         }
         guard let address = options.url ?? desk.webURL else {
-            throw DeskRefusal.notNow("the HTTP API of this node has not started yet; set share.url, or wait")
+            throw SubmitError.notNow("the HTTP API of this node has not started yet; set share.url, or wait")
         }
         let lack = job.state == .complete ? nil : job.reason
         return Self.answer(

@@ -13,7 +13,7 @@ import Wire
 
 extension ClusterEntries {
     /// How long a write waits for a second disk.
-    private static let patience = Duration.seconds(10)
+    private static let timeout = Duration.seconds(10)
     /// Between two comparisons with another node.
     private static let pause = Duration.seconds(30)
     /// How often new members are looked for.
@@ -70,7 +70,7 @@ extension ClusterEntries {
             }
             if !isTaken { outcome.ended(false) }
         }
-        return 1 + outcome.wait(atMost: Self.patience)
+        return 1 + outcome.wait(atMost: Self.timeout)
     }
 
     /// - Returns: false when the node is of an older version, which keeps no entries.

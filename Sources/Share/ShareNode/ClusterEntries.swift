@@ -12,7 +12,7 @@ import Transport
 ///
 /// Versions never change, so that nodes only have to give each other what they lack: at once when one is
 /// written, and every half minute by a comparison with another node. Photos and overlays are on two nodes.
-public final class ClusterEntries: NodePart {
+public final class ClusterEntries: NodeExtension {
     /// How large files may be.
     public struct Limits: Equatable, Sendable {
         /// Bytes of one photo or overlay.
@@ -24,7 +24,7 @@ public final class ClusterEntries: NodePart {
     }
 
     struct State {
-        var shelf = EntryShelf()
+        var shelf = EntryIndex()
         /// The lines of the current versions.
         var lines: [String: EntryLine] = [:]
         var known: [UUID: KnownEntry] = [:]
@@ -97,7 +97,7 @@ public final class ClusterEntries: NodePart {
     let logger: Logger
     let files: EntryFiles
     /// Uploads, as they came.
-    public let uploads: UploadDesk
+    public let uploads: UploadStore
     let state = Mutex(State())
     private let journal: Mutex<EntryJournal>
     /// Threads that give versions to other nodes.
@@ -113,12 +113,12 @@ public final class ClusterEntries: NodePart {
     /// Reads what is on the disk.
     ///
     /// - Throws: a sentence when the folder cannot be used.
-    package init(_ node: PartPremises, limits: Limits) throws {
+    package init(_ node: ExtensionContext, limits: Limits) throws {
         let (own, members, folder) = (node.own, node.members, node.folder + "/entries")
         (self.own, self.limits, peers, logger) = (own, limits, node.peers, node.logger)
         self.members = { members().filter { $0 != own } }
         files = try EntryFiles(folder)
-        uploads = try UploadDesk(folder + "/uploads", beside: files, limits: limits)
+        uploads = try UploadStore(folder + "/uploads", beside: files, limits: limits)
         let journal = try EntryJournal(folder + "/entries.log")
         let found = try journal.read()
         self.journal = Mutex(journal)

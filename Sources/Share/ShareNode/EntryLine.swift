@@ -4,7 +4,7 @@ import Entries
 /// A version of an entry as a line of text: the hash of its JSON, a space, the JSON. Files of a node and
 /// messages between nodes consist of such lines.
 struct EntryLine: Sendable {
-    let version: EntryShelf.Version
+    let version: EntryIndex.Version
     /// Without the end of the line.
     let bytes: [UInt8]
 
@@ -19,7 +19,7 @@ struct EntryLine: Sendable {
         let json = record.json
         let name = ContentHash(of: json).description
         bytes = Array(name.utf8) + [UInt8(ascii: " ")] + json
-        version = EntryShelf.Version(name: name, record: record)
+        version = EntryIndex.Version(name: name, record: record)
         guard bytes.count <= Self.limit else {
             throw EntryRefusal(
                 "the entry has \(bytes.count >> 10) KiB, and the limit is \(Self.limit >> 10); "
@@ -34,7 +34,7 @@ struct EntryLine: Sendable {
         guard line.count <= Self.limit, !json.isEmpty, ContentHash(of: Array(json)).description == name,
             case .success(let record) = Result(catching: { try EntryRecord(Array(json)) })
         else { return nil }
-        (bytes, version) = (Array(line), EntryShelf.Version(name: name, record: record))
+        (bytes, version) = (Array(line), EntryIndex.Version(name: name, record: record))
     }
 
     /// The line of a version whose JSON another cluster wrote; nil when it is none.

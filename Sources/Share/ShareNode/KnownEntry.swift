@@ -5,10 +5,10 @@ public import Mosaic
 /// An entry as it stands, ready to be found.
 public struct KnownEntry: Sendable {
     /// The version that was written last.
-    public let version: EntryShelf.Version
+    public let version: EntryIndex.Version
     public let entry: Entry
     /// Others, written by somebody who did not know of it; the latest first.
-    public let others: [EntryShelf.Version]
+    public let others: [EntryIndex.Version]
     public let kind: Entry.Kind
     /// The smallest box around it.
     public let area: Area
@@ -20,7 +20,7 @@ public struct KnownEntry: Sendable {
     fileprivate let words: [UInt8]
 
     /// - Parameter shown: current versions, at least one, none of them a deletion.
-    init?(_ shown: [EntryShelf.Version]) {
+    init?(_ shown: [EntryIndex.Version]) {
         guard let version = shown.first, let entry = version.record.entry else { return nil }
         (self.version, self.entry, others) = (version, entry, Array(shown.dropFirst()))
         (kind, area) = (entry.kind, Area(around: entry.shape))

@@ -114,7 +114,7 @@ extension WebServer {
 extension KnownEntry {
     /// The entry as the API shows it.
     var feature: EntryFeature {
-        func feature(_ version: EntryShelf.Version, _ entry: Entry) -> EntryFeature {
+        func feature(_ version: EntryIndex.Version, _ entry: Entry) -> EntryFeature {
             EntryFeature(
                 entry, created: Timestamp.text(Double(version.record.created) / 1000),
                 updated: Timestamp.text(Double(version.record.updated) / 1000), version: version.name)

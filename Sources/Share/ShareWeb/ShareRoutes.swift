@@ -3,7 +3,7 @@ import NodeRuntime
 package import Web
 
 /// The data share's part of a node's HTTP API: entries on the map, their photos and overlays, and a page.
-package struct ShareRoutes: WebPart {
+package struct ShareRoutes: WebExtension {
     package var module: String { "ShareWeb" }
 
     package init() {}

@@ -66,7 +66,7 @@ extension WebServer {
     }
 
     private func uploading<T: Sendable>(
-        _ work: @escaping @Sendable (UploadDesk) throws -> T
+        _ work: @escaping @Sendable (UploadStore) throws -> T
     ) async throws -> T {
         try await editing { try work($0.uploads) }
     }

@@ -38,7 +38,7 @@ final class CurlTransfer: Sendable {
         else { throw HTTPError(.badAddress, "this is not an HTTP address") }
         guard !request.isForPublicServers || PublicAddress.mayBe(host) else { throw Self.privateAddress }
         guard let handle = curl_easy_init() else { preconditionFailure("libcurl is out of memory") }
-        deadline = .now + .seconds(request.patience.answer)
+        deadline = .now + .seconds(request.timeouts.answer)
         var fields = request.fields
         if fields["User-Agent"] == nil { fields["User-Agent"] = "arbutus" }
         fields["Expect"] = ""  // a large body is sent at once
@@ -68,12 +68,12 @@ final class CurlTransfer: Sendable {
         case "HEAD": curl_set_number(handle, CURLOPT_NOBODY, 1)
         default: curl_set_text(handle, CURLOPT_CUSTOMREQUEST, request.method)
         }
-        let patience = request.patience
+        let timeouts = request.timeouts
         curl_set_number(handle, CURLOPT_NOSIGNAL, 1)
-        curl_set_number(handle, CURLOPT_CONNECTTIMEOUT_MS, Int(patience.connect * 1000))
+        curl_set_number(handle, CURLOPT_CONNECTTIMEOUT_MS, Int(timeouts.connect * 1000))
         curl_set_number(handle, CURLOPT_LOW_SPEED_LIMIT, 1)
         curl_set_number(
-            handle, CURLOPT_LOW_SPEED_TIME, Int(max(patience.silence, patience.answer).rounded(.up)))
+            handle, CURLOPT_LOW_SPEED_TIME, Int(max(timeouts.silence, timeouts.answer).rounded(.up)))
         curl_set_number(handle, CURLOPT_BUFFERSIZE, 256 << 10)
         curl_set_number(handle, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1)
         if unpacks { curl_set_text(handle, CURLOPT_ACCEPT_ENCODING, "") }

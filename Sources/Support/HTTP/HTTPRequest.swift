@@ -23,7 +23,7 @@ public struct HTTPRequest: Sendable {
     /// address that a server named.
     public var isForPublicServers = false
     /// How long to wait for what.
-    public var patience = HTTPPatience()
+    public var timeouts = HTTPTimeouts()
 
     /// A `GET` of the address.
     public init(_ url: String) { self.url = url }
@@ -38,7 +38,7 @@ public struct HTTPRequest: Sendable {
 }
 
 /// How long a request waits for what, in seconds.
-public struct HTTPPatience: Sendable, Equatable {
+public struct HTTPTimeouts: Sendable, Equatable {
     /// For a connection.
     public var connect = 10.0
     /// For the head of the answer, from the first attempt to connect on.

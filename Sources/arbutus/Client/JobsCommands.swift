@@ -21,7 +21,7 @@ struct JobsCommand: ParsableCommand {
             if json { return try JSONText.indented(bytes, jobs: Set(jobs.map(\.jobID))) }
             // Each question has the node ask a coordinator, so only running jobs are asked about.
             let running = await client.withTasks(Array(jobs.filter { $0.ending == nil }.prefix(10)))
-            return JobTable.text(
+            return JobListing.text(
                 jobs.map { job in running.first { $0.jobID == job.jobID } ?? job },
                 await NodeNames(askedOf: client))
         }
@@ -60,7 +60,7 @@ struct JobCommand: ParsableCommand {
         let answer = try cluster.run { [json] client in
             let (job, bytes) = try await client.job(try await client.jobID(from: text))
             if json { return try JSONText.indented(bytes) }
-            return JobTable.text(await client.withTasks([job])[0], await NodeNames(askedOf: client))
+            return JobListing.text(await client.withTasks([job])[0], await NodeNames(askedOf: client))
         }
         try Terminal.print(answer)
     }
@@ -107,7 +107,7 @@ extension ClientOptions {
         let text = job.id
         let answer = try run { client in
             let (job, bytes) = try await change(client, try await client.jobID(from: text))
-            return json ? try JSONText.indented(bytes) : JobTable.text(job, await NodeNames(askedOf: client))
+            return json ? try JSONText.indented(bytes) : JobListing.text(job, await NodeNames(askedOf: client))
         }
         try Terminal.print(answer)
     }
@@ -130,7 +130,7 @@ extension JSONText {
 }
 
 /// Jobs as tables.
-enum JobTable {
+enum JobListing {
     /// A line for each job.
     static func text(_ jobs: [JobReport], _ names: NodeNames = NodeNames()) -> String {
         var table = Table([.left, .left, .left, .right, .left, .left, .right, .left, .left, .left])

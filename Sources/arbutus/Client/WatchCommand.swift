@@ -99,7 +99,7 @@ final class WatchPrinter: Sendable {
         switch news {
         case .silence(let reason): return "arbutus: " + Terminal.sentence(reason) + "; trying again"
         case .stands(let job):
-            var parts = [job.ending == nil ? JobTable.words(job.phase) : job.state]
+            var parts = [job.ending == nil ? JobListing.words(job.phase) : job.state]
             if let progress = job.progress, let done = job.tasksDone, let total = job.tasksTotal,
                 job.ending == nil
             {

@@ -83,12 +83,12 @@ struct NodeSettings: Equatable {
     /// Catalogues that jobs may search.
     var services: ServiceList
     /// What people share beside mosaics.
-    var share: SharePart
+    var share: ShareExtension
     /// What is logged.
     var logLevel: Logger.Level
 
     /// Every key and what it takes.
-    static let known = SharePart.known.merging(OutputSettings.known) { $1 }.merging([
+    static let known = ShareExtension.known.merging(OutputSettings.known) { $1 }.merging([
         "node.name": "a name of up to 64 letters, digits, dots and dashes",
         "node.data": "the path of a folder",
         "cluster.listen": "an address with its port, such as 0.0.0.0:7480",
@@ -171,7 +171,7 @@ struct NodeSettings: Equatable {
         (outputs, store) = try OutputSettings.read(table, data: data)
         keepJobs = try JobSettings.keep(table)
         services = table.services.list
-        share = try SharePart(table, catalogues: services.services.map(\.name))
+        share = try ShareExtension(table, catalogues: services.services.map(\.name))
         let level = try table.text("log.level") ?? "info"
         guard let known = Logger.Level(rawValue: level.lowercased()) else {
             throw table.wrong("log.level", level)

@@ -19,7 +19,7 @@ struct ShareDuty: Sendable {
     static let seats = 2
     private static let interval = Duration.seconds(5)
     /// A node that has not reached the database for so long leaves its seat to others.
-    private static let patience = Duration.seconds(60)
+    private static let timeout = Duration.seconds(60)
 
     /// Serves, or waits for its turn, until the task is cancelled.
     func run() async {
@@ -44,7 +44,7 @@ struct ShareDuty: Sendable {
             }
             let away = service?.value.awaySince.map { .now - $0 }
             node.serveShare(
-                service != nil && away ?? .zero < Self.patience,
+                service != nil && away ?? .zero < Self.timeout,
                 away.map { Self.state(away: $0, because: service?.value.awayBecause) })
             do { try await Task.sleep(for: Self.interval) } catch { break }
         }

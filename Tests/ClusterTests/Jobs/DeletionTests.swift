@@ -16,13 +16,13 @@ import Testing
     private var complete: JobHeader { header(1, .complete(outputs: digest(5)), holders: [1, 2]) }
 
     /// A book with a complete job that ended some days ago.
-    private func book(days: Double = 0) -> JobBook {
-        var book = JobBook()
+    private func book(days: Double = 0) -> JobTable {
+        var book = JobTable()
         _ = book.update(complete, finishedFor: .seconds(days * 86_400), now: at(0))
         return book
     }
 
-    private func hear(_ header: JobHeader, days: Double = 0, _ book: inout JobBook) -> [JobBook.Action] {
+    private func hear(_ header: JobHeader, days: Double = 0, _ book: inout JobTable) -> [JobTable.Action] {
         book.received(
             AgedHeader(header: header, finishedFor: .seconds(days * 86_400)), from: node(2), now: at(2))
     }
@@ -128,7 +128,7 @@ import Testing
         var book = book(days: 40)
         book.keepEnded(for: .seconds(30 * day), now: at(0))
         #expect(book.advance(now: at(300), view: view(2)) == [])
-        let question = JobBook.Action.send(.want([job(1)]), to: node(2))
+        let question = JobTable.Action.send(.want([job(1)]), to: node(2))
         #expect(book.advance(now: at(600), view: view(2)) == [question])
         #expect(book.advance(now: at(640), view: view(2)) == [])
         // Silence is no answer, and nor is an age that the other does not know.
@@ -140,7 +140,7 @@ import Testing
         #expect(book.advance(now: at(720), view: view(2)).first == .changed(complete.deleted))
     }
 
-    private func answer(_ days: Double, _ book: inout JobBook, at seconds: Double) {
+    private func answer(_ days: Double, _ book: inout JobTable, at seconds: Double) {
         let aged = AgedHeader(header: complete, finishedFor: .seconds(days * 86_400))
         #expect(book.received(.headers([aged]), from: node(2), now: at(seconds)) == [])
     }
@@ -163,7 +163,7 @@ import Testing
     /// A node that heard only that a job is over learns when, once: nobody's clock changes what is known.
     @Test func whatIsKnownOfAnEndStands() {
         let day = 86_400.0
-        var book = JobBook()
+        var book = JobTable()
         _ = hear(complete, &book)
         #expect(book.age(ofEnded: job(1), now: at(2)) == .zero)
         _ = hear(complete, days: 3, &book)

@@ -98,7 +98,7 @@ import Testing
     }
 
     @Test func hostileHeadersAreRefused() {
-        var book = JobBook()
+        var book = JobTable()
         var long = header(low, .running)
         long = JobHeader(
             id: long.id, title: String(repeating: "x", count: 5000), request: long.request, reign: long.reign,
@@ -112,7 +112,7 @@ import Testing
     }
 }
 
-@Suite struct JobBookTests {
+@Suite struct JobTableTests {
     func header(_ n: UInt64, _ manifest: Manifest = .running) -> JobHeader {
         let term = Term(counter: 1, node: node(1), start: 1)
         return JobHeader(
@@ -121,7 +121,7 @@ import Testing
     }
 
     @Test func aRumourPullsTheHeaderOnce() {
-        var (a, b) = (JobBook(), JobBook())
+        var (a, b) = (JobTable(), JobTable())
         let new = header(1)
         #expect(a.update(new, now: at(0)) == [.changed(new), .rumour(new.rumour)])
         #expect(b.heard(new.rumour, from: node(1), now: at(1)) == [.send(.want([job(1)]), to: node(1))])
@@ -135,7 +135,7 @@ import Testing
     }
 
     @Test func theExchangeMakesTwoBooksEqual() {
-        var (a, b) = (JobBook(), JobBook())
+        var (a, b) = (JobTable(), JobTable())
         for n in 0..<300 { _ = a.update(header(UInt64(n)), now: at(0)) }
         for n in 200..<500 { _ = b.update(header(UInt64(n)), now: at(0)) }
         var post = a.compare(with: node(2)).map { (node(1), $0) }
@@ -154,7 +154,7 @@ import Testing
     }
 
     @Test func aFinishedJobIsFoldedAfterNinetyDaysEverywhereAndStaysSo() {
-        var (a, b) = (JobBook(), JobBook())
+        var (a, b) = (JobTable(), JobTable())
         let over = header(1, .complete(outputs: digest(1)))
         _ = a.update(over, now: at(0))
         let day = 24.0 * 3600
@@ -172,7 +172,7 @@ import Testing
     }
 
     @Test func tooManyFinishedJobsFoldTheOldest() {
-        var book = JobBook()
+        var book = JobTable()
         for n in 0..<10_000 { _ = book.update(header(UInt64(n), .cancelled), now: at(Double(n))) }
         let last = header(99_999, .cancelled)
         let actions = book.update(last, now: at(20_000))
@@ -181,7 +181,7 @@ import Testing
     }
 
     @Test func malformedExchangesDropThePeer() {
-        var book = JobBook()
+        var book = JobTable()
         let many = (0..<201).map { job(UInt64($0)) }
         #expect(
             book.received(.want(many), from: node(3), now: at(0))

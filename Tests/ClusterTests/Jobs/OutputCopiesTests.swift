@@ -20,8 +20,8 @@ import Testing
     }
 
     /// The book of a node that knows one header.
-    private func book(_ header: JobHeader) -> JobBook {
-        var book = JobBook()
+    private func book(_ header: JobHeader) -> JobTable {
+        var book = JobTable()
         _ = book.update(header, now: at(0))
         return book
     }

@@ -16,7 +16,7 @@ import Testing
     }
 
     @Test func whoDoesNotAnswerIsRemindedLessAndLessOften() {
-        var reminder = Reminder(after: at(0))
+        var reminder = RetryBackoff(after: at(0))
         let times = (0...40).map(Double.init).filter { reminder.isDue(at($0)) }
         #expect(times == [1, 2, 4, 8, 16, 32])
     }
@@ -46,26 +46,26 @@ import Testing
     }
 
     @Test func aMistakenTakeOverMakesPatient() {
-        var patience = Patience()
-        #expect(patience.silence == .seconds(3))
-        patience.takes(from: node(3), start: 1, now: at(0))
-        patience.heard(node(2), start: 1, now: at(1))
-        #expect(patience.silence == .seconds(3))
-        patience.heard(node(3), start: 1, now: at(1))
-        patience.heard(node(3), start: 1, now: at(2))
-        #expect(patience.silence == .seconds(6))
+        var backoff = TakeoverBackoff()
+        #expect(backoff.silence == .seconds(3))
+        backoff.takes(from: node(3), start: 1, now: at(0))
+        backoff.heard(node(2), start: 1, now: at(1))
+        #expect(backoff.silence == .seconds(3))
+        backoff.heard(node(3), start: 1, now: at(1))
+        backoff.heard(node(3), start: 1, now: at(2))
+        #expect(backoff.silence == .seconds(6))
         // Another process of the node is no proof that the first one lived.
-        patience.takes(from: node(2), start: 1, now: at(3))
-        patience.heard(node(2), start: 2, now: at(4))
-        #expect(patience.silence == .seconds(6))
-        patience.forgive(at(61))
-        #expect(patience.silence == .seconds(3))
-        patience.sickness = 7
-        #expect(patience.silence == .seconds(9))
+        backoff.takes(from: node(2), start: 1, now: at(3))
+        backoff.heard(node(2), start: 2, now: at(4))
+        #expect(backoff.silence == .seconds(6))
+        backoff.decay(at(61))
+        #expect(backoff.silence == .seconds(3))
+        backoff.healthScore = 7
+        #expect(backoff.silence == .seconds(9))
     }
 
     @Test func aHeaderIsAskedOfOneNodeAtATime() {
-        var book = JobBook()
+        var book = JobTable()
         let (old, new) = (header(), header(revision: 2))
         #expect(book.heard(old.rumour, from: node(2), now: at(0)) == [.send(.want([job(1)]), to: node(2))])
         #expect(book.heard(old.rumour, from: node(4), now: at(0.1)) == [])

@@ -26,7 +26,7 @@ import Testing
     }
 
     @Test func deletingAJobLeavesThoseWhoseIdsCountUp() {
-        var book = JobBook()
+        var book = JobTable()
         let (next, sheet) = (JobID(high: 5, low: 0x10001), JobID(high: 9, low: 9))
         for header in [header(whole), header(next), header(sheet, sheet: origin(1))] {
             _ = book.update(header, now: at(0))
@@ -48,7 +48,7 @@ import Testing
     }
 
     @Test func aSheetIsAsOldAsItsWhole() {
-        var book = JobBook()
+        var book = JobTable()
         let sheet = JobID(high: 9, low: 9)
         _ = book.update(header(whole), finishedFor: .seconds(86_400), now: at(0))
         _ = book.update(header(sheet, sheet: origin(1)), finishedFor: .seconds(100 * 86_400), now: at(0))
@@ -58,7 +58,7 @@ import Testing
     }
 
     @Test func sheetsAreFoldedWithTheirWhole() {
-        var book = JobBook()
+        var book = JobTable()
         let sheet = JobID(high: 9, low: 9)
         _ = book.update(header(whole), finishedFor: .seconds(86_400), now: at(0))
         _ = book.update(header(sheet, sheet: origin(1)), now: at(0))
@@ -67,7 +67,7 @@ import Testing
 
     /// Beside an older node a sheet gets the id by which that one finds it, unless a user's job has it.
     @Test(arguments: [true, false]) func sheetsTakeIdsThatAreFree(hasLegacyNode: Bool) {
-        var book = JobBook()
+        var book = JobTable()
         _ = book.update(header(JobID(high: 5, low: 0x10001)), now: at(0))
         var dealer = SheetDealer(now: at(0))
         let sheets = (1...5).map { PlannedSheet(number: $0, key: digest(UInt64($0))) }

@@ -9,7 +9,7 @@ import Testing
     }
 
     @Test func loansStayWithinTheLimit() {
-        let memory = SeriesMemory(patience: .seconds(3600))
+        let memory = SeriesMemory(timeout: .seconds(3600))
         var first = tryToBorrow(60, of: memory)
         #expect(first.bytes == 60 && tryToBorrow(40, of: memory).bytes == 40)
         #expect(tryToBorrow(60, of: memory).bytes == 0)
@@ -28,7 +28,7 @@ import Testing
 
     /// As one whose server never answers.
     @Test func nobodyWaitsForEverForATaskThatStandsStill() {
-        let memory = SeriesMemory(patience: .milliseconds(1))
+        let memory = SeriesMemory(timeout: .milliseconds(1))
         #expect(tryToBorrow(100, of: memory).bytes == 100)
         #expect(memory.borrow(100, within: 100) { false }.bytes == 0)
     }

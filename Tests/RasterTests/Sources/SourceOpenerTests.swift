@@ -17,7 +17,7 @@ import Testing
         ),
     ])
     func aFileOfAPeerKeepsItsAddress(_ address: String, _ path: String) {
-        let access = SourcePlaces(disks: [address: disk]).access(
+        let access = SourceLocations(disks: [address: disk]).access(
             to: SourceFile(address: address), insteadOf: nil)
         #expect(access.address == address && access.path == path)
     }
@@ -30,7 +30,7 @@ import Testing
         ("/data/a.tif", "/data/a.tif"),
     ])
     func aSignatureIsKeptApartFromTheAddress(_ path: String, _ address: String) {
-        var places = SourcePlaces()
+        var places = SourceLocations()
         #expect(places.take(path) == address)
         let access = places.access(to: SourceFile(address: address), insteadOf: nil)
         #expect(access.address == address && access.path == path)
@@ -38,7 +38,7 @@ import Testing
 
     /// An archive is given by its own address, and its members are found by theirs.
     @Test func theMembersOfASignedArchiveHaveItsSignature() {
-        var places = SourcePlaces()
+        var places = SourceLocations()
         _ = places.take("/vsicurl/https://h/a.zip?sig=1")
         func access(_ address: String) -> SourceAccess {
             places.access(to: SourceFile(address: address), insteadOf: nil)

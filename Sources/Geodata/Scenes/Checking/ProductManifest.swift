@@ -30,7 +30,7 @@ public struct ProductManifest {
     /// - Parameter sources: says how files are read here.
     /// - Returns: nil for a file outside a product.
     /// - Throws: `RasterError` when the manifest cannot be read or is no XML.
-    public init?(around file: String, from sources: any SourceOpener = SourcePlaces()) throws {
+    public init?(around file: String, from sources: any SourceOpener = SourceLocations()) throws {
         var folder = file
         for _ in 0..<6 {
             guard folder.contains("/") else { return nil }

@@ -9,7 +9,7 @@ import Raster
 /// an offset applied twice gives a wrong mosaic silently.
 struct RadiometryGuard: Sendable {
     /// A band that is looked at, whether the job reads it or not.
-    struct Witness: Sendable {
+    struct ReferenceBand: Sendable {
         var file: SourceFile
         var number: Int
         var nodata: Double?
@@ -23,7 +23,7 @@ struct RadiometryGuard: Sendable {
     static let looks = [256, 1400]
 
     /// By common name.
-    let witnesses: [String: Witness]
+    let witnesses: [String: ReferenceBand]
     /// Says how files are read here.
     let sources: any SourceOpener
 
@@ -77,13 +77,13 @@ struct RadiometryGuard: Sendable {
     ///   - isThorough: also ask servers for bands that the job does not read.
     ///   - asksForAdded: whether it matters that the 1000 are there.
     private func finding(
-        _ scene: inout Scene, by witnesses: [String: Witness], isThorough: Bool, asksForAdded: Bool = false
+        _ scene: inout Scene, by witnesses: [String: ReferenceBand], isThorough: Bool, asksForAdded: Bool = false
     ) -> OffsetEvidence.Finding {
         let near = witnesses.filter(\.value.isNear)
         let hasNear = near.keys.contains { OffsetEvidence.visible[$0] != nil }
         var samples: [String: BandSample] = [:]
         /// Looks at the visible bands, and at infrared where it can change what they say.
-        func look(at bands: [String: Witness], _ side: Int) -> OffsetEvidence.Finding {
+        func look(at bands: [String: ReferenceBand], _ side: Int) -> OffsetEvidence.Finding {
             add(bands.filter { OffsetEvidence.visible[$0.key] != nil }, side, &samples, &scene)
             let evidence = OffsetEvidence(samples)
             let isComplete = samples.count == OffsetEvidence.visible.count
@@ -103,7 +103,7 @@ struct RadiometryGuard: Sendable {
     }
 
     private func add(
-        _ bands: [String: Witness], _ side: Int, _ samples: inout [String: BandSample], _ scene: inout Scene
+        _ bands: [String: ReferenceBand], _ side: Int, _ samples: inout [String: BandSample], _ scene: inout Scene
     ) {
         for (name, band) in bands.sorted(by: { $0.key < $1.key }) where samples[name] == nil {
             do {

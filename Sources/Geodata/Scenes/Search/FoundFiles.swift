@@ -27,7 +27,7 @@ public struct FoundFiles: Sendable {
             }
             accesses = RememberedAccesses(SignedFiles(files: files, signer: signer))
         } else {
-            accesses = RememberedAccesses(SourcePlaces())
+            accesses = RememberedAccesses(SourceLocations())
         }
         self.files = Set(files.keys)
         let bands = (request.found ?? []).flatMap { $0.bands.values }.filter { $0.isSold == true }
@@ -75,12 +75,12 @@ private struct SignedFiles: SourceOpener {
 /// The ways to a plan's files as planning found them.
 public struct PlanSources: SourceOpener {
     /// Of files on disks, and of those that the request names with a signature.
-    public var places = SourcePlaces()
+    public var places = SourceLocations()
     /// nil: no scene was found by a search.
     public var found: FoundFiles?
 
     /// Files of found scenes as `found` says, all others as `places` has them.
-    public init(places: SourcePlaces = SourcePlaces(), found: FoundFiles? = nil) {
+    public init(places: SourceLocations = SourceLocations(), found: FoundFiles? = nil) {
         (self.places, self.found) = (places, found)
     }
 

@@ -34,7 +34,7 @@ final class BulkClient: PeerFiles, Sendable {
 
     /// A peer that is there and sends nothing for so long is given up; the transport notices sooner that one
     /// is not.
-    private static let patience = Duration.seconds(60)
+    private static let timeout = Duration.seconds(60)
     /// A copy of which no byte comes for so long is given up, however many links are made for it.
     private static let standstill = Duration.seconds(30)
     /// Between two dials.
@@ -93,7 +93,7 @@ final class BulkClient: PeerFiles, Sendable {
         defer { conversation.forget(stream) }
         var answered = asked
         repeat {
-            guard let part = conversation.next(of: stream, within: Self.patience) else {
+            guard let part = conversation.next(of: stream, within: Self.timeout) else {
                 throw conversation.isOver ? LostLink() : BulkFailure.unreachable(node)
             }
             switch part {
@@ -126,7 +126,7 @@ final class BulkClient: PeerFiles, Sendable {
                 let conversation = try conversation(with: node, persists: true)
                 let stream = try conversation.ask(request)
                 defer { conversation.forget(stream) }
-                if case .reply(let reply)? = conversation.next(of: stream, within: Self.patience) {
+                if case .reply(let reply)? = conversation.next(of: stream, within: Self.timeout) {
                     return reply
                 }
                 throw conversation.isOver ? LostLink() : BulkFailure.unreachable(node)

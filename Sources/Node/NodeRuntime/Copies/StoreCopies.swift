@@ -32,10 +32,10 @@ final class StoreCopies: Sendable {
     private let journal: Journal
     private let disk: OutputStore
     private let logger: Logger
-    private let book: Mutex<CopyBook>
+    private let book: Mutex<CopyTracker>
     /// The store, when it is a folder.
-    private let share: StoreShare?
-    private let threads = TransferQueue(atOnce: CopyBook.atOnce)
+    private let share: MountedStore?
+    private let threads = TransferQueue(atOnce: CopyTracker.atOnce)
     private let isClosing = StopSignal()
     private let looking = Mutex<Task<Void, Never>?>(nil)
 
@@ -67,15 +67,15 @@ final class StoreCopies: Sendable {
         } catch {
             parts.logger.warning("checking the store again for all copies: \(error)")
         }
-        book = Mutex(CopyBook(copied: copied))
-        share = settings.address.folder.map { StoreShare(NamedFolder($0), isMarked: isMarked) }
+        book = Mutex(CopyTracker(copied: copied))
+        share = settings.address.folder.map { MountedStore(NamedFolder($0), isMarked: isMarked) }
         if let notice = share?.notice { parts.logger.notice("\(notice)") }
     }
 
     // MARK: Looking
 
     /// What a node tells its copies of the cluster.
-    struct Sight: Sendable {
+    struct Snapshot: Sendable {
         /// Every job that it knows.
         var jobs: @Sendable () async -> [JobHeader]
         /// What another node says of its copy; nil when it copies none, or cannot be asked.
@@ -83,7 +83,7 @@ final class StoreCopies: Sendable {
     }
 
     /// Looks for outputs to copy until `shutDown`.
-    func start(_ sight: Sight) {
+    func start(_ sight: Snapshot) {
         let task = Task {
             while !Task.isCancelled {
                 await look(sight)
@@ -102,7 +102,7 @@ final class StoreCopies: Sendable {
         threads.shutDown()
     }
 
-    private func look(_ sight: Sight) async {
+    private func look(_ sight: Snapshot) async {
         let jobs = await sight.jobs()
         let (due, before) = book.withLock { book in
             let before = book.copied
@@ -118,7 +118,7 @@ final class StoreCopies: Sendable {
                     told[holder] = standing
                 }
             }
-            let turn = CopyBook.turn(of: own, among: job.outputHolders, told: told)
+            let turn = CopyTracker.turn(of: own, among: job.outputHolders, told: told)
             if book.withLock({ $0.take(turn, job.id, now: .now) }) { threads.add { self.copy(job) } }
         }
         if book.withLock({ $0.copied != before }) { keep() }

@@ -14,7 +14,7 @@ struct DataFolder {
     ///   - patience: how long to wait for a process that is shutting down (Members.md).
     ///   - say: told once, in a sentence, that it waits.
     /// - Throws: `RuntimeError` when another process keeps the folder, or it cannot be made.
-    init(_ path: String, patience: Duration = .seconds(30), say: (String) -> Void = { _ in }) throws {
+    init(_ path: String, timeout: Duration = .seconds(30), say: (String) -> Void = { _ in }) throws {
         self.path = path
         do {
             try FileManager.default.createDirectory(
@@ -31,7 +31,7 @@ struct DataFolder {
                 "cannot write to the data folder \(path): \(String(cString: strerror(errno))); choose "
                     + "another with node.data")
         }
-        let end = ContinuousClock.now + patience
+        let end = ContinuousClock.now + timeout
         var isWaiting = false
         while flock(lock, LOCK_EX | LOCK_NB) != 0 {
             guard errno == EWOULDBLOCK || errno == EINTR, .now < end else {
@@ -44,7 +44,7 @@ struct DataFolder {
             if !isWaiting {
                 say(
                     "another node uses the data folder \(path); waiting up to "
-                        + "\(patience.components.seconds) s for it to exit")
+                        + "\(timeout.components.seconds) s for it to exit")
                 isWaiting = true
             }
             Thread.sleep(forTimeInterval: 0.1)

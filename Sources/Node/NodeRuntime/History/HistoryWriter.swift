@@ -108,7 +108,7 @@ struct HistoryWriter: Sendable {
     /// The coordinator's sight of the tasks.
     ///
     /// - Parameter slots: of the nodes that have a part in the job.
-    mutating func see(_ sight: JobSight, slots: [NodeID: Int], at time: Double) {
+    mutating func see(_ sight: JobSnapshot, slots: [NodeID: Int], at time: Double) {
         guard sight.header.state.run.number == run else { return }
         chapter.tasks = max(chapter.tasks, sight.count)
         for (node, count) in slots.sorted(by: { $0.key < $1.key }) {
@@ -209,7 +209,7 @@ struct HistoryWriter: Sendable {
         }
     }
 
-    private mutating func troubled(_ sight: JobSight, at time: Double) {
+    private mutating func troubled(_ sight: JobSnapshot, at time: Double) {
         func add(_ tasks: TaskSet, _ kind: HistoryStep.Kind) {
             for task in tasks.tasks.prefix(1000) {
                 chapter.add(

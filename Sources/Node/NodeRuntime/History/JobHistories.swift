@@ -92,7 +92,7 @@ final class JobHistories: @unchecked Sendable {
     }
 
     /// The coordinator here looked at its tasks.
-    func saw(_ sight: JobSight, slots: [NodeID: Int], _ news: [Happening]) {
+    func saw(_ sight: JobSnapshot, slots: [NodeID: Int], _ news: [Happening]) {
         let time = Self.now
         let job = sight.header.id
         queue.async { [self] in

@@ -216,7 +216,7 @@ final class JobShell: Sendable {
     // MARK: Plans
 
     /// How long all attempts at a plan wait together.
-    private struct Patience {
+    private struct WaitLimits {
         struct Limit {
             private let limit: ContinuousClock.Instant
             /// When it is over, for people.
@@ -232,7 +232,7 @@ final class JobShell: Sendable {
         }
 
         /// For nodes that are away and may have its scenes: as long as tasks wait for them.
-        let forNodes = Limit(.nanoseconds(BackOff.patience.nanoseconds))
+        let forNodes = Limit(.nanoseconds(BackOff.timeout.nanoseconds))
         /// For all else, since no such node was away: a minute.
         private(set) var forRest = Limit(.seconds(60))
 
@@ -251,7 +251,7 @@ final class JobShell: Sendable {
     ///   - number: of the attempt.
     ///   - patience: of all attempts together.
     private func plan(
-        _ job: JobID, _ run: RunID, _ fingerprint: Digest, number: Int?, patience: Patience = Patience()
+        _ job: JobID, _ run: RunID, _ fingerprint: Digest, number: Int?, limits: WaitLimits = WaitLimits()
     ) {
         // While it plans, the job may become another's, with another request.
         let isWanted = { @Sendable in
@@ -280,14 +280,14 @@ final class JobShell: Sendable {
             if isWanted() { post(.planned(job, run, known.plan)) }
         } catch {
             guard isWanted() else { return }
-            var patience = patience
+            var limits = limits
             guard parts.scenes.mayPass(error, asking: asked, since: began),
-                let reason = patience.wait(after: error)
+                let reason = limits.wait(after: error)
             else { return post(.planFailed(job, run, reason: "\(error)")) }
             post(.planWaits(job, run, reason: reason))
-            DispatchQueue.global().asyncAfter(deadline: .now() + 2) { [patience] in
+            DispatchQueue.global().asyncAfter(deadline: .now() + 2) { [limits] in
                 self.planning.start(job) {
-                    self.plan(job, run, fingerprint, number: number, patience: patience)
+                    self.plan(job, run, fingerprint, number: number, limits: limits)
                 }
             }
         }

@@ -8,7 +8,7 @@ import Transport
 
 extension ClusterNode {
     /// What the protocol's thread knows for `figures`.
-    private struct Sight: Sendable {
+    private struct Snapshot: Sendable {
         var members: [String: Int]
         var jobs: [String: Int] = [:]
         var coordinates = 0
@@ -33,7 +33,7 @@ extension ClusterNode {
 
     /// The figures now. The store is counted at most every 15 s.
     public func figures() async -> NodeFigures {
-        let sight = await look { Sight($0) }
+        let sight = await look { Snapshot($0) }
         let network = await transport.counts()
         let counts = tally.counts
         let solitude = await self.solitude()
@@ -73,24 +73,24 @@ extension ClusterNode {
 
     /// Logs who advertises the address of another node.
     func warnOfAddresses(_ loop: NodeLoop) {
-        loop.ask { [diary] node in
-            for warning in ClusterWarning.addresses(node.membership) { diary.warn(warning) }
+        loop.ask { [nodeLog] node in
+            for warning in ClusterWarning.addresses(node.membership) { nodeLog.warn(warning) }
         }
     }
 
     /// A member's row changed: a line in the log, on the protocol's thread.
     func published(_ change: MemberChange, _ loop: NodeLoop) {
         if change.standing == .alive { warnOfAddresses(loop) }
-        loop.ask { [diary] node in
+        loop.ask { [nodeLog] node in
             let member = node.membership.table[change.id]
             let record = member?.record
-            diary.member(
+            nodeLog.member(
                 change, at: record?.claim.address,
                 hasShutDown: change.standing == .dead && member?.hasShutDown == true)
             if let theirs = record?.claim.engine?.fingerprint,
                 let ours = node.membership.record?.claim.engine?.fingerprint
             {
-                diary.engine(theirs, of: change.id, ours: ours)
+                nodeLog.engine(theirs, of: change.id, ours: ours)
             }
         }
     }

@@ -41,7 +41,7 @@ extension ClusterNode {
         let sheets = await sheetJobs(of: Set(jobs.map(\.id)))
         let questions = known.questions(about: jobs + sheets.values.joined())
         if !questions.isEmpty {
-            let patience = Task { try await Task.sleep(for: .seconds(1)) }
+            let timeout = Task { try await Task.sleep(for: .seconds(1)) }
             Task {
                 await withTaskGroup { group in
                     for (node, outputs) in questions {
@@ -52,9 +52,9 @@ extension ClusterNode {
                         }
                     }
                 }
-                patience.cancel()
+                timeout.cancel()
             }
-            _ = await patience.result
+            _ = await timeout.result
         }
         return jobs.reduce(into: [:]) { all, job in
             let files = ([job] + sheets[job.id, default: []]).compactMap { $0.outputs.flatMap { known[$0] } }

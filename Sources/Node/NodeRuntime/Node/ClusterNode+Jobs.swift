@@ -8,24 +8,24 @@ import Synchronization
 
 // What users ask of a node; any node answers for every job.
 
-extension ClusterNode: JobDesk {
+extension ClusterNode: JobService {
     /// Where the HTTP API is: `host:port`; nil while there is none.
-    public var webAddress: String? { doors.web.withLock { $0.address } }
+    public var webAddress: String? { endpoints.web.withLock { $0.address } }
 
     /// The same as a URL for browsers.
-    public var webURL: String? { doors.web.withLock { $0.url } }
+    public var webURL: String? { endpoints.web.withLock { $0.url } }
 
     /// Hands in a job, and returns when its record is on as many disks as it needs.
     public func submit(
         _ request: MosaicRequest, id: JobID? = nil, reading scenes: ReadableScenes = .all
-    ) async throws(DeskRefusal) -> (id: JobID, copies: Int) {
+    ) async throws(SubmitError) -> (id: JobID, copies: Int) {
         do {
             try request.validateNew()
             if scenes == .shared { try await checkShared(request) }
             let job = id ?? .new()
             let client = Asker.client ?? (scenes == .shared ? "the data share" : nil)
             return (job, try await handIn(request, as: job, client))
-        } catch { throw DeskRefusal(error) }
+        } catch { throw SubmitError(error) }
     }
 
     /// Makes sure that a request reads only files that nodes share with each other.
@@ -120,7 +120,7 @@ extension ClusterNode: JobDesk {
     public func members() async -> [Member] { await look { $0.membership.table.rows } }
 }
 
-extension DeskRefusal {
+extension SubmitError {
     /// What a submission failed of.
     fileprivate init(_ error: any Error) {
         self =

@@ -96,10 +96,10 @@ extension ClusterNode.Setup {
 
     /// What answers questions about the node and its jobs.
     func answers(
-        own: NodeID, _ shell: JobShell, _ scenes: ClusterScenes, _ doors: NodeDoors, _ loop: NodeLoop
+        own: NodeID, _ shell: JobShell, _ scenes: ClusterScenes, _ endpoints: NodeEndpoints, _ loop: NodeLoop
     ) throws -> NodeAnswers {
         let part = try self.part?(
-            PartPremises(
+            ExtensionContext(
                 own: own, folder: data, peers: shell.parts.peers, members: loop.liveMembers, logger: logger))
         let (name, limits) = (self.name, self.limits)
         let histories = JobHistories(shell.parts, contents: shell.contents, name: name)
@@ -110,7 +110,7 @@ extension ClusterNode.Setup {
         ) { job in loop.lookNow { $0.jobs?.book[job] } ?? nil }
         let begin = MonotonicClock().now
         let survey = DiskSurvey(data: data, outputs: shell.parts.outputs, store: shell.parts.store)
-        doors.web.withLock { $0.advertised = webAdvertise }
+        endpoints.web.withLock { $0.advertised = webAdvertise }
         let services = shell.parts.scenes.services
         let copies = store.map { StoreCopies($0, shell.parts, name: name) }
         return NodeAnswers(
@@ -119,7 +119,7 @@ extension ClusterNode.Setup {
         ) {
             let room = survey.room
             guard let work = loop.lookNow({ node in WorkNow(node, room) }) else { return nil }
-            let web = doors.web.withLock { $0 }
+            let web = endpoints.web.withLock { $0 }
             return NodeFacts(
                 node: "\(own)", name: name.isEmpty ? nil : name, version: ArbutusVersion.string,
                 load: NodeFacts.machineLoad,
@@ -127,8 +127,8 @@ extension ClusterNode.Setup {
                 memoryLimit: limits.memory, slots: limits.threads, running: work.running,
                 queued: work.queued, coordinates: work.coordinates,
                 uptime: (MonotonicClock().now - begin).seconds.rounded(),
-                web: web.address, pages: web.advertised, share: doors.share.withLock { $0 },
-                shareState: doors.shareState.withLock { $0 }, room: work.room,
+                web: web.address, pages: web.advertised, share: endpoints.share.withLock { $0 },
+                shareState: endpoints.shareState.withLock { $0 }, room: work.room,
                 drain: work.duties?.sentence(on: own),
                 steals: live.steals.sorted { $0.key < $1.key }.flatMap { victim, thieves in
                     thieves.sorted { $0.key < $1.key }.map {
@@ -140,7 +140,7 @@ extension ClusterNode.Setup {
 }
 
 /// What a node has on its disk, opened.
-struct NodePremises {
+struct NodeStorage {
     let folder: DataFolder
     let identity: NodeIdentity
     let keyFile: NodeKeyFile
@@ -218,9 +218,9 @@ extension ClusterNode {
 }
 
 /// Where else a node can be reached: what it tells others of its web API and its data share.
-final class NodeDoors: Sendable {
+final class NodeEndpoints: Sendable {
     /// Where the web API is.
-    let web = Mutex(WebPlace())
+    let web = Mutex(WebEndpoint())
     /// Whether it answers requests of the data share; nil: it has none.
     let share = Mutex<Bool?>(nil)
     let shareState = Mutex<ShareState?>(nil)

@@ -23,7 +23,7 @@ extension ClusterNode {
     public func memberViews() async -> [MemberView] { await clusterView().members }
 
     /// Why this node has no other to work with, if it should.
-    func solitude() async -> Solitude? {
+    func solitude() async -> IsolationReason? {
         let missed = wires.missed
         return await look { Self.solitude(of: $0.membership, missed) }
     }
@@ -35,7 +35,7 @@ extension ClusterNode {
         return [alone, cut].compactMap(\.self) + ClusterWarning.addresses(membership)
     }
 
-    private static func solitude(of membership: Membership, _ missed: MissedDials) -> Solitude? {
+    private static func solitude(of membership: Membership, _ missed: MissedDials) -> IsolationReason? {
         let others = membership.table.rows
         if others.contains(where: \.standing.isPresent) { return nil }
         return missed.solitude() ?? (others.isEmpty ? nil : .silence)
@@ -48,12 +48,12 @@ extension ClusterNode {
     ///
     /// - Parameter state: how the database looks, where it does not.
     public func serveShare(_ isServing: Bool, _ state: ShareState? = nil) {
-        doors.share.withLock { $0 = isServing }
-        doors.shareState.withLock { $0 = state }
+        endpoints.share.withLock { $0 = isServing }
+        endpoints.shareState.withLock { $0 = state }
     }
 
     /// Tells the others where this node's web API listens.
     public func serveWeb(at host: String, port: Int) {
-        doors.web.withLock { $0.listener = (host, port) }
+        endpoints.web.withLock { $0.listener = (host, port) }
     }
 }

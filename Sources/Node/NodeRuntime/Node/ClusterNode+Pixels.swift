@@ -50,7 +50,7 @@ extension ClusterNode {
 
     /// What a mosaic shows at a place (degrees); nil when no reachable node has the pixels.
     ///
-    /// - Throws: `PlaceOutside`; a sentence when the pixels cannot be read.
+    /// - Throws: `PointOutside`; a sentence when the pixels cannot be read.
     public func point(
         longitude: Double, latitude: Double, of job: JobView
     ) async throws -> PointAnswer? {
@@ -74,7 +74,7 @@ extension ClusterNode {
     ///
     /// The mosaics are read where they are. Scenes are read on this node, from their owners.
     ///
-    /// - Throws: `PlaceOutside`; a sentence when the mosaics cannot be read.
+    /// - Throws: `PointOutside`; a sentence when the mosaics cannot be read.
     public func series(
         longitude: Double, latitude: Double, of job: JobView
     ) async throws -> PixelSeries? {

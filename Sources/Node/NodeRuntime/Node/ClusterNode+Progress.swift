@@ -50,7 +50,7 @@ extension ClusterNode {
             let others = nodes.filter { $0 != id }
             let known = try shell.contents.planToShow(digest, of: job.id, from: others)
             var grid = try JobGrid(known.engine.plan)
-            grid.sheets = SheetPlaces(known.content)
+            grid.sheets = SheetLayout(known.content)
             grids.withLock { grids in
                 if grids.count >= 32, let one = grids.keys.min() { grids[one] = nil }
                 grids[digest] = grid

@@ -141,7 +141,7 @@ extension ClusterNode {
 }
 
 extension SheetView {
-    fileprivate var cell: SheetPlaces.Cell { SheetPlaces.Cell(column: column, row: row) }
+    fileprivate var cell: SheetLayout.Cell { SheetLayout.Cell(column: column, row: row) }
 
     /// A sheet of release 0.3.0, whose title ends with its place.
     fileprivate init?(legacy job: JobView) {

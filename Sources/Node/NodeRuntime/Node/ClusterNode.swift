@@ -50,7 +50,7 @@ public final class ClusterNode: Sendable {
         public var catalogues: (any SceneCatalogues)?
         public var logger: Logger
         /// Makes the part that the node carries beside its jobs; nil: it has none.
-        package var part: (@Sendable (PartPremises) throws -> any NodePart)?
+        package var part: (@Sendable (ExtensionContext) throws -> any NodeExtension)?
         /// The command that renders a task in a process of its own, with the program's path first.
         public var childCommand = TaskIsolation.ownCommand
         /// Whether this node looks for a scene file on its own disk. For tests, in which nodes share one.
@@ -84,7 +84,7 @@ public final class ClusterNode: Sendable {
     let asking = TransferQueue(atOnce: 8)
     /// Threads that wait for quick looks, which nobody misses.
     let looking = TransferQueue(atOnce: 6)
-    private let premises: NodePremises
+    private let storage: NodeStorage
     private let disk = DispatchQueue(label: "arbutus facts")
     /// Who ever was a member: a key that denying narrowed admits these, so that they can be given the next.
     private let knownMembers: Mutex<Set<NodeID>>
@@ -92,18 +92,18 @@ public final class ClusterNode: Sendable {
     /// The protocol's thread.
     let loop: NodeLoop
     let transport: Transport
-    let wires: NodeWires
+    let wires: NodeLinks
     /// Asks other nodes for bytes.
     let bulk: BulkClient
     let uplink: UplinkWatch
-    let doors = NodeDoors()
+    let endpoints = NodeEndpoints()
     let instructions = PeerInstructions()
-    let keyRequests = Turnstile()
+    let keyRequests = AsyncMutex()
     let tally = NodeTally()
     let madeLog: MadeLog
     let beginnings: JobBeginnings
     let recomputations: Recomputations
-    let diary: NodeDiary
+    let nodeLog: NodeLog
     /// A key of the key file that the journal does not know: installed at the start.
     private let keyAtStart: KeyRequest?
     /// Every seed was tried.
@@ -132,13 +132,13 @@ public final class ClusterNode: Sendable {
     public init(_ setup: Setup) throws {
         try setup.check()
         let (logger, tally) = (setup.logger, self.tally)
-        (self.setup, self.logger, diary) = (setup, logger, NodeDiary(logger))
-        let premises = try NodePremises(setup)
-        let own = premises.identity.id
-        (self.premises, id, outputs) = (premises, own, premises.outputs)
-        let members = Set(premises.persisted.peers.map(\.id))
+        (self.setup, self.logger, nodeLog) = (setup, logger, NodeLog(logger))
+        let storage = try NodeStorage(setup)
+        let own = storage.identity.id
+        (self.storage, id, outputs) = (storage, own, storage.outputs)
+        let members = Set(storage.persisted.peers.map(\.id))
         knownMembers = Mutex(members)
-        keyAtStart = diary.keyFile(premises.keys, beside: premises.persisted.keys)
+        keyAtStart = nodeLog.keyFile(storage.keys, beside: storage.persisted.keys)
 
         // The parts that call the node do so from `start` on, when it is there.
         let caller = NodeCaller()
@@ -155,14 +155,14 @@ public final class ClusterNode: Sendable {
         let finder = SceneLocator(
             own: own, roots: roots, sees: setup.sees, peers: bulk, members: loop.liveMembers,
             missing: loop.missingMembers, files: files, source: source, services: services)
-        engine = setup.engine(premises.fingerprint, roots)
-        let room = setup.room(premises.store, engine, loop)
-        let madeLog = MadeLog(journal: premises.journal.journal, room: room, logger: logger)
-        beginnings = JobBeginnings(journal: premises.journal.journal, logger: logger)
+        engine = setup.engine(storage.fingerprint, roots)
+        let room = setup.room(storage.store, engine, loop)
+        let madeLog = MadeLog(journal: storage.journal.journal, room: room, logger: logger)
+        beginnings = JobBeginnings(journal: storage.journal.journal, logger: logger)
         let work = JobShell.Parts(
-            own: own, journal: premises.journal.journal, store: premises.store, outputs: outputs, peers: bulk,
-            limits: setup.limits, fingerprint: premises.fingerprint, scenes: finder,
-            isolation: TaskIsolation(command: setup.childCommand, store: premises.store, files: files),
+            own: own, journal: storage.journal.journal, store: storage.store, outputs: outputs, peers: bulk,
+            limits: setup.limits, fingerprint: storage.fingerprint, scenes: finder,
+            isolation: TaskIsolation(command: setup.childCommand, store: storage.store, files: files),
             ledger: try TaskLedger(folder: setup.data), room: room,
             encode: { WireHeader.encode($0) }, logger: logger)
         shell = JobShell(work) { event in
@@ -172,20 +172,20 @@ public final class ClusterNode: Sendable {
             loop.post(.job(event))
         }
         self.madeLog = madeLog
-        recomputations = Recomputations(shell, folder: premises.folder.path("verify"))
-        let answers = try setup.answers(own: own, shell, scenes, doors, loop)
+        recomputations = Recomputations(shell, folder: storage.folder.path("verify"))
+        let answers = try setup.answers(own: own, shell, scenes, endpoints, loop)
         self.answers = answers
         items = LocalItems(
-            journal: premises.journal.journal, store: premises.store, outputs: outputs, roots: roots,
+            journal: storage.journal.journal, store: storage.store, outputs: outputs, roots: roots,
             answer: { try answers.answer($0) }, partFile: { answers.part?.path($0) })
-        let sealing = SealingKeys(premises.persisted.keys, members: members)
+        let sealing = SealingKeys(storage.persisted.keys, members: members)
         var options = Transport.Options(
-            identity: premises.identity, start: startID, keys: sealing, listen: setup.listen)
+            identity: storage.identity, start: startID, keys: sealing, listen: setup.listen)
         options.isOwnUserOnly = setup.isOwnUserOnly
         transport = Transport(
             options, bulk: { caller.node?.receiver(of: $0) }, report: { caller.node?.heard($0) })
-        wires = NodeWires(
-            identity: premises.identity, transport: transport, tally: tally, diary: diary, logger: logger)
+        wires = NodeLinks(
+            identity: storage.identity, transport: transport, tally: tally, nodeLog: nodeLog, logger: logger)
         caller.node = self
     }
 
@@ -199,12 +199,12 @@ public final class ClusterNode: Sendable {
         let own = setup.advertise ?? setup.listen.specific(port: port) ?? Address("")
         instructions.begin { [weak self] in try self?.obey($0, from: $1) }
         shell.maxRoom.withLock { $0 = { [weak self] in self?.maxRoom(enough: $0) ?? .max } }
-        loop.start(setup.node(id, startID, at: own, engine, premises.persisted))
+        loop.start(setup.node(id, startID, at: own, engine, storage.persisted))
         answers.live.start()
         answers.part?.start()
         answers.scenes.disk.start { [weak shell] in shell.map { $0.pool.count > 0 } ?? false }
         if let keyAtStart { loop.post(.keys(keyAtStart)) }
-        let kept = try premises.journal.restored(
+        let kept = try storage.journal.restored(
             { [shell] in shell.restored($0, of: $1) },
             hasOutputs: { [outputs] digest, job in
                 if case .success(true) = Result(catching: { try outputs.take(digest.hash, for: job) }) {
@@ -221,7 +221,7 @@ public final class ClusterNode: Sendable {
             loop.post(.job(.died(deaths.job, plan: deaths.plan, deaths.tasks)))
         }
         answers.copies?.start(
-            StoreCopies.Sight(
+            StoreCopies.Snapshot(
                 jobs: { [weak self] in await self?.jobs(includingSheets: true).map(\.header) ?? [] },
                 standing: { [weak self] in await self?.copy(of: $0, from: $1) }))
         return port
@@ -249,8 +249,8 @@ public final class ClusterNode: Sendable {
         await uplink.shutDown()
         await transport.shutDown()
         disk.sync {}
-        do { try premises.journal.journal.close() } catch { logger.warning("\(error)") }
-        premises.folder.release()
+        do { try storage.journal.journal.close() } catch { logger.warning("\(error)") }
+        storage.folder.release()
         waiters.depart(.shutDown)
     }
 
@@ -306,7 +306,7 @@ public final class ClusterNode: Sendable {
         case .dial(let target): wires.dial(target)
         case .closeLink(let peer): transport.close(peer)
         case .sign(let claim):
-            doors.web.withLock { $0.clusterAddress = claim.address.text }
+            endpoints.web.withLock { $0.clusterAddress = claim.address.text }
             noteDrain(claim.engine?.isDraining == true)
             loop.post(.signed(wires.sign(claim)))
             // We may have given up an address that is another node's, after the last member came.
@@ -337,7 +337,7 @@ public final class ClusterNode: Sendable {
                 reason, departure: reason == .farewellSaid ? nil : .stopped(reason.sentence))
         }
         do {
-            let aside = try premises.keyFile.setAside(id)
+            let aside = try storage.keyFile.setAside(id)
             logger.warning(
                 """
                 another machine uses this node's key and has run for longer: this node is a copy, such as a \
@@ -352,8 +352,8 @@ public final class ClusterNode: Sendable {
 
     private func write(_ fact: DurableFact, _ ticket: UInt64, _ loop: NodeLoop) {
         do {
-            try premises.journal.write(fact)
-            let lastEpoch = premises.persisted.epoch
+            try storage.journal.write(fact)
+            let lastEpoch = storage.persisted.epoch
             if case .epoch(let epoch) = fact, epoch > lastEpoch + 1 {
                 logger.warning(
                     """
@@ -387,7 +387,7 @@ public final class ClusterNode: Sendable {
             logger.notice("drained; leaving the cluster")
             waiters.depart(.drained)
         case .changed(let header):
-            diary.job(header)
+            nodeLog.job(header)
             beginnings.heard(header)
             shell.perform(action)
             jobChanges.tell(header)
@@ -396,7 +396,7 @@ public final class ClusterNode: Sendable {
             beginnings.forget(header.id)
             shell.perform(action)
         case .forget(let job):
-            diary.forgot(job)
+            nodeLog.forgot(job)
             madeLog.forget(job)
             beginnings.forget(job)
             shell.perform(action)

@@ -16,14 +16,14 @@ final class NodeAnswers: Sendable {
     /// Outputs in object storage; nil: this node copies none.
     let copies: StoreCopies?
     /// What the node carries beside its jobs.
-    let part: (any NodePart)?
+    let part: (any NodeExtension)?
     private let services: ClusterServices
     private let facts: @Sendable () -> NodeFacts?
     private let encoder: JSONEncoder
 
     init(
         live: LiveJobs, histories: JobHistories, pictures: MosaicPictures,
-        services: ClusterServices, scenes: ClusterScenes, copies: StoreCopies?, part: (any NodePart)?,
+        services: ClusterServices, scenes: ClusterScenes, copies: StoreCopies?, part: (any NodeExtension)?,
         facts: @escaping @Sendable () -> NodeFacts?
     ) {
         (self.live, self.histories, self.pictures) = (live, histories, pictures)

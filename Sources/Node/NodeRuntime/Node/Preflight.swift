@@ -90,7 +90,7 @@ extension ClusterNode.Setup {
             }
         }
         if let folder = store?.address.folder,
-            let notice = StoreShare(NamedFolder(folder), isMarked: false).notice
+            let notice = MountedStore(NamedFolder(folder), isMarked: false).notice
         {
             found.append(PreflightFinding(notice))
         }

@@ -41,14 +41,14 @@ extension MosaicPictures {
 
     /// The pixel of the grid at a place, and where that is in the grid's system.
     ///
-    /// - Throws: `PlaceOutside`; `RasterError` when PROJ knows no way there.
+    /// - Throws: `PointOutside`; `RasterError` when PROJ knows no way there.
     private static func pixel(
         _ longitude: Double, _ latitude: Double, _ grid: Grid
     ) throws -> (PixelWindow, place: (x: Double, y: Double)) {
         let transform = try CoordinateTransform(from: .wgs84, to: grid.crs)
         guard let place = transform.place(x: longitude, y: latitude, on: grid),
             let pixel = grid.pixel(at: place)
-        else { throw PlaceOutside(longitude: longitude, latitude: latitude) }
+        else { throw PointOutside(longitude: longitude, latitude: latitude) }
         return (pixel, place)
     }
 
@@ -62,7 +62,7 @@ extension MosaicPictures {
     ) -> (found: [PixelVerdict?], doubt: String?) {
         var found = [PixelVerdict?](repeating: nil, count: values.count)
         var doubt: String?
-        let end = ContinuousClock.now + patience
+        let end = ContinuousClock.now + timeout
         do {
             let isQuick = plan.periods != nil || !values.contains(where: \.isNaN)
             let probe = try makeProbe(isQuick)
@@ -86,7 +86,7 @@ extension MosaicPictures {
     }
 
     /// For so long scenes are read to explain a pixel.
-    private static let patience = Duration.seconds(5)
+    private static let timeout = Duration.seconds(5)
 
     private static func value(
         _ value: Float, _ verdict: PixelVerdict?, _ plan: MosaicPlan, _ shown: [SpectralIndex], _ number: Int
@@ -110,7 +110,7 @@ extension MosaicPictures {
 
     /// What each scene of a plan that covers a place says about it, by its date. Read on this node.
     ///
-    /// - Throws: `PlaceOutside`; a sentence when the plan cannot be rendered here.
+    /// - Throws: `PointOutside`; a sentence when the plan cannot be rendered here.
     func sceneValues(
         longitude: Double, latitude: Double, _ known: JobContents.Known, _ digest: String
     ) throws -> (scenes: [PixelSeries.SceneValue], isWhole: Bool) {
@@ -118,7 +118,7 @@ extension MosaicPictures {
         return try pool.run { [scenes] desk in
             let (pixel, _) = try Self.pixel(longitude, latitude, plan.grid)
             let probe = try desk.probe(digest, plan, from: try scenes.opener(of: known), isQuick: true)
-            let end = ContinuousClock.now + Self.patience * 3
+            let end = ContinuousClock.now + Self.timeout * 3
             var isWhole = true
             let findings = try probe.findings(column: pixel.x, row: pixel.y) {
                 isWhole = .now < end

@@ -22,7 +22,7 @@ public struct JobGrid: Sendable {
     /// In plan order.
     public let scenes: [JobPreview.Footprint]
     /// Where the files lie that a large mosaic is cut into; nil for other ones.
-    var sheets: SheetPlaces?
+    var sheets: SheetLayout?
     /// How many pixels of the finest files make a side of one of `grid`.
     public var finestScale: Int { sheets?.scale ?? 1 }
     /// The grid of the finest files.

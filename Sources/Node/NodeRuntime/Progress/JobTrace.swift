@@ -24,7 +24,7 @@ struct JobTrace: Sendable {
     /// What earlier coordinators of the run saw.
     private let former: [TaskID: Maker]
     private(set) var tasks: [TaskState]
-    private(set) var sight: JobSight
+    private(set) var sight: JobSnapshot
     /// Tasks that a node took from another: thief by victim.
     private(set) var steals: [NodeID: [NodeID: Int]] = [:]
     private var doneBy: [NodeID: Int] = [:]
@@ -37,23 +37,23 @@ struct JobTrace: Sendable {
     static let progressEvery = 1.0
 
     /// - Parameter worth: of each task of the plan; empty while there is none.
-    init(_ sight: JobSight, plan: Digest?, worth: [Worth], former: [TaskID: Maker] = [:]) {
+    init(_ sight: JobSnapshot, plan: Digest?, worth: [Worth], former: [TaskID: Maker] = [:]) {
         (self.plan, self.former) = (plan, former)
         run = sight.header.state.run.number
         self.worth = worth
         tasks = Array(repeating: TaskState(), count: worth.count)
-        self.sight = JobSight(header: sight.header, count: sight.count)
+        self.sight = JobSnapshot(header: sight.header, count: sight.count)
     }
 
     /// Whether the sight is of the same plan and run; another one begins a new trace.
-    func continues(with sight: JobSight) -> Bool {
+    func continues(with sight: JobSnapshot) -> Bool {
         sight.header.reign.plan == plan && sight.header.state.run.number == run
     }
 
     /// What happened since the last sight.
     ///
     /// - Parameter time: seconds, never going back.
-    mutating func see(_ new: JobSight, at time: Double) -> [Happening] {
+    mutating func see(_ new: JobSnapshot, at time: Double) -> [Happening] {
         precondition(continues(with: new), "a status of another plan or run of job \(new.header.id)")
         var news: [Happening] = []
         news += steals(in: new)
@@ -117,7 +117,7 @@ struct JobTrace: Sendable {
 
     /// Tasks that went over from one living share to another. Copies on purpose, and what two nodes list
     /// while it changes hands, wait for the next sight.
-    private mutating func steals(in new: JobSight) -> [Happening] {
+    private mutating func steals(in new: JobSnapshot) -> [Happening] {
         var moves: [[NodeID]: [TaskID]] = [:]
         let living = Set(new.shares.map(\.node))
         let old = settled
@@ -149,7 +149,7 @@ struct JobTrace: Sendable {
         }
     }
 
-    private mutating func starts(in new: JobSight) -> [Happening] {
+    private mutating func starts(in new: JobSnapshot) -> [Happening] {
         var news: [Happening] = []
         for share in new.shares {
             let before = Set(
@@ -172,7 +172,7 @@ struct JobTrace: Sendable {
         return news
     }
 
-    private mutating func ends(in new: JobSight, _ time: Double) -> [Happening] {
+    private mutating func ends(in new: JobSnapshot, _ time: Double) -> [Happening] {
         var news: [Happening] = []
         let isFirst = told == nil
         for task in new.done.subtracting(sight.done).tasks where tasks.indices.contains(task.index) {
@@ -202,7 +202,7 @@ struct JobTrace: Sendable {
         slowest = Array(slowest.prefix(5))
     }
 
-    private func troubles(in new: JobSight) -> [Happening] {
+    private func troubles(in new: JobSnapshot) -> [Happening] {
         func news(_ set: TaskSet, _ state: String) -> [Happening] {
             set.tasks.map {
                 .task(

@@ -125,7 +125,7 @@ final class LiveJobs: Sendable {
             // A short job may have no tasks yet in the eyes of the last look.
             guard let old = known, old.count > 0 else { return look() }
             take(
-                JobSight(
+                JobSnapshot(
                     header: old.header, count: old.count,
                     done: old.done.union(TaskSet(0, old.count).subtracting(missing)),
                     fresh: makers.mapValues(\.node), waiting: old.waiting, givenUp: old.givenUp,
@@ -161,7 +161,7 @@ final class LiveJobs: Sendable {
         }
     }
 
-    private func take(_ sights: [JobSight], _ ended: [JobHeader], _ slots: [NodeID: Int]) {
+    private func take(_ sights: [JobSnapshot], _ ended: [JobHeader], _ slots: [NodeID: Int]) {
         for sight in sights where sight.header.reign.phase != .accepted || sight.count > 0 {
             let news = take(sight)
             let own = slots.filter { slot in sight.shares.contains { $0.node == slot.key } }
@@ -175,7 +175,7 @@ final class LiveJobs: Sendable {
             // What was done since the last look is known by its end alone.
             let isComplete = if case .complete = header.state.manifest { true } else { false }
             take(
-                JobSight(
+                JobSnapshot(
                     header: header, count: old.count, done: isComplete ? TaskSet(0, old.count) : old.done,
                     waiting: old.waiting,
                     givenUp: old.givenUp, reasons: old.reasons))
@@ -183,7 +183,7 @@ final class LiveJobs: Sendable {
     }
 
     @discardableResult
-    private func take(_ sight: JobSight) -> [Happening] {
+    private func take(_ sight: JobSnapshot) -> [Happening] {
         let job = sight.header.id
         let now = clock.now.nanoseconds
         var entry = state.withLock { $0.entries[job] }
@@ -225,7 +225,7 @@ final class LiveJobs: Sendable {
     }
 
     /// What the tasks are worth; nil while the plan is not here.
-    private func worth(of sight: JobSight) -> [JobTrace.Worth]? {
+    private func worth(of sight: JobSnapshot) -> [JobTrace.Worth]? {
         guard let digest = sight.header.reign.plan, sight.count > 0 else { return [] }
         guard
             case .success(let known) = Result(catching: { try contents.plan(digest, of: sight.header.id) })

@@ -6,13 +6,13 @@ import Scenes
 /// What is known of the folders below a node's scene roots, and a walk through them that reads what changed.
 /// Used by one thread.
 final class SceneWalk {
-    private(set) var places: [String: ListedPlace] = [:]
+    private(set) var places: [String: ListedPath] = [:]
     private let roots: [String]
     /// The node's own folders.
     private let passedOver: Set<String>
-    private let shelf: SceneShelf
+    private let shelf: SceneIndex
     private let mark: ReadingMark
-    private let reader = PlaceReader()
+    private let reader = ListingReader()
     /// Read, and not yet on the shelf.
     private var fresh: Set<String> = []
     private var gone: [String] = []
@@ -32,7 +32,7 @@ final class SceneWalk {
             !plain.contains { $0 != root && root.hasPrefix($0 == "/" ? "/" : $0 + "/") }
         }.sorted()
         passedOver = Self.system.union(folders.map(Self.plain))
-        shelf = try SceneShelf(path: "\(data)/scenes.sqlite", form: Self.form)
+        shelf = try SceneIndex(path: "\(data)/scenes.sqlite", form: Self.form)
         mark = try ReadingMark("\(data)/scenes.reading")
     }
 
@@ -51,7 +51,7 @@ final class SceneWalk {
         try shelf.load { path, bytes in
             guard
                 case .success(let place) = Result(catching: {
-                    try decoder.decode(ListedPlace.self, from: bytes)
+                    try decoder.decode(ListedPath.self, from: bytes)
                 })
             else { return }
             places[path] = place
@@ -76,7 +76,7 @@ final class SceneWalk {
         while let path = waiting.popLast() {
             guard !passedOver.contains(path), seen.insert(path).inserted else { continue }
             let known = places[path]
-            var place = known.flatMap { PlaceReader.isCurrent($0, at: path) ? $0 : nil }
+            var place = known.flatMap { ListingReader.isCurrent($0, at: path) ? $0 : nil }
             var seconds: Double?
             if place == nil {
                 let began = Self.processorSeconds
@@ -116,7 +116,7 @@ final class SceneWalk {
         return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
     }
 
-    private func read(_ path: String) -> ListedPlace {
+    private func read(_ path: String) -> ListedPath {
         mark.begin(path)
         defer { mark.end() }
         return reader.read(path)

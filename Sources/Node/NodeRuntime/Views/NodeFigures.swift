@@ -21,7 +21,7 @@ public struct NodeFigures: Sendable {
     public let isReady: Bool
     public let isLeaving: Bool
     /// Why it knows no other node, if it should.
-    public let solitude: Solitude?
+    public let solitude: IsolationReason?
     /// What is wrong with the cluster as a whole.
     public let warnings: [ClusterWarning]
     /// The disks on which it keeps things.

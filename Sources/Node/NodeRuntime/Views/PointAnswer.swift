@@ -1,7 +1,7 @@
 import Foundation
 
 /// A place that a mosaic does not cover.
-public struct PlaceOutside: Error, CustomStringConvertible {
+public struct PointOutside: Error, CustomStringConvertible {
     let longitude: Double
     let latitude: Double
 

@@ -37,7 +37,7 @@ final class BandReader: BlockSource {
         self.companions = companions
         self.dataset = dataset
         self.band = band
-        isAtServer = ServerPart.isAtServer(dataset.path)
+        isAtServer = ServerRange.isAtServer(dataset.path)
         handle = try Self.handle(of: band, in: dataset)
         var hasNodata: Int32 = 0
         _ = GDALGetRasterNoDataValue(handle, &hasNodata)
@@ -111,12 +111,12 @@ final class BandReader: BlockSource {
 
     func isNear(column: Int, row: Int) -> Bool { !isAtServer }
 
-    func part(column: Int, row: Int) -> ServerPart? {
+    func part(column: Int, row: Int) -> ServerRange? {
         guard isAtServer, isNatural else { return nil }
         let bytes =
             dataset.driver == "GTiff"
             ? RawBlocks.bytes(column: column, row: row, of: handle) : tiles?.bytes(column: column, row: row)
-        return bytes.map { ServerPart(access: dataset.access, bytes: $0) }
+        return bytes.map { ServerRange(access: dataset.access, bytes: $0) }
     }
 
     /// How often the band can be `halved`, and by what.

@@ -20,7 +20,7 @@ protocol BlockSource: AnyObject {
     ) throws -> (block: DecodedBlock, bytesRead: Int)
 
     /// Where a block lies at its server; nil when that is not known, and for one that `isNear`.
-    func part(column: Int, row: Int) -> ServerPart?
+    func part(column: Int, row: Int) -> ServerRange?
 
     /// Whether a block is read without a server.
     func isNear(column: Int, row: Int) -> Bool

@@ -166,7 +166,7 @@ public final class SourceReader {
     func isNear(_ band: Band, _ window: PixelWindow) throws -> Bool {
         guard !window.isEmpty else { return true }
         let reader = try reader(of: band)
-        guard ServerPart.isAtServer(reader.access.path) else { return true }
+        guard ServerRange.isAtServer(reader.access.path) else { return true }
         return reader.access.use {
             blocks(of: reader, in: window).allSatisfy { block in
                 let (column, row) = (block.x / block.width, block.y / block.height)
@@ -179,7 +179,7 @@ public final class SourceReader {
     /// Where the blocks of `window` lie at a server, but for those that are decoded.
     ///
     /// - Parameter window: inside the band's grid.
-    func partsAhead(_ band: Band, _ window: PixelWindow) throws -> [ServerPart] {
+    func partsAhead(_ band: Band, _ window: PixelWindow) throws -> [ServerRange] {
         guard !window.isEmpty else { return [] }
         let reader = try reader(of: band)
         let missing = blocks(of: reader, in: window).filter { !cache.has(key(of: $0, reader)) }

@@ -31,7 +31,7 @@ final class TiffBandReader: BlockSource {
             }
         }
         // No server is asked for a file that GDAL knows.
-        let isKnown = !ServerPart.isAtServer(access.path) || VirtualFile.remembered(access.path) != nil
+        let isKnown = !ServerRange.isAtServer(access.path) || VirtualFile.remembered(access.path) != nil
         guard let file = isKnown ? open() : ServerReads.shared.connected(to: access.path, open) else {
             return nil
         }
@@ -57,15 +57,15 @@ final class TiffBandReader: BlockSource {
         return (block, place.count)
     }
 
-    func part(column: Int, row: Int) -> ServerPart? {
+    func part(column: Int, row: Int) -> ServerRange? {
         isNear(column: column, row: row)
             ? nil
-            : ServerPart(
+            : ServerRange(
                 access: access, bytes: layout.index.bytes(column: column, row: row, band: band.number))
     }
 
     func isNear(column: Int, row: Int) -> Bool {
-        !ServerPart.isAtServer(access.path)
+        !ServerRange.isAtServer(access.path)
             || layout.index.bytes(column: column, row: row, band: band.number).upperBound
                 <= layout.beginning.count
     }

@@ -36,8 +36,8 @@ struct TiffLayout: Sendable {
             let index = TiffBlockIndex(directory), index.has(blocks, of: format.width, by: format.height)
         else { return nil }
         self.index = index
-        let isSmall = ServerPart.isAtServer(dataset.path) && index.firstEnd <= ServerLook.length
-        beginning = isSmall ? directory.file.piece(at: 0, bytes: ServerLook.length) : []
+        let isSmall = ServerRange.isAtServer(dataset.path) && index.firstEnd <= ServerProbe.length
+        beginning = isSmall ? directory.file.piece(at: 0, bytes: ServerProbe.length) : []
     }
 
     private var bytes: Int { 512 + 16 * index.count + beginning.count }

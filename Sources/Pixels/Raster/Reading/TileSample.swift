@@ -8,7 +8,7 @@ extension Dataset {
     /// - Returns: nil for other files.
     /// - Throws: `RasterError` when the server fails.
     func sampleOfTiles(band number: Int, columns: Int, rows: Int) throws -> BandSample? {
-        guard ServerPart.isAtServer(path), driver == "JP2OpenJPEG" else { return nil }
+        guard ServerRange.isAtServer(path), driver == "JP2OpenJPEG" else { return nil }
         let band = try band(number)
         var (width, height): (Int32, Int32) = (0, 0)
         GDALGetBlockSize(band, &width, &height)
@@ -23,7 +23,7 @@ extension Dataset {
         for quarter in 0..<4 {
             let column = size.columns * (quarter % 2 * 2 + 1) / 4 / tile.width
             let row = size.rows * (quarter / 2 * 2 + 1) / 4 / tile.height
-            let part = tiles.bytes(column: column, row: row).map { ServerPart(access: access, bytes: $0) }
+            let part = tiles.bytes(column: column, row: row).map { ServerRange(access: access, bytes: $0) }
             let read = try ServerReads.shared.reading(part, at: path) {
                 try block.withUnsafeMutableBytes {
                     try tiles.decode(column: column, row: row, into: $0, with: tools)

@@ -10,7 +10,7 @@ public final class PaletteRenderer {
     private let colours = ColourBlockCoder()
 
     /// - Throws: `RasterError` when the plan's clip cannot be read.
-    public init(plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourcePlaces()) throws {
+    public init(plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourceLocations()) throws {
         self.plan = plan
         blocks = try BlockRenderer(RenderContext(plan: plan, cache: cache, sources: sources))
     }

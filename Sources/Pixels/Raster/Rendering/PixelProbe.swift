@@ -53,7 +53,7 @@ public final class PixelProbe {
     ///     have a value that the mosaic, which is made of whole blocks, lacks.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public init(
-        plan: MosaicPlan, sources: any SourceOpener = SourcePlaces(), isQuick: Bool = false
+        plan: MosaicPlan, sources: any SourceOpener = SourceLocations(), isQuick: Bool = false
     ) throws {
         self.plan = plan
         self.isQuick = isQuick

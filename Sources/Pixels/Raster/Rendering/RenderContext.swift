@@ -46,7 +46,7 @@ public final class RenderContext: Sendable {
 
     /// - Parameter sources: says how files are read here.
     public convenience init(
-        plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourcePlaces(),
+        plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourceLocations(),
         resources: RenderResources = RenderResources()
     ) {
         self.init(plan: plan, by: plan.reducer, cache: cache, sources: sources, resources: resources)

@@ -57,10 +57,10 @@ public final class SeriesMemory: Sendable {
     }
 
     private let state = Monitor(State())
-    private let patience: Duration
+    private let timeout: Duration
 
     /// - Parameter patience: how long borrowers may stand still before nobody waits for them any more.
-    public init(patience: Duration = .seconds(30)) { self.patience = patience }
+    public init(timeout: Duration = .seconds(30)) { self.timeout = timeout }
 
     /// Waits for its turn and until `bytes` more stay within `limit`, or nothing is lent.
     ///
@@ -80,7 +80,7 @@ public final class SeriesMemory: Sendable {
                 if state.queue.first == ticket, state.lent == 0 || state.lent + bytes <= limit {
                     return state.lend(bytes, within: limit)
                 }
-                return state.lent > 0 && .now - state.lastAdvance > patience ? Loan() : nil
+                return state.lent > 0 && .now - state.lastAdvance > timeout ? Loan() : nil
             }
             if let loan { return loan }
             if isCancelled() { return Loan() }

@@ -41,7 +41,7 @@ public final class TaskRenderer {
     /// - Parameter sources: says how files are read here.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public convenience init(
-        plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourcePlaces()
+        plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourceLocations()
     ) throws {
         try self.init(RenderContext(plan: plan, cache: cache, sources: sources))
     }

@@ -63,13 +63,13 @@ public final class ReadAhead: Sendable {
         }
 
         /// Has parts fetched as soon as there is room for them.
-        fileprivate func fetch(_ parts: [(part: ServerPart, task: Int)]) {
+        fileprivate func fetch(_ parts: [(part: ServerRange, task: Int)]) {
             guard !parts.isEmpty, ServerReads.shared.expect(parts, on: number) else { return }
             // While it waited, workers may have read some themselves.
             let steps = Set(parts.map(\.task))
             let late = steps.filter { !wants($0) }
             for step in late { ServerReads.shared.finished(step, of: number) }
-            for part in ServerPart.joined(parts.filter { !late.contains($0.task) }.map(\.part)) {
+            for part in ServerRange.joined(parts.filter { !late.contains($0.task) }.map(\.part)) {
                 requests.add { [self] in
                     if steps.contains(where: wants) { ServerReads.shared.fetchAhead(part) }
                 }
@@ -91,7 +91,7 @@ public final class ReadAhead: Sendable {
         self.errand = errand
         scout = WorkThreads("scout", count: 1) { [depth] next in
             // The workers meet the same trouble, and say so.
-            guard case .success(let finders) = Result(catching: { try contexts.map(PartsAhead.init) }) else {
+            guard case .success(let finders) = Result(catching: { try contexts.map(PrefetchPlanner.init) }) else {
                 return
             }
             while let tasks = next() {
@@ -132,7 +132,7 @@ public final class ReadAhead: Sendable {
     func begin(_ steps: [ReadStep], of context: RenderContext) -> Errand {
         let errand = Errand(self.errand.requests)
         let thread = Thread {
-            guard case .success(let finder) = Result(catching: { try PartsAhead(context) }) else { return }
+            guard case .success(let finder) = Result(catching: { try PrefetchPlanner(context) }) else { return }
             Self.walk(steps.indices, errand, context.sources) { [(finder, steps[$0])] }
         }
         (thread.name, thread.stackSize) = ("arbutus scout", 4 << 20)
@@ -149,11 +149,11 @@ public final class ReadAhead: Sendable {
 
     private static func walk(
         _ steps: Range<Int>, _ errand: Errand, _ sources: any SourceOpener,
-        reads: (Int) -> [(finder: PartsAhead, step: ReadStep)]
+        reads: (Int) -> [(finder: PrefetchPlanner, step: ReadStep)]
     ) {
-        var (waiting, most) = ([(part: ServerPart, task: Int)](), bytesAtOnce.first)
+        var (waiting, most) = ([(part: ServerRange, task: Int)](), bytesAtOnce.first)
         /// - Returns: the bytes of the step.
-        func add(_ number: Int, _ found: (PartsAhead, ReadStep) -> [ServerPart]) -> Int {
+        func add(_ number: Int, _ found: (PrefetchPlanner, ReadStep) -> [ServerRange]) -> Int {
             guard errand.wants(number) else { return 0 }
             let parts = reads(number).flatMap { found($0.finder, $0.step) }
             waiting += parts.map { ($0, number) }
@@ -183,10 +183,10 @@ public final class ReadAhead: Sendable {
     }
 
     /// The parts in their order, in pieces that leave room for others.
-    private static func batches(of parts: [(part: ServerPart, task: Int)]) -> [[(
-        part: ServerPart, task: Int
+    private static func batches(of parts: [(part: ServerRange, task: Int)]) -> [[(
+        part: ServerRange, task: Int
     )]] {
-        var (batches, bytes) = ([[(part: ServerPart, task: Int)]](), Int.max / 2)
+        var (batches, bytes) = ([[(part: ServerRange, task: Int)]](), Int.max / 2)
         for part in parts {
             if bytes + part.part.count > ServerReads.maxAhead / 2 {
                 batches.append([])

@@ -25,16 +25,16 @@ public final class ServerReads: Sendable {
     }
 
     private struct State {
-        var book: ChunkBook
+        var book: ChunkCache
         var opening: Set<String> = []
         /// Parts that were announced and not read.
-        var expected: [ServerPart: Reader] = [:]
+        var expected: [ServerRange: Reader] = [:]
         var expectedBytes = 0
         var lastErrand = 0
         var errands: Set<Int> = []
 
         /// A part is read, or nobody will.
-        mutating func drop(_ part: ServerPart) {
+        mutating func drop(_ part: ServerRange) {
             if expected.removeValue(forKey: part) != nil { expectedBytes -= part.count }
         }
     }
@@ -48,7 +48,7 @@ public final class ServerReads: Sendable {
         }
         let chunk = max(1024, min(option("CPL_VSIL_CURL_CHUNK_SIZE", 16_384), 10 << 20))
         let kept = option("CPL_VSIL_CURL_CACHE_SIZE", Self.memory) / chunk
-        state = Monitor(State(book: ChunkBook(size: chunk, limit: max(1, kept * 3 / 5))))
+        state = Monitor(State(book: ChunkCache(size: chunk, limit: max(1, kept * 3 / 5))))
     }
 
     /// Bounds the requests that a host answers at a time.
@@ -61,7 +61,7 @@ public final class ServerReads: Sendable {
     /// The most requests that may be under way for these paths: as many as the host with the highest limit
     /// takes. nil when none is at a server.
     public func connections(for paths: some Sequence<String>) -> Int? {
-        let hosts = Set(paths.lazy.filter(ServerPart.isAtServer).map(Self.host))
+        let hosts = Set(paths.lazy.filter(ServerRange.isAtServer).map(Self.host))
         return hosts.map { HostRequests.shared.limit(of: $0).maximum }.max()
     }
 
@@ -81,14 +81,14 @@ public final class ServerReads: Sendable {
     ///
     /// - Parameter isUrgent: whether it comes before all that is fetched ahead.
     func connected<T>(to path: String, isUrgent: Bool = true, _ body: () throws -> T) rethrows -> T {
-        guard ServerPart.isAtServer(path) else { return try body() }
+        guard ServerRange.isAtServer(path) else { return try body() }
         return try HostRequests.shared.asking(Self.host(of: path), isUrgent: isUrgent, body)
     }
 
     /// Runs `body`, which makes GDAL open a file: where several threads want the same one, the first asks for
     /// its header, and the others find that in GDAL's memory.
     func opening<T>(_ path: String, _ body: () throws -> T) rethrows -> T {
-        guard ServerPart.isAtServer(path) else { return try body() }
+        guard ServerRange.isAtServer(path) else { return try body() }
         state.wait { $0.opening.insert(path).inserted ? () : nil }
         defer { state.change { _ = $0.opening.remove(path) } }
         let opened = try connected(to: path, body)
@@ -103,7 +103,7 @@ public final class ServerReads: Sendable {
     /// Runs `body`, which reads a block of a server's file.
     ///
     /// - Parameter part: where the block lies; nil when that is not known.
-    func reading<T>(_ part: ServerPart?, at path: String, _ body: () throws -> T) rethrows -> T {
+    func reading<T>(_ part: ServerRange?, at path: String, _ body: () throws -> T) rethrows -> T {
         if let part, prepare(part) { return try body() }
         return try connected(to: path, body)
     }
@@ -111,7 +111,7 @@ public final class ServerReads: Sendable {
     /// Fetches what of a part is neither here nor on its way, and waits for the rest.
     ///
     /// - Returns: whether it is in GDAL's memory.
-    private func prepare(_ part: ServerPart) -> Bool {
+    private func prepare(_ part: ServerRange) -> Bool {
         defer { state.change { $0.drop(part) } }
         while true {
             let claimed = state.wait { state -> [Range<Int>]? in
@@ -165,7 +165,7 @@ public final class ServerReads: Sendable {
     }
 
     /// Whether a part can be read without asking its server.
-    func isHere(_ part: ServerPart) -> Bool {
+    func isHere(_ part: ServerRange) -> Bool {
         state.withLock { $0.book.isHere(part.bytes, of: part.access.path) }
     }
 
@@ -188,7 +188,7 @@ public final class ServerReads: Sendable {
     /// Announces parts that tasks are going to read, as soon as there is room for them.
     ///
     /// - Returns: false when the errand has ended.
-    func expect(_ parts: [(part: ServerPart, task: Int)], on errand: Int) -> Bool {
+    func expect(_ parts: [(part: ServerRange, task: Int)], on errand: Int) -> Bool {
         let bytes = parts.reduce(0) { $0 + $1.part.count }
         return state.wait { state in
             guard state.errands.contains(errand) else { return false }
@@ -204,7 +204,7 @@ public final class ServerReads: Sendable {
     }
 
     /// Fetches a part before it is read. Who was refused makes a pause.
-    func fetchAhead(_ part: ServerPart) {
+    func fetchAhead(_ part: ServerRange) {
         let areHere = connected(to: part.access.path, isUrgent: false) {
             fetch(state.withLock { $0.book.claim(part.bytes, of: part.access.path) }, of: part.access)
         }

@@ -40,7 +40,7 @@ extension SourceOpener {
 
 /// Where the files of a plan are, as planning found out. Whoever has it reads them there; a file that is
 /// missing in it is read at its address.
-public struct SourcePlaces: SourceOpener, Codable, Hashable {
+public struct SourceLocations: SourceOpener, Codable, Hashable {
     /// On whose disks files lie, by their addresses.
     public var disks: [String: PeerDisk]
     /// Paths with the signatures that the user or an item gave, by the addresses without them.

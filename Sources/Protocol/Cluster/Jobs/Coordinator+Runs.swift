@@ -23,7 +23,7 @@ extension Coordinator {
         switch header.state.manifest {
         case .partial:
             let old = record.able(view).isEmpty ? nil : header.reign.plan
-            let former = old.map { Legacy.FormerPlan(digest: $0, fingerprint: header.reign.fingerprint) }
+            let former = old.map { InheritedState.FormerPlan(digest: $0, fingerprint: header.reign.fingerprint) }
             return (.accepted, startRun(keepingPlan: false, former: former, view, now: now))
         case .complete, .cancelled, .running:
             return (.accepted, startRun(keepingPlan: true, view, now: now))
@@ -32,14 +32,14 @@ extension Coordinator {
 
     /// The next run. The plan stays as long as a live node has its engine: then every result so far counts.
     mutating func startRun(
-        keepingPlan: Bool, former: Legacy.FormerPlan? = nil, _ view: PeerView, now: Instant
+        keepingPlan: Bool, former: InheritedState.FormerPlan? = nil, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         let keeps = keepingPlan && !record.able(view).isEmpty
         var actions = keeps ? [] : record.unpin()
-        var legacy = phase.legacy
-        legacy.isInherited = keeps
-        legacy.formerPlan = former ?? legacy.formerPlan
-        if keeps { legacy.results?.forgetCopies() } else { legacy.results = nil }
+        var inherited = phase.inherited
+        inherited.isInherited = keeps
+        inherited.formerPlan = former ?? inherited.formerPlan
+        if keeps { inherited.results?.forgetCopies() } else { inherited.results = nil }
         succession.runBegins()
         hasTurn = false
         actions += record.change {
@@ -49,8 +49,8 @@ extension Coordinator {
             $0.reign.phase = .accepted
             if !keeps { ($0.reign.plan, $0.reign.fingerprint, $0.reign.sheets) = (nil, nil, nil) }
         }
-        phase = isStored ? .accepted(legacy) : .storing(legacy)
-        if keeps, let digest = header.reign.plan, legacy.results == nil {
+        phase = isStored ? .accepted(inherited) : .storing(inherited)
+        if keeps, let digest = header.reign.plan, inherited.results == nil {
             actions.append(.fetchPlan(job, digest, from: record.keepers.ids))
         }
         return actions + advance(view, now: now)

@@ -11,22 +11,22 @@ public struct Coordinator: Sendable {
 
     enum Phase: Sendable {
         /// The term goes to our disk; nothing is said under it before. → accepted, ended
-        case storing(Legacy)
+        case storing(InheritedState)
         /// Waits for a second disk, an engine, room, or the request's or plan's content. → planning, working
-        case accepted(Legacy)
+        case accepted(InheritedState)
         /// The shell plans with this engine. → working, accepted
-        case planning(Legacy, engine: Digest)
+        case planning(InheritedState, engine: Digest)
         /// The plan is here: tasks are granted and outputs made. → ended
         case working(Work)
         /// The manifest says how it ended; the next run may begin. → accepted
-        case ended(Legacy, Failures)
+        case ended(InheritedState, Failures)
 
         /// What the next phase, or the next run, begins with.
-        var legacy: Legacy {
+        var inherited: InheritedState {
             switch self {
-            case .storing(let legacy), .accepted(let legacy), .planning(let legacy, _): legacy
-            case .ended(let legacy, _): legacy
-            case .working(let work): Legacy(of: work)
+            case .storing(let inherited), .accepted(let inherited), .planning(let inherited, _): inherited
+            case .ended(let inherited, _): inherited
+            case .working(let work): InheritedState(of: work)
             }
         }
     }
@@ -47,7 +47,7 @@ public struct Coordinator: Sendable {
     /// A new job, accepted here.
     init(accepting header: JobHeader, hasObjectStore: Bool, now: Instant) {
         record = KeptRecord(of: header, start: header.term.start, hasObjectStore: hasObjectStore, now: now)
-        phase = .storing(Legacy())
+        phase = .storing(InheritedState())
         since = now
     }
 
@@ -59,11 +59,11 @@ public struct Coordinator: Sendable {
         record = KeptRecord(
             takingOver: old, knowing: plan?.digest, me: me, start: start, hasObjectStore: hasObjectStore,
             now: now)
-        var legacy = Legacy(isInherited: true)
+        var inherited = InheritedState(isInherited: true)
         if let plan, plan.digest == record.header.reign.plan {
-            legacy.results = PlanResults(of: plan, known: done)
+            inherited.results = PlanResults(of: plan, known: done)
         }
-        phase = .storing(legacy)
+        phase = .storing(inherited)
         since = now
     }
 
@@ -97,8 +97,8 @@ public struct Coordinator: Sendable {
         }
         actions += record.advance(view, done: done, now: now)
         actions += succession.advance(&record, isGranting: isGranting, view, now: now)
-        if case .accepted(let legacy) = phase {
-            actions += beginPlanning(legacy, view, now: now)
+        if case .accepted(let inherited) = phase {
+            actions += beginPlanning(inherited, view, now: now)
         } else {
             actions += work { $0.advance(&$1, view, now: now) }
         }
@@ -114,9 +114,9 @@ public struct Coordinator: Sendable {
     mutating func stalled(_ length: Span) {
         record.stalled(length)
         succession.stalled(length)
-        if case .accepted(var legacy) = phase {
-            legacy.planMissing = legacy.planMissing.map { $0 + length }
-            phase = .accepted(legacy)
+        if case .accepted(var inherited) = phase {
+            inherited.planMissing = inherited.planMissing.map { $0 + length }
+            phase = .accepted(inherited)
         }
         _ = work { work, _ in
             work.stalled(length)
@@ -141,7 +141,7 @@ public struct Coordinator: Sendable {
         on plan: Digest? = nil, _ event: (inout Work, inout KeptRecord) -> [JobAction]
     ) -> [JobAction] {
         guard case .working(var work) = phase, plan == nil || plan == work.plan.digest else { return [] }
-        phase = .storing(Legacy())
+        phase = .storing(InheritedState())
         let actions = event(&work, &record)
         phase = .working(work)
         if work.stage == .over { stop() }
@@ -150,9 +150,9 @@ public struct Coordinator: Sendable {
 
     /// Nothing more is granted or copied.
     private mutating func stop() {
-        var legacy = phase.legacy
-        legacy.results?.forgetCopies()
-        phase = .ended(legacy, failures)
+        var inherited = phase.inherited
+        inherited.results?.forgetCopies()
+        phase = .ended(inherited, failures)
     }
 
     /// Gives the run its manifest.
@@ -175,9 +175,9 @@ public struct Coordinator: Sendable {
     ) -> [JobAction] {
         guard term == header.term else { return [] }
         var actions: [JobAction] = []
-        if case .storing(let legacy) = phase {
-            phase = header.isLive ? .accepted(legacy) : .ended(legacy, Failures())
-            actions += record.stored(isInherited: legacy.isInherited, view, now: now)
+        if case .storing(let inherited) = phase {
+            phase = header.isLive ? .accepted(inherited) : .ended(inherited, Failures())
+            actions += record.stored(isInherited: inherited.isInherited, view, now: now)
         }
         if let known {
             actions += planKnown(known, known: log, now: now)
@@ -233,25 +233,25 @@ public struct Coordinator: Sendable {
             return actions + record.unpin()
         }
         guard header.state.run > run else { return actions }
-        var legacy = phase.legacy
-        legacy.isInherited = true
-        phase = .accepted(legacy)
+        var inherited = phase.inherited
+        inherited.isInherited = true
+        phase = .accepted(inherited)
         return actions + advance(view, now: now)
     }
 
     // MARK: Planning
 
     /// Once the record is safe: pin the engine and plan, or go on with an inherited plan.
-    private mutating func beginPlanning(_ legacy: Legacy, _ view: PeerView, now: Instant) -> [JobAction] {
-        guard record.keepers.copies > 0 || legacy.isInherited else { return [] }
+    private mutating func beginPlanning(_ inherited: InheritedState, _ view: PeerView, now: Instant) -> [JobAction] {
+        guard record.keepers.copies > 0 || inherited.isInherited else { return [] }
         if header.reign.plan != nil {
-            return legacy.results == nil ? waitForPlan(legacy, now: now) : resumeWork(legacy, now: now)
+            return inherited.results == nil ? waitForPlan(inherited, now: now) : resumeWork(inherited, now: now)
         }
         guard hasTurn else { return [] }
         let pinned = header.reign.fingerprint ?? view.commonestFingerprint
         guard let print = pinned else { return record.enter(.waitingForEngine) }
         guard view.own.fingerprint == print, view.own.hasRoom else { return [] }
-        phase = .planning(legacy, engine: print)
+        phase = .planning(inherited, engine: print)
         let actions = record.change {
             $0.reign.fingerprint = print
             $0.reign.phase = .planning
@@ -261,11 +261,11 @@ public struct Coordinator: Sendable {
 
     /// Every disk with the plan may be gone for good, so the run does not wait for ever; a resume, when one
     /// of them is back, goes on with all that it holds.
-    private mutating func waitForPlan(_ old: Legacy, now: Instant) -> [JobAction] {
-        var legacy = old
-        let since = legacy.planMissing ?? now
-        legacy.planMissing = since
-        phase = .accepted(legacy)
+    private mutating func waitForPlan(_ old: InheritedState, now: Instant) -> [JobAction] {
+        var inherited = old
+        let since = inherited.planMissing ?? now
+        inherited.planMissing = since
+        phase = .accepted(inherited)
         guard now - since < Self.planFor else {
             return fail("no live node has the plan; start one that kept the job and resume it")
         }
@@ -275,10 +275,10 @@ public struct Coordinator: Sendable {
     }
 
     /// Nodes may be at work on an inherited plan: they are heard first.
-    private mutating func resumeWork(_ legacy: Legacy, now: Instant) -> [JobAction] {
-        guard let results = legacy.results else { return [] }
+    private mutating func resumeWork(_ inherited: InheritedState, now: Instant) -> [JobAction] {
+        guard let results = inherited.results else { return [] }
         let stage = Work.Stage.gathering(until: now + Work.gatherFor)
-        phase = .working(Work(stage, results, legacy, record))
+        phase = .working(Work(stage, results, inherited, record))
         return [.pin(job, plan: results.plan.digest, true)]
     }
 
@@ -292,7 +292,7 @@ public struct Coordinator: Sendable {
         guard new.count <= JobPlan.maxTasks else {
             return fail("the plan has \(new.count) tasks, above \(JobPlan.maxTasks); take a smaller area")
         }
-        phase = .working(Work(.sharing, PlanResults(of: new, known: log), phase.legacy, record))
+        phase = .working(Work(.sharing, PlanResults(of: new, known: log), phase.inherited, record))
         let actions = record.change {
             $0.reign.plan = new.digest
             $0.reign.reason = ""
@@ -315,10 +315,10 @@ public struct Coordinator: Sendable {
 
     /// The request cannot be planned. Where an earlier run could, its plan still gives what that run gave.
     mutating func planFailed(_ reason: String, run: RunID) -> [JobAction] {
-        guard case .planning(var legacy, _) = phase, run == header.state.run else { return [] }
-        guard let former = legacy.formerPlan else { return fail(reason) }
-        (legacy.formerPlan, legacy.isInherited) = (nil, true)
-        phase = .accepted(legacy)
+        guard case .planning(var inherited, _) = phase, run == header.state.run else { return [] }
+        guard let former = inherited.formerPlan else { return fail(reason) }
+        (inherited.formerPlan, inherited.isInherited) = (nil, true)
+        phase = .accepted(inherited)
         return record.change {
             ($0.reign.plan, $0.reign.fingerprint) = (former.digest, former.fingerprint)
             $0.reign.phase = .accepted
@@ -330,12 +330,12 @@ public struct Coordinator: Sendable {
         _ new: JobPlan, known log: DoneLog?, now: Instant
     ) -> [JobAction] {
         guard plan == nil, new.digest == header.reign.plan else { return [] }
-        var legacy = phase.legacy
-        (legacy.results, legacy.planMissing) = (PlanResults(of: new, known: log), nil)
+        var inherited = phase.inherited
+        (inherited.results, inherited.planMissing) = (PlanResults(of: new, known: log), nil)
         switch phase {
-        case .storing: phase = .storing(legacy)
-        case .ended(_, let failures): phase = .ended(legacy, failures)
-        case .accepted: return resumeWork(legacy, now: now)
+        case .storing: phase = .storing(inherited)
+        case .ended(_, let failures): phase = .ended(inherited, failures)
+        case .accepted: return resumeWork(inherited, now: now)
         case .planning, .working: break
         }
         return []
@@ -345,7 +345,7 @@ public struct Coordinator: Sendable {
     ///
     /// - Parameter replaced: gets the sheets of earlier runs that are to be deleted.
     mutating func dealSheets(
-        _ book: JobBook, _ view: PeerView, replaced: inout [JobID], now: Instant
+        _ book: JobTable, _ view: PeerView, replaced: inout [JobID], now: Instant
     ) -> [JobAction] {
         work { $0.dealSheets(book, &$1, view, replaced: &replaced, now: now) }
     }
@@ -359,7 +359,7 @@ public struct Coordinator: Sendable {
         guard isStored, let plan, digest == plan.digest else { return [] }
         if let flaw = beat.flaw(count: plan.count) { return [.drop(node, reason: flaw)] }
         guard view.isSameStart(node, beat.start) else { return [] }
-        if case .ended(let legacy, _) = phase, let results = legacy.results {
+        if case .ended(let inherited, _) = phase, let results = inherited.results {
             let reply = results.reply(to: beat, of: node, over: beat.owned, elsewhere: TaskSet())
             return [record.send(.order(.reply(reply)), to: node)]
         }

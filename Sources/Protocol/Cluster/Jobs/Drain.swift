@@ -41,7 +41,7 @@ public struct Drain: Sendable {
     /// So long nothing may be left to do: all have heard by then that nothing more is to come here.
     static let calm = Span.seconds(2)
     /// After so long one promise is enough, and a forced drain ends anyway.
-    static let patience = Span.seconds(600)
+    static let timeout = Span.seconds(600)
     /// Questions in one look.
     static let maxAsked = 200
     static let askAgain = Span.seconds(1)
@@ -114,7 +114,7 @@ extension NodeJobs {
             // A former keeper may have the plan that holders of an earlier release never got.
             var wanted = record.stored == nil ? 0 : min(1, holders.count)
             if isHolder {
-                let isLate = drain.map { now - $0.since >= Drain.patience } ?? false
+                let isLate = drain.map { now - $0.since >= Drain.timeout } ?? false
                 wanted = isLate || Set(holders + takers.prefix(2)).count < 2 ? 1 : OutputCopies.wanted
             }
             guard promised(header).count < wanted else { continue }
@@ -143,7 +143,7 @@ extension NodeJobs {
         let isDone = own.calmSince.map { now - $0 >= Drain.calm } ?? false
         let isHopeless =
             !duties.hasSuccessor || duties.isBlocked && duties.coordinated + duties.tasks == 0
-            || now - own.since >= Drain.patience
+            || now - own.since >= Drain.timeout
         guard isDone || own.isForced && isHopeless else {
             own.nextLook = now + Drain.lookEvery
             return actions

@@ -29,7 +29,7 @@ public struct BackOff: Equatable, Sendable {
     static let shortest = Span.seconds(1)
     static let longest = Span.seconds(60)
     /// How long an input is waited for.
-    public static let patience = Span.seconds(15 * 60)
+    public static let timeout = Span.seconds(15 * 60)
 
     private var began: Instant
     private var pause = BackOff.shortest
@@ -47,7 +47,7 @@ public struct BackOff: Equatable, Sendable {
         guard now >= until else { return true }
         pause = min(pause * 2, Self.longest)
         until = now + pause
-        return now - began < Self.patience
+        return now - began < Self.timeout
     }
 
     /// Our own stall is no time spent waiting.

@@ -5,7 +5,7 @@ public enum JobAction: Equatable, Sendable {
     /// Send over a link, best effort.
     case send(JobMessage, to: NodeID)
     /// Send a message of the header exchange.
-    case exchange(BookMessage, to: NodeID)
+    case exchange(JobTableMessage, to: NodeID)
     /// Put into gossip.
     case rumour(JobRumour)
     /// Make the header durable. With `contentFrom` (we are to keep the record) the request and the plan too,

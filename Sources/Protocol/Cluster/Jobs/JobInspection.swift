@@ -50,8 +50,8 @@ extension Coordinator {
     var results: PlanResults? {
         switch phase {
         case .working(let work): work.results
-        case .storing(let legacy), .accepted(let legacy), .planning(let legacy, _), .ended(let legacy, _):
-            legacy.results
+        case .storing(let inherited), .accepted(let inherited), .planning(let inherited, _), .ended(let inherited, _):
+            inherited.results
         }
     }
 
@@ -145,8 +145,8 @@ extension NodeJobs {
     /// What this node holds against its bounds.
     public var bounds: [JobBound] {
         var bounds = [
-            JobBound(what: "live jobs", count: book.live, limit: JobBook.liveLimit),
-            JobBound(what: "finished jobs", count: book.foldable, limit: JobBook.finishedLimit),
+            JobBound(what: "live jobs", count: book.live, limit: JobTable.liveLimit),
+            JobBound(what: "finished jobs", count: book.foldable, limit: JobTable.finishedLimit),
             JobBound(what: "jobs watched", count: watches.count, limit: book.live),
             JobBound(
                 what: "records", count: records.keys.count { book[$0] == nil && coordinators[$0] == nil },

@@ -38,7 +38,7 @@ struct JobRecord: Sendable {
     private(set) var reportedTo: Term?
     var knowsSeen = false
     var holdingsSeen = false
-    private var reportAgain: Reminder?
+    private var reportAgain: RetryBackoff?
 
     /// Another coordinator has to be told everything. False: it is the one that we know.
     @discardableResult
@@ -46,14 +46,14 @@ struct JobRecord: Sendable {
         guard reportedTo != term else { return false }
         reportedTo = term
         (knowsSeen, holdingsSeen) = (false, false)
-        reportAgain = Reminder(at: now)
+        reportAgain = RetryBackoff(at: now)
         return true
     }
 
     /// There is something new to tell.
     mutating func changed(now: Instant) {
         holdingsSeen = false
-        reportAgain = Reminder(at: now)
+        reportAgain = RetryBackoff(at: now)
     }
 
     /// The plan of the job's present run is known: results and blobs of another one say nothing about it.

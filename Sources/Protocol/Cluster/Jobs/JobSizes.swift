@@ -67,7 +67,7 @@ extension TaskSet {
     var encodedSize: Int { 4 + 8 * ranges.count }
 }
 
-extension BookMessage {
+extension JobTableMessage {
     /// The content, tag included.
     public var encodedSize: Int {
         switch self {

@@ -6,7 +6,7 @@
 public struct Keepers: Equatable, Sendable {
     /// How many nodes keep the record, besides the coordinator.
     public static let wanted = 2
-    static let patience = Span.milliseconds(500)
+    static let timeout = Span.milliseconds(500)
     static let silence = Span.seconds(3)
     static let refusalRest = Span.seconds(2)
     static let askedLimit = 8
@@ -34,13 +34,13 @@ public struct Keepers: Equatable, Sendable {
         /// The results that it has.
         var done = TaskSet()
         /// When the newest header is sent to it again, if it has not confirmed that by then.
-        var reminder = Reminder()
+        var reminder = RetryBackoff()
     }
 
     /// A candidate asked so far: since when, and when again.
     private struct Asked: Equatable, Sendable {
         let since: Instant
-        var reminder: Reminder
+        var reminder: RetryBackoff
     }
 
     private let job: JobID
@@ -125,13 +125,13 @@ public struct Keepers: Equatable, Sendable {
         } else {
             let ids = Set(candidates.map(\.id))
             asked = asked.filter { ids.contains($0.key) }
-            let patience = patience
-            var expected = asked.values.filter { now - $0.since < patience }.count
+            let timeout = timeout
+            var expected = asked.values.filter { now - $0.since < timeout }.count
             for peer in candidates {
                 if asked[peer.id] != nil {
                     if asked[peer.id]?.reminder.isDue(now) == true { actions.append(.ask(peer.id)) }
                 } else if expected < Self.wanted - fit.count, asked.count < Self.askedLimit {
-                    asked[peer.id] = Asked(since: now, reminder: Reminder(after: now))
+                    asked[peer.id] = Asked(since: now, reminder: RetryBackoff(after: now))
                     expected += 1
                     actions.append(.ask(peer.id))
                 }
@@ -152,7 +152,7 @@ public struct Keepers: Equatable, Sendable {
 
     /// How long a candidate is waited for before the next is asked too: longer the more have not answered,
     /// because it may well be that all are slow.
-    private var patience: Span { Self.patience * (1 << min(4, max(0, asked.count / Self.wanted - 1))) }
+    private var timeout: Span { Self.timeout * (1 << min(4, max(0, asked.count / Self.wanted - 1))) }
 
     /// Whether the newest header is to be sent to a keeper that has not confirmed it.
     mutating func remind(_ keeper: NodeID, now: Instant) -> Bool {
@@ -172,7 +172,7 @@ public struct Keepers: Equatable, Sendable {
     mutating func headerChanged() {
         for at in confirmed.indices {
             confirmed[at].isNewest = false
-            confirmed[at].reminder = Reminder()
+            confirmed[at].reminder = RetryBackoff()
         }
     }
 
@@ -200,7 +200,7 @@ public struct Keepers: Equatable, Sendable {
         var times = confirmed.map { $0.heard + Self.silence }.filter { $0 > now }
         for peer in candidates {
             guard let before = asked[peer.id] else { continue }
-            if now - before.since < patience { times.append(before.since + patience) }
+            if now - before.since < timeout { times.append(before.since + timeout) }
             times.append(before.reminder.due)
         }
         if fit.count < Self.wanted { times += refused.values }

@@ -5,7 +5,7 @@ extension NodeJobs {
     // MARK: Headers
 
     /// The book's actions, and what follows from a changed header.
-    mutating func map(_ steps: [JobBook.Action], _ now: Instant) -> [JobAction] {
+    mutating func map(_ steps: [JobTable.Action], _ now: Instant) -> [JobAction] {
         var actions: [JobAction] = []
         for step in steps {
             switch step {
@@ -121,7 +121,7 @@ extension NodeJobs {
     /// Watches the coordinator of a live job.
     mutating func watch(_ id: JobID, _ now: Instant) -> [JobAction] {
         guard let header = book[id], coordinators[id] == nil else { return [] }
-        let steps = watches[id]?.advance(header, view, silence: patience.silence, now: now) ?? []
+        let steps = watches[id]?.advance(header, view, silence: backoff.silence, now: now) ?? []
         return steps.flatMap { follow($0, header, now) }
     }
 
@@ -135,7 +135,7 @@ extension NodeJobs {
     /// Replaces a coordinator that is silent.
     private mutating func inherit(_ header: JobHeader, _ now: Instant) -> [JobAction] {
         if header.term.node != me {
-            patience.takes(from: header.term.node, start: header.term.start, now: now)
+            backoff.takes(from: header.term.node, start: header.term.start, now: now)
         }
         return takeOver(header, now)
     }

@@ -10,7 +10,7 @@ extension NodeJobs {
     ) -> [JobAction] {
         if peer != me {
             view.hears(peer, now: now)
-            patience.heard(peer, start: view[peer]?.start, now: now)
+            backoff.heard(peer, start: view[peer]?.start, now: now)
         }
         var actions: [JobAction] = []
         if let carried = message.body.header {
@@ -39,7 +39,7 @@ extension NodeJobs {
     }
 
     /// A message of the header exchange.
-    public mutating func received(_ exchange: BookMessage, from peer: NodeID, now: Instant) -> [JobAction] {
+    public mutating func received(_ exchange: JobTableMessage, from peer: NodeID, now: Instant) -> [JobAction] {
         map(book.received(exchange, from: peer, now: now), now)
     }
 

@@ -40,14 +40,14 @@ public struct NodeJobs: Sendable {
     /// Membership as it was told last.
     public internal(set) var view: PeerView
     /// All headers.
-    public internal(set) var book = JobBook()
+    public internal(set) var book = JobTable()
     /// Jobs that this node coordinates.
     public internal(set) var coordinators: [JobID: Coordinator] = [:]
     /// Its own work.
     public internal(set) var worker: Worker
     var watches: [JobID: TakeOver] = [:]
     /// How long silent coordinators are waited for.
-    var patience = Patience()
+    var backoff = TakeoverBackoff()
     /// The view changed: every job is looked at with the next `advance`.
     private var isViewNew = false
     /// Jobs whose header changed since the last `advance`.
@@ -102,7 +102,7 @@ public struct NodeJobs: Sendable {
     private func deadline(of watch: TakeOver, _ id: JobID) -> Instant? {
         guard let header = book[id] else { return nil }
         let isConcerned = header.term.node == me || header.reign.keepers.contains(me)
-        return watch.nextDeadline(isKeeper: isConcerned, after: patience.silence)
+        return watch.nextDeadline(isKeeper: isConcerned, after: backoff.silence)
     }
 
     // MARK: Time and membership
@@ -124,7 +124,7 @@ public struct NodeJobs: Sendable {
         _ now: Instant, using generator: inout some RandomNumberGenerator
     ) -> [JobAction] {
         var actions = map(book.advance(now: now, view: view), now)
-        patience.forgive(now)
+        backoff.decay(now)
         let (isViewNew, stirred) = (isViewNew, stirred)
         (self.isViewNew, self.stirred) = (false, [])
         for id in coordinators.filter({ isViewNew || isDue($0.value.nextDeadline, now) }).keys.sorted() {

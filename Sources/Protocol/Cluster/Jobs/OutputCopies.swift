@@ -14,7 +14,7 @@ struct OutputCopies: Sendable {
     /// A copy that broke off begins again when it is asked for again; one that is under way does not mind.
     static let repetition = Span.seconds(10)
     /// A node that has no copy after so long has some trouble: the next is asked.
-    static let patience = Span.seconds(600)
+    static let timeout = Span.seconds(600)
 
     /// Who is asked to make a copy.
     private struct Asked {
@@ -60,7 +60,7 @@ struct OutputCopies: Sendable {
     }
 
     /// Nodes came or went.
-    mutating func viewChanged(_ book: JobBook, _ view: PeerView, now: Instant) {
+    mutating func viewChanged(_ book: JobTable, _ view: PeerView, now: Instant) {
         for id in kept { if let header = book[id] { review(header, view, now) } }
         if !scarce.isEmpty { nextDeadline = min(nextDeadline ?? now, now) }
     }
@@ -96,9 +96,9 @@ struct OutputCopies: Sendable {
     mutating func advance(_ view: PeerView, now: Instant) -> [(job: JobID, node: NodeID)] {
         guard let due = nextDeadline, due <= now else { return [] }
         for (id, ask) in asked {
-            if now - ask.since >= Self.patience { vain[id, default: []].insert(ask.node) }
+            if now - ask.since >= Self.timeout { vain[id, default: []].insert(ask.node) }
             let isFit = view.isAlive(ask.node) && view[ask.node]?.hasRoom == true
-            if !isFit || now - ask.since >= Self.patience { asked[id] = nil }
+            if !isFit || now - ask.since >= Self.timeout { asked[id] = nil }
         }
         var copies: [(job: JobID, node: NodeID)] = []
         let isAnyoneThere = view.others.contains { $0.hasRoom }

@@ -15,7 +15,7 @@ public struct Publication: Equatable, Sendable {
     }
 
     /// So long it waits at most until other nodes have the results, too.
-    static let patience = Span.seconds(10)
+    static let timeout = Span.seconds(10)
 
     enum State: Equatable, Sendable {
         /// Blobs are still missing.
@@ -39,7 +39,7 @@ public struct Publication: Equatable, Sendable {
     public var nextDeadline: Instant? {
         switch state {
         case .resting(let wait, _): wait.until
-        case .made(_, let since): since + Self.patience
+        case .made(_, let since): since + Self.timeout
         case .idle, .assembling, .abandoned, .over: nil
         }
     }
@@ -103,7 +103,7 @@ public struct Publication: Equatable, Sendable {
         case .resting(let wait, _) where wait.until <= now:
             state = .assembling
             return [.assemble]
-        case .made(let outputs, let since) where areSafe() || now - since >= Self.patience:
+        case .made(let outputs, let since) where areSafe() || now - since >= Self.timeout:
             state = .over
             return [.publish(outputs: outputs)]
         case .idle, .assembling, .abandoned, .resting, .made, .over: return []

@@ -6,7 +6,7 @@
 struct SheetDealer: Sendable {
     static let lookEvery = Span.seconds(1)
     /// A node that has not begun a sheet after so long is passed over.
-    static let patience = Span.seconds(5)
+    static let timeout = Span.seconds(5)
 
     /// How the sheets stand.
     struct Verdict {
@@ -30,7 +30,7 @@ struct SheetDealer: Sendable {
 
     /// Compares the plan's sheets with the book.
     mutating func look(
-        at sheets: [PlannedSheet], of whole: JobHeader, _ book: JobBook, _ view: PeerView, now: Instant
+        at sheets: [PlannedSheet], of whole: JobHeader, _ book: JobTable, _ view: PeerView, now: Instant
     ) -> Verdict {
         let jobs = Dictionary(grouping: book.sheets(of: whole.id)) { $0.sheet?.number ?? 0 }
         var chosen: [Int: JobHeader] = [:]
@@ -56,7 +56,7 @@ struct SheetDealer: Sendable {
         let free = nodes.count + 1 - (chosen.count - ended.count)
         for sheet in sheets.lazy.filter({ chosen[$0.number] == nil }).prefix(max(0, free)) {
             let before = asked[sheet.number]
-            if let before, now - before.at < Self.patience { continue }
+            if let before, now - before.at < Self.timeout { continue }
             let count = before?.count ?? 0
             asked[sheet.number] = (now, count + 1)
             let node = nodes[(sheet.number + count) % nodes.count].id
@@ -87,7 +87,7 @@ struct SheetDealer: Sendable {
 
     /// The first id for a sheet that no job has. Every coordinator of the run finds the same.
     private static func id(
-        of sheet: PlannedSheet, _ whole: JobHeader, _ book: JobBook, _ view: PeerView
+        of sheet: PlannedSheet, _ whole: JobHeader, _ book: JobTable, _ view: PeerView
     ) -> JobID {
         let origin = SheetOrigin(whole: whole.id, number: sheet.number, key: sheet.key, run: whole.state.run)
         let isMixed = view.peers.contains { $0.isLegacy && $0.standing != .left }

@@ -33,9 +33,9 @@ struct Work: Sendable {
     private let isInherited: Bool
 
     /// A run with these results so far.
-    init(_ stage: Stage, _ results: PlanResults, _ legacy: Legacy, _ record: KeptRecord) {
-        (self.stage, self.results, isInherited) = (stage, results, legacy.isInherited)
-        scheduler = Scheduler(of: results.plan, legacy.speeds, fault: record.fault)
+    init(_ stage: Stage, _ results: PlanResults, _ inherited: InheritedState, _ record: KeptRecord) {
+        (self.stage, self.results, isInherited) = (stage, results, inherited.isInherited)
+        scheduler = Scheduler(of: results.plan, inherited.speeds, fault: record.fault)
     }
 
     var plan: JobPlan { results.plan }
@@ -91,7 +91,7 @@ struct Work: Sendable {
 
     /// Hands out sheets, and says how far they are. A sheet with holes makes the whole partial.
     mutating func dealSheets(
-        _ book: JobBook, _ record: inout KeptRecord, _ view: PeerView, replaced: inout [JobID], now: Instant
+        _ book: JobTable, _ record: inout KeptRecord, _ view: PeerView, replaced: inout [JobID], now: Instant
     ) -> [JobAction] {
         dealer?.nextLook = now + SheetDealer.lookEvery
         let sheets = plan.sheets

@@ -24,11 +24,11 @@ public struct FastPath: Equatable, Sendable {
     }
 
     private(set) var trails: [Trail] = []
-    private let patience: Span
+    private let timeout: Span
     /// When `timer` has something to do.
     public private(set) var nextDeadline = Instant.never
 
-    public init(_ configuration: Configuration) { patience = configuration.witnessSpan }
+    public init(_ configuration: Configuration) { timeout = configuration.witnessSpan }
 
     /// A link that once stood broke. A refusal without such a link proves nothing and never comes here.
     public mutating func linkBroke(_ peer: NodeID) -> [Action] {
@@ -44,7 +44,7 @@ public struct FastPath: Equatable, Sendable {
             trails.remove(at: at)
             return [.suspect(peer)]
         }
-        trails[at] = .asking(peer, nonce, until: now + patience)
+        trails[at] = .asking(peer, nonce, until: now + timeout)
         refreshDeadline()
         return [.askWitnesses(peer, nonce)]
     }

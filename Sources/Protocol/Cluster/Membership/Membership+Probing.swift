@@ -171,7 +171,7 @@ extension Membership {
         run(desk.asked(target, for: asker, at: address, nonce, nonce: generator.next(), now: now))
     }
 
-    mutating func run(_ actions: [RelayDesk.Action]) {
+    mutating func run(_ actions: [ProbeRelay.Action]) {
         for action in actions {
             switch action {
             case .ping(let id, let nonce):

@@ -81,7 +81,7 @@ public struct Membership: Sendable {
     /// A large table is being taken over: its sender has gossiped it, we need not.
     var isTakingOver = false
     var prober: Prober
-    var desk: RelayDesk
+    var desk: ProbeRelay
     var suspicions: Suspicions
     public internal(set) var health: LocalHealth
     var fastPath: FastPath
@@ -128,7 +128,7 @@ public struct Membership: Sendable {
         version = Version(epoch: epoch, incarnation: 0)
         table = MemberTable(me: me)
         prober = Prober(configuration)
-        desk = RelayDesk(configuration)
+        desk = ProbeRelay(configuration)
         suspicions = Suspicions(configuration)
         health = LocalHealth(worst: configuration.worstHealth)
         fastPath = FastPath(configuration)

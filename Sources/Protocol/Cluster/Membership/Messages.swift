@@ -111,7 +111,7 @@ public enum Frame: Equatable, Sendable {
     /// About one job.
     case job(JobMessage)
     /// About the headers of all jobs.
-    case book(BookMessage)
+    case book(JobTableMessage)
 
     /// Bytes on the wire: length 4, type and stream 5, tag 16, TCP and IP headers 40, the content, and 4 that
     /// say what it is.

@@ -27,14 +27,14 @@ public struct OtherStart: Equatable, Sendable {
 
     private(set) var state = State.idle
     private(set) var asker: Asker?
-    private let patience: Span
+    private let timeout: Span
     private let fault: DeliberateFault?
     private static let echoInterval = Span.milliseconds(500)
     /// Who asks so often has not heard our answers.
     private static let maxQuestions = 3
 
     public init(_ configuration: Configuration) {
-        patience = configuration.echoSpan
+        timeout = configuration.echoSpan
         fault = configuration.fault
     }
 
@@ -56,7 +56,7 @@ public struct OtherStart: Equatable, Sendable {
             return []
         case .idle:
             let next = address == nil ? Instant.never : now + OtherStart.echoInterval
-            state = .asking(address, version: version, nonce: nonce, until: now + patience, nextEcho: next)
+            state = .asking(address, version: version, nonce: nonce, until: now + timeout, nextEcho: next)
             return address.map { [.echo($0, nonce)] } ?? []
         }
     }

@@ -19,7 +19,7 @@ struct Scheduler: Sendable {
     /// Copies on purpose.
     private(set) var copies: Copies
     private(set) var speeds: Speeds
-    private var tastes = FirstTaste()
+    private var probes = SpeedProbe()
 
     /// Nothing is handed out yet.
     init(of plan: JobPlan, _ speeds: Speeds, fault: DeliberateFault?) {
@@ -43,13 +43,13 @@ struct Scheduler: Sendable {
 
     /// When `advance` has something to do.
     var nextDeadline: Instant? {
-        [claims.nextDeadline, failures.nextDeadline, tastes.nextDeadline].compactMap { $0 }.min()
+        [claims.nextDeadline, failures.nextDeadline, probes.nextDeadline].compactMap { $0 }.min()
     }
 
     /// Our own stall extends every deadline.
     mutating func stalled(_ length: Span) {
         claims.stalled(length)
-        tastes.stalled(length)
+        probes.stalled(length)
         failures.stalled(length)
     }
 
@@ -106,7 +106,7 @@ struct Scheduler: Sendable {
         claims.advance(now: now)
         claims.keepSilent(only: view.peers)
         speeds.usual.keep(only: record.able(view))
-        let late = deal(tastes.expired(now: now), record, view, now: now)
+        let late = deal(probes.expired(now: now), record, view, now: now)
         copies.advance(claims, now: now)
         let willing = willing(record, view)
         let (retry, poisoned) = failures.advance(live: willing, holders: inputHolders(willing), now: now)
@@ -139,7 +139,7 @@ struct Scheduler: Sendable {
                 && plan.largestMemory <= peer.memory
         }
         let order = Offers.preference(nodes.map(\.id), holdingInputs: plan.inputHolders)
-        let tried = tastes.deal(
+        let tried = probes.deal(
             claims.free, of: plan, among: order.map { ($0, view[$0]?.slots ?? 1) }, now: now)
         let offers = tried.isEmpty ? Offers.split(claims.free, of: plan, among: order) : tried
         return offers.map { grant($0.tasks, to: $0.node, record, now: now) }
@@ -155,7 +155,7 @@ struct Scheduler: Sendable {
         let choice = choose(ask, for: thief, record, view, now: now)
         let dealt =
             speeds.usual.isSlow(ask.secondsPerCost, now: now)
-            ? deal(tastes.claim(by: thief), record, view, now: now) : []
+            ? deal(probes.claim(by: thief), record, view, now: now) : []
         switch choice {
         case .free(let tasks):
             return [grant(tasks, to: thief, request: ask.request, record, now: now)] + dealt
@@ -222,7 +222,7 @@ struct Scheduler: Sendable {
     ) -> Choice? {
         speeds.usual.note(thief, ask.secondsPerCost)
         let isSlow = speeds.usual.isSlow(ask.secondsPerCost, now: now)
-        let kept = isSlow ? TaskSet() : tastes.claim(by: thief)
+        let kept = isSlow ? TaskSet() : probes.claim(by: thief)
         let allowed = allowed(for: thief, memory: ask.memory, record, view)
         let own = kept.intersection(claims.free).intersection(allowed)
         if !own.isEmpty { return .free(own) }
@@ -252,7 +252,7 @@ struct Scheduler: Sendable {
         for thief: NodeID, _ ask: AskForWork, allowed: TaskSet, _ record: KeptRecord, _ view: PeerView,
         now: Instant
     ) -> TaskSet {
-        let pool = claims.free.intersection(allowed).subtracting(tastes.keptTasks)
+        let pool = claims.free.intersection(allowed).subtracting(probes.keptTasks)
         guard !pool.isEmpty else { return pool }
         let fair = plan.cost(claims.open) / Double(max(1, record.able(view).count))
         guard speeds.usual.isSlow(ask.secondsPerCost, now: now) else {
@@ -312,7 +312,7 @@ struct Scheduler: Sendable {
         guard !claims.free.isEmpty else { return TaskSet() }
         var copy = self
         let allowed = allowed(for: thief, memory: ask.memory, record, view)
-        let kept = claims.free.intersection(allowed).intersection(tastes.keptTasks)
+        let kept = claims.free.intersection(allowed).intersection(probes.keptTasks)
         return kept.union(copy.part(for: thief, ask, allowed: allowed, record, view, now: now))
     }
 

@@ -124,14 +124,14 @@ public struct Share: Sendable {
     }
 
     /// When the first running task counts as hanging.
-    var hangs: Instant? { running.map { $0.value.changed + patience(with: $0.key) }.min() }
+    var hangs: Instant? { running.map { $0.value.changed + timeout(with: $0.key) }.min() }
 
     /// The tasks that hang.
     func hanging(now: Instant) -> [TaskID] {
-        running.filter { $0.value.changed + patience(with: $0.key) <= now }.keys.sorted()
+        running.filter { $0.value.changed + timeout(with: $0.key) <= now }.keys.sorted()
     }
 
-    private func patience(with task: TaskID) -> Span {
+    private func timeout(with task: TaskID) -> Span {
         max(Self.hangsAfter, model.time(for: plan?.cost(task) ?? 0) * Self.hangsFactor)
     }
 

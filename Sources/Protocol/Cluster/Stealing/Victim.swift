@@ -89,7 +89,7 @@ public enum Victim {
         let before = (plan.cost(load.queue) + load.runningCost) * mine
         var fitting = load.queue.fitting(memory: ask.memory, in: plan)
         // A slow thief gets only what it ends sooner than we would end it all.
-        if theirs > mine * FirstTaste.slowFactor {
+        if theirs > mine * SpeedProbe.slowFactor {
             fitting = TaskSet(fitting.tasks.filter { plan.cost($0) * theirs * 2 < before })
         }
         guard !fitting.isEmpty else { return TaskSet() }

@@ -10,7 +10,7 @@ import Cluster
 // running tasks are never counted: whether they gain is a guess.
 
 extension Checks {
-    private static let patience: Int64 = 1_000_000_000
+    private static let timeout: Int64 = 1_000_000_000
     /// Faults have stopped for so long that views may be expected to agree.
     private static let calm: Int64 = 10_000_000_000
 
@@ -61,7 +61,7 @@ extension Checks {
         let members = counted(world)
         for machine in members {
             guard let jobs = machine.node.jobs, jobs.worker.isDry,
-                world.time - (watch.slotsChanged[machine.index] ?? 0) >= Checks.patience,
+                world.time - (watch.slotsChanged[machine.index] ?? 0) >= Checks.timeout,
                 let work = profitable(for: machine, jobs, among: members, world)
             else {
                 watch.idle[machine.index] = nil
@@ -69,7 +69,7 @@ extension Checks {
             }
             let since = watch.idle[machine.index] ?? world.time
             watch.idle[machine.index] = since
-            if world.time - since > Checks.patience {
+            if world.time - since > Checks.timeout {
                 fail("L7", "node \(machine.identity.id) idles beside \(work)", world.time)
             }
         }

@@ -46,7 +46,7 @@ extension Checks {
         return ("L11", "node \(leaver.identity.id) does not leave: \(duties.map { "\($0)" } ?? "")")
     }
 
-    private func remains(of header: JobHeader, on machine: Machine, _ book: JobBook) -> String? {
+    private func remains(of header: JobHeader, on machine: Machine, _ book: JobTable) -> String? {
         guard header.isDeleted else { return nil }
         if !book.sheets(of: header.id).isEmpty { return "sheets" }
         return machine.work.outputsByJob[header.id] == nil ? nil : "outputs"

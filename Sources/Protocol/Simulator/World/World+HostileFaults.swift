@@ -115,7 +115,7 @@ extension World {
         return JobMessage(job: id, run: run, term: term, body: body)
     }
 
-    private func absurdBook(_ known: JobHeader?, _ chance: inout SeededGenerator) -> BookMessage {
+    private func absurdBook(_ known: JobHeader?, _ chance: inout SeededGenerator) -> JobTableMessage {
         let id = known?.id ?? JobID(high: chance.next(), low: chance.next())
         switch chance.below(5) {
         case 0:

@@ -90,18 +90,18 @@ extension World {
 
     /// Plans once the request is here; its content is fetched from whoever has it, for a quarter of an hour.
     private func plan(
-        _ id: JobID, _ run: RunID, _ engine: Digest, _ machine: Machine, patience: Int = 1800
+        _ id: JobID, _ run: RunID, _ engine: Digest, _ machine: Machine, timeout: Int = 1800
     ) {
         guard let request = machine.node.jobs?.book[id]?.request else { return }
         let number = Workload.number(of: request)
         work(machine, after: .milliseconds(50)) { world, machine in
             guard world.find(on: machine, { $0.requests.contains(request) }) != nil else {
-                if patience == 0 {
+                if timeout == 0 {
                     let reason = "no live node has the request; hand it in again"
                     return world.deliver(machine, .job(.planFailed(id, run, reason: reason)))
                 }
                 return world.work(machine, after: .milliseconds(500)) {
-                    $0.plan(id, run, engine, $1, patience: patience - 1)
+                    $0.plan(id, run, engine, $1, timeout: timeout - 1)
                 }
             }
             guard world.checks.options.jobs.indices.contains(number) else { return }

@@ -37,7 +37,7 @@ public struct PostgresAddress: Equatable, Sendable {
     }
 
     /// What a connection without an answer is given up after, where the address does not say it; in seconds.
-    private static let patience = "10"
+    private static let timeout = "10"
 
     /// Connection parameters, the later ones before the earlier.
     ///
@@ -52,7 +52,7 @@ public struct PostgresAddress: Equatable, Sendable {
             ("keepalives_idle", "30"), ("keepalives_interval", "10"), ("keepalives_count", "3"),
             ("tcp_user_timeout", "30000"),
         ]
-        if environment["PGCONNECT_TIMEOUT"] == nil { parameters.append(("connect_timeout", Self.patience)) }
+        if environment["PGCONNECT_TIMEOUT"] == nil { parameters.append(("connect_timeout", Self.timeout)) }
         if let certificates { parameters.append(("sslrootcert", certificates)) }
         return parameters + [("dbname", text)]
     }

@@ -1,0 +1,56 @@
+import Mosaic
+import Raster
+
+/// Leaves out the scenes that a request names and does not want: those of other dates, and cloudy ones.
+struct SceneSelector {
+    private let dates: DateRange?
+    private let maxCloud: Double?
+
+    init(_ request: MosaicRequest) { (dates, maxCloud) = (request.datetime, request.maxCloud) }
+
+    /// What of a scene speaks against it: its date, its clouds, or that nobody knows them; nil when it stays.
+    private func fault(of scene: Acquisition) -> String? {
+        if let dates {
+            guard let acquired = scene.acquired else { return "unknown date" }
+            if !dates.contains(acquired) { return Timestamp.day(acquired) }
+        }
+        guard let maxCloud else { return nil }
+        guard let cloud = scene.cloudCover else { return "unknown cloud cover" }
+        return cloud > maxCloud ? "\(Self.shown(cloud)) % clouds" : nil
+    }
+
+    /// The scenes that stay, and a sentence about the others; nil when there are none.
+    ///
+    /// - Parameter others: scenes of the job that nobody has to choose from.
+    /// - Throws: `SceneError` when none stays.
+    func choose(_ drafts: [SceneDraft], besides others: Int) throws -> (kept: [SceneDraft], note: String?) {
+        guard dates != nil || maxCloud != nil else { return (drafts, nil) }
+        var left: [String] = []
+        let kept = drafts.filter { draft in
+            guard let fault = fault(of: draft.about) else { return true }
+            left.append("\(draft.about.id.onOneLine) (\(fault))")
+            return false
+        }
+        guard !left.isEmpty else { return (kept, nil) }
+        let names =
+            left.prefix(5).joined(separator: ", ") + (left.count > 5 ? " and \(left.count - 5) more" : "")
+        guard !kept.isEmpty || others > 0 else {
+            throw SceneError(
+                "no scene is left for \(wishes): \(names); choose other limits, or name other scenes")
+        }
+        return (kept, "left out \(left.count) of \(drafts.count) scenes for \(wishes): \(names)")
+    }
+
+    /// `datetime=2024-07`, as a request has it.
+    private var wishes: String {
+        let limits = [
+            dates.map { "`datetime=\($0.text)`" }, maxCloud.map { "`max_cloud=\(Self.shown($0))`" },
+        ]
+        return limits.compactMap { $0 }.joined(separator: " and ")
+    }
+
+    private static func shown(_ percent: Double) -> String {
+        let rounded = (percent * 100).rounded() / 100
+        return rounded == rounded.rounded() ? "\(Int(rounded))" : "\(rounded)"
+    }
+}

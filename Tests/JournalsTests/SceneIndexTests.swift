@@ -1,0 +1,37 @@
+import Foundation
+import Testing
+
+@testable import Journals
+
+@Suite final class SceneIndexTests {
+    private let path = NSTemporaryDirectory() + "arbutus-shelf-" + UUID().uuidString
+
+    deinit {
+        for ending in ["", "-wal", "-shm"] where FileManager.default.fileExists(atPath: path + ending) {
+            do { try FileManager.default.removeItem(atPath: path + ending) } catch { print("\(error)") }
+        }
+    }
+
+    private func known(form: Int = 1) throws -> [String: Data] {
+        let shelf = try SceneIndex(path: path, form: form)
+        var known: [String: Data] = [:]
+        try shelf.load { known[$0] = $1 }
+        try shelf.close()
+        return known
+    }
+
+    @Test func whatWasReadIsThereAfterAStart() throws {
+        let shelf = try SceneIndex(path: path, form: 1)
+        try shelf.write(["/a": Data([1]), "/b": Data([2])], removing: [])
+        try shelf.write(["/a": Data([3]), "/c": Data()], removing: ["/b"])
+        try shelf.close()
+        #expect(try known() == ["/a": Data([3]), "/c": Data()])
+        #expect(try known(form: 2) == [:])
+        #expect(try known(form: 2) == [:])
+    }
+
+    @Test func aDamagedFileBeginsAnew() throws {
+        try Data(repeating: 7, count: 10_000).write(to: URL(filePath: path))
+        #expect(try known() == [:])
+    }
+}

@@ -1,0 +1,121 @@
+import Foundation
+import Mosaic
+import Testing
+
+@testable import Raster
+@testable import Scenes
+
+/// What a node finds out of the folders on its disks.
+@Suite struct ListingReaderTests {
+    private let folder: TemporaryFolder
+
+    init() throws { folder = try TemporaryFolder() }
+
+    private func read(_ name: String = "") -> ListedPath {
+        ListingReader().read(name.isEmpty ? folder.path : "\(folder.path)/\(name)")
+    }
+
+    @Test func aProductTellsWhatASearchAsksFor() throws {
+        let path = try TinySafe.write(in: folder)
+        let place = read(TinySafe.name)
+        #expect(place.problem == nil && place.inner == [] && place.scenes.count == 1)
+        let scene = try #require(place.scenes.first)
+        #expect(scene.id == "S2A_MSIL2A_20230815T095031_N0509_R079_T33TWM_20230815T155057")
+        #expect(scene.address == path && scene.collection == "sentinel-2-l2a" && scene.tile == "33TWM")
+        #expect(scene.datetime?.text == "2023-08-15T09:57:57Z")
+        #expect(scene.cloudCover == 12.5 && scene.baseline == 5.09)
+        #expect(scene.bandNames == ["green", "nir", "red", "scl", "swir16"])
+        // 120 m at the corner of UTM zone 33 that the rasters name.
+        let ring = try #require(scene.footprint?.rings.first)
+        #expect(ring.count == 8 && abs(ring[0] - 16.29) < 0.01 && abs(ring[1] - 46.04) < 0.01)
+        #expect(read().inner == [TinySafe.name])
+    }
+
+    /// Outlines go by latitude and longitude in ESA's files, and the other way round everywhere else.
+    @Test func theProductsOwnOutlineIsItsFootprint() throws {
+        let path = try TinySafe.write(in: folder)
+        let file = "\(path)/MTD_MSIL2A.xml"
+        let outline = "<EXT_POS_LIST>46 15 46 16 47 16 46 15 </EXT_POS_LIST>"
+        let text = try String(contentsOfFile: file, encoding: .utf8)
+            .replacingOccurrences(of: "</Product_Info>", with: "</Product_Info>\(outline)")
+        try text.write(toFile: file, atomically: true, encoding: .utf8)
+        #expect(read(TinySafe.name).scenes.first?.footprint?.rings == [[15, 46, 16, 46, 16, 47, 15, 46]])
+    }
+
+    @Test func productsInZipsAreScenesToo() throws {
+        try TinySafe.write(in: folder)
+        let archive = TinySafe.name.replacingOccurrences(of: ".SAFE", with: ".zip")
+        try folder.zip(TinySafe.name, to: "\(folder.path)/\(archive)")
+        #expect(read().inner == [TinySafe.name], "the unpacked product is enough")
+        try FileManager.default.removeItem(atPath: "\(folder.path)/\(TinySafe.name)")
+        #expect(read().inner == [archive])
+        let scene = try #require(read(archive).scenes.first)
+        #expect(scene.address == "\(folder.path)/\(archive)" && scene.cloudCover == 12.5)
+    }
+
+    @Test func aSceneHasAPicture() throws {
+        for (band, value) in [("B04", 2500.0), ("B03", 1500), ("B02", 500)] {
+            var raster = TinyRaster.band(10)
+            raster.values = { _, x, _ in x < 6 ? 0 : value }
+            try raster.write(try folder.place("a/\(band).tif"))
+        }
+        let picture = try ListedPicture.draw(try #require(read("a").scenes.first))
+        #expect(picture.type == "image/png")
+        try picture.bytes.write(to: URL(filePath: try folder.place("a.png")))
+        let image = try Dataset(opening: SourceAccess("\(folder.path)/a.png"))
+        let corners = try (1...4).map { band in
+            let sample = try image.sample(band: band)
+            return (sample.columns, sample.values[0], sample.values[11])
+        }
+        #expect(corners.allSatisfy { $0.0 == 12 } && corners[3].1 == 0 && corners[3].2 == 255)
+        #expect(corners[0].2 > corners[1].2 && corners[1].2 > corners[2].2)
+    }
+
+    /// Masks of a product lie beside its bands in some collections.
+    @Test func aFolderOfBandsMayHaveLeftoversOfItsProduct() throws {
+        for band in ["B04", "B08"] { try TinyRaster.band(10).write(try folder.place("a/\(band).tif")) }
+        try TinyRaster.band(10).write(try folder.place("a/GRANULE/x/QI_DATA/MSK_DETFOO_B04.tif"))
+        let place = read("a")
+        #expect(place.scenes.map(\.id) == ["a"] && place.scenes[0].bandNames == ["nir", "red"])
+        #expect(place.inner == [])
+    }
+
+    @Test func rastersThatSayTheirBandsAreScenesOfTheirOwn() throws {
+        var raster = TinyRaster.band(10)
+        (raster.bands, raster.descriptions) = (2, ["red", "nir"])
+        try raster.write(try folder.place("one.tif"))
+        try TinyRaster.band(10).write(try folder.place("height.tif"))
+        try folder.write("notes", to: "README.txt")
+        let place = read()
+        #expect(place.problem == nil && place.scenes == [] && place.inner == ["height.tif", "one.tif"])
+        #expect(read("height.tif").scenes == [] && read("height.tif").problem == nil)
+        let scene = try #require(read("one.tif").scenes.first)
+        #expect(scene.id == "one" && scene.bandNames == ["nir", "red"] && scene.collection == "rasters")
+    }
+
+    /// What cannot be read may still be being copied.
+    @Test func aBrokenProductIsToldAndLookedAtAgain() throws {
+        try folder.write("<xml", to: "\(TinySafe.name)/MTD_MSIL2A.xml")
+        let place = read(TinySafe.name)
+        #expect(place.scenes == [] && place.problem?.contains("MTD_MSIL2A.xml") == true)
+        #expect(!ListingReader.isCurrent(place, at: "\(folder.path)/\(TinySafe.name)"))
+    }
+
+    @Test func aPlaceIsReadAgainWhenItChanges() async throws {
+        let path = try folder.place("a/B04.tif")
+        try TinyRaster.band(10).write(path)
+        #expect(read("a").stamp == 0, "what changed just now may change again")
+        try await Task.sleep(for: .seconds(4.1))
+        let place = read("a")
+        #expect(place.stamp != 0 && ListingReader.isCurrent(place, at: "\(folder.path)/a"))
+        try TinyRaster.band(10).write(try folder.place("a/B08.tif"))
+        #expect(!ListingReader.isCurrent(place, at: "\(folder.path)/a"))
+    }
+
+    @Test func linksAreNotFollowed() throws {
+        try TinyRaster.band(10).write(try folder.place("a/B04.tif"))
+        try FileManager.default.createSymbolicLink(
+            atPath: "\(folder.path)/b", withDestinationPath: "\(folder.path)/a")
+        #expect(read().inner == ["a"])
+    }
+}

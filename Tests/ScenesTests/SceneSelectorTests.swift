@@ -1,0 +1,65 @@
+import Foundation
+import Mosaic
+import Testing
+
+@testable import Scenes
+
+/// `datetime` and `max_cloud` among scenes that a request names.
+@Suite struct SceneSelectorTests {
+    private let folder: TemporaryFolder
+
+    init() throws { folder = try TemporaryFolder() }
+
+    /// Folders of bands with the item that tells their date and clouds.
+    private func scenes(_ scenes: [(name: String, day: String, cloud: Double?)]) throws -> [String] {
+        try scenes.map { name, day, cloud in
+            try TinyRaster.band(10).write(try folder.place("\(name)/B04.tif"))
+            let clouds = cloud.map { ", \"eo:cloud_cover\": \($0)" } ?? ""
+            try folder.write(
+                """
+                {"type": "Feature", "id": "\(name)", "collection": "sentinel-2-l2a", "properties":
+                 {"datetime": "\(day)T10:00:00Z"\(clouds)}, "assets": {"red": {"href": "B04.tif"}}}
+                """, to: "\(name)/item.json")
+            return "\(folder.path)/\(name)"
+        }
+    }
+
+    private func chosen(_ paths: [String], _ dates: String?, _ maxCloud: Double? = nil) throws -> [Scene] {
+        var request = MosaicRequest()
+        (request.scenes, request.maxCloud) = (paths, maxCloud)
+        request.datetime = try dates.map { try DateRange($0) }
+        return try SceneResolver(request: request).resolve()
+    }
+
+    @Test func otherDatesAndCloudsAreLeftOutAndNamed() throws {
+        let paths = try scenes([
+            ("june", "2024-06-30", 5), ("july", "2024-07-01", 10), ("cloudy", "2024-07-31", 60.04),
+            ("uncounted", "2024-07-15", nil),
+        ])
+        let inJuly = try chosen(paths, "2024-07")
+        #expect(inJuly.map(\.id) == ["july", "cloudy", "uncounted"])
+        #expect(
+            inJuly[0].warnings.contains("left out 1 of 4 scenes for `datetime=2024-07`: june (2024-06-30)"))
+        let clear = try chosen(paths, "2024-07", 20)
+        #expect(clear.map(\.id) == ["july"])
+        #expect(
+            clear[0].warnings.contains(
+                "left out 3 of 4 scenes for `datetime=2024-07` and `max_cloud=20`: june (2024-06-30), "
+                    + "cloudy (60.04 % clouds), uncounted (unknown cloud cover)"))
+        #expect(try chosen(paths, nil).count == 4)
+    }
+
+    @Test func noSceneLeftIsASentence() throws {
+        let paths = try scenes([("june", "2024-06-30", 5)])
+        #expect(
+            sentence { try chosen(paths, "2025") }
+                == "no scene is left for `datetime=2025`: june (2024-06-30); choose other limits, or name "
+                + "other scenes")
+    }
+
+    @Test func aRequestsLimitsAreThoseOfItsSearch() throws {
+        let text = #"{"search": {"stac": "nodes"}, "datetime": "2024-07", "max_cloud": 20}"#
+        let request = try JSONDecoder().decode(MosaicRequest.self, from: Data(text.utf8))
+        #expect(request.search?.datetime?.text == "2024-07" && request.search?.maxCloud == 20)
+    }
+}
