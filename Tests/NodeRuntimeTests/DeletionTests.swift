@@ -10,8 +10,7 @@ import Testing
 /// Deleted jobs leave nothing on any node's disk, and take nothing from other jobs.
 @Suite(.serialized) struct DeletionTests {
     private func files(_ folder: String) -> [String] {
-        let found = Result { try FileManager.default.contentsOfDirectory(atPath: folder) }
-        guard case .success(let names) = found else { return [] }
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: folder) else { return [] }
         return names
     }
 

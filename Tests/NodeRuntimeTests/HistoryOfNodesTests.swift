@@ -20,7 +20,7 @@ import Testing
     /// Whether a node tells who began the job, and how it ended.
     private func tells(_ node: ClusterNode, _ id: JobID) async -> Bool {
         guard let job = await node.job(id),
-            case .success(let history) = await Result.of({ try await node.history(of: job) })
+            let history = try? await node.history(of: job)
         else { return false }
         let texts = JobStory(history, of: job, now: 0).events.map(\.text)
         return texts.contains { $0.contains("submitted") && $0.contains("10.0.0.7") }

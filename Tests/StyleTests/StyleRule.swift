@@ -67,7 +67,6 @@ enum StyleRule {
     /// What the style forbids anywhere in code; comments are searched for unfinished work too.
     private static func bannedText(_ source: SourceText, path: String) -> [Violation] {
         let inCode = [
-            ("try" + "?", "an error vanishes here: handle it, or let it be thrown"),
             ("fatal" + "Error(", "end with a thrown sentence, or with a precondition that prints the state"),
         ]
         let anywhere = [("TO" + "DO", "unfinished work"), ("FIX" + "ME", "unfinished work")]
@@ -121,7 +120,7 @@ enum StyleRule {
         }
     }
 
-    /// Whether `code` holds `word` and not just as the end of a longer one, as in `Entry?`.
+    /// Whether `code` holds `word` and not just as the end of a longer one.
     private static func holds(_ code: String, _ word: String) -> Bool {
         code.ranges(of: word).contains { range in
             range.lowerBound == code.startIndex || !code[code.index(before: range.lowerBound)].isLetter

@@ -75,7 +75,7 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
     /// The names that lead from this folder to a file or folder in it, however its address is written; nil
     /// for everything else.
     public func names(to address: String) -> [String]? {
-        guard case .success(let other) = Result(catching: { try StoreAddress(address) }), other.kind == kind,
+        guard let other = try? StoreAddress(address), other.kind == kind,
             other.bucket == bucket, other.account == account, other.folders.count > folders.count,
             other.folders.starts(with: folders)
         else { return nil }

@@ -30,7 +30,7 @@ enum ItemScenes {
     /// Whether a JSON file is meant to hold scenes, and is no outline, catalogue or mosaic of ours. One that
     /// cannot be read may be.
     static func holdsItems(_ path: String, in files: SceneFiles) throws -> Bool {
-        guard case .success(let json) = Result(catching: { try files.json(path) }) else { return true }
+        guard let json = try? files.json(path) else { return true }
         guard json["properties"]?["processing:software"]?["arbutus"] == nil else { return false }
         return StacItem.isItem(json) || json["features"]?.array?.contains(where: StacItem.isItem) == true
     }

@@ -61,8 +61,7 @@ final class SceneFiles: Equatable, Sendable {
 
     /// The same where a file that nobody signs counts as none: who opens it is told why.
     private func possibleAccess(_ address: String) -> SourceAccess? {
-        guard case .success(let access) = Result(catching: { try access(address) }) else { return nil }
-        return access
+        try? access(address)
     }
 
     // MARK: Folders and documents

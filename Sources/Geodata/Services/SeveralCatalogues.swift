@@ -106,7 +106,7 @@ extension SceneSearch {
         let sentence = "\(name) lacks passes; \(PassRhythm.sentence(holes))"
         var best: (name: String, count: Int)?
         for other in rivals(of: catalogue.service) {
-            guard case .success(let catalogue) = Result(catching: { try self.catalogue(other) }) else {
+            guard let catalogue = try? self.catalogue(other) else {
                 continue
             }
             narrow.collections = other.collections

@@ -5,7 +5,7 @@ import Raster
 enum GeoJSONFault {
     /// A sentence about the first polygon with a coordinate that is none; nil when all are sound.
     static func first(in text: String) -> String? {
-        guard case .success(let root) = Result(catching: { try Json(Array(text.utf8)) }) else { return nil }
+        guard let root = try? Json(Array(text.utf8)) else { return nil }
         guard let features = root["features"]?.array else { return fault(root) }
         for (number, feature) in features.enumerated() {
             if let fault = fault(feature) { return "feature \(number + 1) of the file: \(fault)" }

@@ -69,7 +69,7 @@ extension VectorFile {
         }
         let folder = "/vsizip/{\(path)}"
         // What is damaged, GDAL has the words for.
-        guard case .success(let names) = Result(catching: { try VirtualFile.list(folder) }) else { return 0 }
+        guard let names = try? VirtualFile.list(folder) else { return 0 }
         return names.filter { $0.lowercased().hasSuffix(".kml") }
             .reduce(0) { $0 + (VirtualFile.status("\(folder)/\($1)")?.size ?? 0) }
     }

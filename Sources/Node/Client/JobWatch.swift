@@ -118,9 +118,7 @@ extension JobReport {
             let secondsLeft: [Double]?
         }
         guard
-            case .success(let now) = Result(catching: {
-                try JSONDecoder().decode(State.self, from: Data(json.utf8))
-            })
+            let now = try? JSONDecoder().decode(State.self, from: Data(json.utf8))
         else { return false }
         (state, phase, run, coordinator) = (now.state, now.phase, now.run, now.coordinator)
         message = now.note.isEmpty ? nil : now.note

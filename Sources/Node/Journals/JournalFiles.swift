@@ -16,8 +16,7 @@ struct JournalFiles {
         if new >= 0 { _ = Foundation.close(new) }
         let place = URL(filePath: path)
         let folder = place.deletingLastPathComponent().path
-        let names = Result { try FileManager.default.contentsOfDirectory(atPath: folder) }
-        guard case .success(let all) = names else { return [] }
+        guard let all = try? FileManager.default.contentsOfDirectory(atPath: folder) else { return [] }
         return all.sorted().filter { $0.hasPrefix(place.lastPathComponent) }.map { "\(folder)/\($0)" }.filter
         {
             var facts = stat()

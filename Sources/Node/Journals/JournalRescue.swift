@@ -12,7 +12,7 @@ struct JournalRescue {
     func copy(into target: DatabaseQueue) -> Int {
         let whole = path + ".rescue"
         defer { remove(whole) }
-        guard case .success = Result(catching: { try lengthened(to: whole) }) else {
+        guard (try? lengthened(to: whole)) != nil else {
             return copy(from: path, into: target)
         }
         return copy(from: whole, into: target)
@@ -22,9 +22,7 @@ struct JournalRescue {
         var configuration = Configuration()
         configuration.readonly = true
         guard
-            case .success(let source) = Result(catching: {
-                try DatabaseQueue(path: file, configuration: configuration)
-            })
+            let source = try? DatabaseQueue(path: file, configuration: configuration)
         else { return 0 }
         return JournalSchema.tables.reduce(0) { saved, table in
             saved + copy(table, from: source, into: target)

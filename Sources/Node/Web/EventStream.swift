@@ -158,7 +158,7 @@ enum ServerSentEvent {
     static func text(id: LiveEventID, name: String, data: some Encodable) -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        guard case .success(let bytes) = Result(catching: { try encoder.encode(data) }) else { return "" }
+        guard let bytes = try? encoder.encode(data) else { return "" }
         return "id: \(id)\nevent: \(name)\ndata: \(String(decoding: bytes, as: UTF8.self))\n\n"
     }
 

@@ -178,9 +178,7 @@ struct ProcessFigures {
                 residentBytes = Int(fields[21]) * sysconf(Int32(_SC_PAGESIZE))
             }
         }
-        if case .success(let files) = Result(catching: {
-            try FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")
-        }) {
+        if let files = try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd") {
             openFiles = files.count
         }
     }

@@ -72,8 +72,7 @@ extension WebServer {
             let secret: String
         }
         let body = Data(try await collect(request))
-        let decoded = Result { try JSONDecoder().decode(Secret.self, from: body) }
-        guard case .success(let given) = decoded,
+        guard let given = try? JSONDecoder().decode(Secret.self, from: body),
             let secret = [UInt8](hexadecimal: given.secret)
         else {
             throw Problem(

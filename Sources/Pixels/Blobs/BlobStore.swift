@@ -276,8 +276,9 @@ extension BlobStore {
         let root = folder + "/tasks"
         let manager = FileManager.default
         var found: [Listed] = []
-        for branch in (Result { try manager.contentsOfDirectory(atPath: root) }.value ?? []).sorted() {
-            for name in (Result { try manager.contentsOfDirectory(atPath: "\(root)/\(branch)") }.value ?? [])
+        // A folder that vanished while it was listed holds nothing.
+        for branch in ((try? manager.contentsOfDirectory(atPath: root)) ?? []).sorted() {
+            for name in ((try? manager.contentsOfDirectory(atPath: "\(root)/\(branch)")) ?? [])
                 .sorted()
             {
                 let path = "\(root)/\(branch)/\(name)"
@@ -293,13 +294,5 @@ extension BlobStore {
             }
         }
         return found
-    }
-}
-
-extension Result {
-    /// The value, when there is one: a folder that vanished while it was listed holds nothing.
-    var value: Success? {
-        guard case .success(let value) = self else { return nil }
-        return value
     }
 }

@@ -29,7 +29,7 @@ final class LiveMark: Sendable {
     /// - Parameter own: the caller's own mark, which does not count.
     static func oldest(in store: String, besides own: LiveMark?) -> Double? {
         let root = folder(store)
-        let names = Result { try FileManager.default.contentsOfDirectory(atPath: root) }.value ?? []
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: root)) ?? []
         var dates: [Double] = []
         for name in names where own?.path != "\(root)/\(name)" {
             // For writing: network drives lock no file that is only read.

@@ -27,7 +27,7 @@ public struct FormerOutputs: Sendable {
         self.folder = folder
         for name in published { entries[name] = Entry() }
         guard let bytes = FileManager.default.contents(atPath: "\(folder)/mosaic.json"),
-            case .success(let item) = Result(catching: { try JSONDecoder().decode(Item.self, from: bytes) }),
+            let item = try? JSONDecoder().decode(Item.self, from: bytes),
             item.properties.software?["arbutus"] != nil
         else { return }
         entries["mosaic.json"] = Entry()

@@ -93,7 +93,7 @@ struct JobArea {
         guard !placements.contains(where: { $0.extent.intersects(bounds) }) else { return }
         let union = placements.dropFirst().reduce(placements[0].extent) { $0.union($1.extent) }
         var covered = "\(union.left),\(union.bottom) to \(union.right),\(union.top) in \(crs)"
-        if case .success(let degrees) = Result(catching: { try Area(covering: union, in: crs) }) {
+        if let degrees = try? Area(covering: union, in: crs) {
             covered = degrees.sentence
         }
         let remedy =
@@ -114,7 +114,7 @@ struct JobArea {
     ) -> Area? {
         let orders = area.otherOrders.map { order in
             // An area without a place in the system is none that anybody meant.
-            guard case .success(let bounds) = Result(catching: { try order.bounds(in: crs) }) else {
+            guard let bounds = try? order.bounds(in: crs) else {
                 return (order, 0.0)
             }
             return (order, share(of: bounds, placements))

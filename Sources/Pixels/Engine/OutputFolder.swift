@@ -45,8 +45,7 @@ final class OutputFolder {
 
     /// Removes the temporary files of a killed job, whatever it made.
     private func clear() {
-        let names = Result { try String(contentsOfFile: list, encoding: .utf8) }
-        guard case .success(let text) = names else { return }
+        guard let text = try? String(contentsOfFile: list, encoding: .utf8) else { return }
         let lines = text.split(separator: "\n").map(String.init)
         for name in lines where !name.contains("/") {
             let wasMoved = unlink(temporaryPath(of: name)) != 0

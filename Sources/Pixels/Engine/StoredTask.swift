@@ -48,8 +48,7 @@ extension StoredTask {
         guard pread(file, buffer.baseAddress!, wanted, off_t(BlobStore.Entry.headBytes)) == wanted else {
             return nil
         }
-        let blob = Result { try Blob(parsing: UnsafeRawBufferPointer(buffer), byteCount: entry.length) }
-        guard case .success(let blob) = blob else { return nil }
+        guard let blob = try? Blob(parsing: UnsafeRawBufferPointer(buffer), byteCount: entry.length) else { return nil }
         return blob
     }
 }

@@ -7,7 +7,7 @@ extension Area {
             Area(west: a, south: c, east: b, north: d), Area(west: b, south: a, east: d, north: c),
             Area(west: b, south: c, east: d, north: a), Area(west: c, south: a, east: d, north: b),
         ].filter { area in
-            guard area != self, area.west < area.east, case .success = Result(catching: area.validate) else {
+            guard area != self, area.west < area.east, (try? area.validate()) != nil else {
                 return false
             }
             return true

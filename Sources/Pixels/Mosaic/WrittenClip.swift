@@ -27,29 +27,26 @@ struct WrittenClip: Decodable {
             let value = try decoder.singleValueContainer()
             // Each try that fails costs the path to the value: the usual kinds come first, and no try goes
             // deeper than one level.
-            func tried<T>(_ read: () throws -> T) -> T? {
-                if case .success(let found) = Result(catching: read) { found } else { nil }
-            }
             if value.decodeNil() {
                 self = .none
-            } else if var list = tried({ try decoder.unkeyedContainer() }) {
+            } else if var list = try? decoder.unkeyedContainer() {
                 guard list.count ?? 0 <= Self.maxMembers else {
                     throw RequestError(
                         "the clip has a list of more than \(Self.maxMembers) values; simplify it, or give "
                             + "the path of a file")
                 }
                 var parts: [Part] = []
-                if let corner = list.count ?? 0 <= 4 ? tried({ try value.decode([Double].self) }) : nil {
+                if let corner = list.count ?? 0 <= 4 ? (try? value.decode([Double].self)) : nil {
                     parts = corner.map(Part.number)
                 } else {
                     while !list.isAtEnd { parts.append(try list.decode(Part.self)) }
                 }
                 self = .list(parts)
-            } else if let number = tried({ try value.decode(Double.self) }) {
+            } else if let number = try? value.decode(Double.self) {
                 self = .number(number)
-            } else if let flag = tried({ try value.decode(Bool.self) }) {
+            } else if let flag = try? value.decode(Bool.self) {
                 self = .flag(flag)
-            } else if let string = tried({ try value.decode(String.self) }) {
+            } else if let string = try? value.decode(String.self) {
                 self = .string(string)
             } else {
                 self = .object(try value.decode([String: Part].self))

@@ -6,7 +6,7 @@ package enum FileFault {
     package static func reason(for path: String) -> String? {
         guard PeerAddress.isOnDisk(path), SubdatasetName(path) == nil, let status = VirtualFile.status(path),
             !status.isFolder, !status.isSpecial,
-            case .success(let start) = Result(catching: { try VirtualFile.start(path, bytes: 1024) })
+            let start = try? VirtualFile.start(path, bytes: 1024)
         else { return nil }
         guard !start.isEmpty else { return "the file is empty; download it again" }
         guard start.contains(where: { $0 != 0 }) || status.size <= 1024 else {

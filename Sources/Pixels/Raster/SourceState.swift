@@ -59,7 +59,7 @@ extension Dataset {
     private static func isVirtual(_ name: String) -> Bool {
         if name.lowercased().hasSuffix(".vrt") { return true }
         guard PeerAddress.isOnDisk(name),
-            case .success(let start) = Result(catching: { try VirtualFile.start(name, bytes: 64) })
+            let start = try? VirtualFile.start(name, bytes: 64)
         else { return false }
         return String(decoding: start, as: UTF8.self).contains("<VRTDataset")
     }

@@ -21,7 +21,7 @@ public enum VirtualFile {
 
     /// nil when there is nothing at the path. One raster of several in a file has the file's status.
     public static func status(_ path: String) -> Status? {
-        if case .success(let status) = Result(catching: { try found(path) }) { status } else { nil }
+        try? found(path)
     }
 
     /// The same, where a peer that cannot be reached is not one without the file.

@@ -78,7 +78,7 @@ extension ClusterEntries {
             let others = members()
             guard !others.isEmpty else { return false }
             for node in others where !open.isEmpty {
-                guard case .success(let answer) = Result(catching: { try ask(.files(Array(open)), node) })
+                guard let answer = try? ask(.files(Array(open)), node)
                 else { continue }
                 open.subtract(EntryQuestion.lines(answer).compactMap { ContentHash(hexadecimal: $0) })
             }

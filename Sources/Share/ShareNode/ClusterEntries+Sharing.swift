@@ -62,7 +62,7 @@ extension ClusterEntries {
     public func lacking(_ digests: [String]) -> [String] {
         var open = Set(digests.compactMap { ContentHash(hexadecimal: $0) }.filter { path($0) == nil })
         for node in members() where !open.isEmpty {
-            guard case .success(let answer) = Result(catching: { try ask(.files(Array(open)), node) }) else {
+            guard let answer = try? ask(.files(Array(open)), node) else {
                 continue
             }
             open.subtract(EntryQuestion.lines(answer).compactMap { ContentHash(hexadecimal: $0) })

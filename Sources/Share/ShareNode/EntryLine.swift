@@ -32,7 +32,7 @@ struct EntryLine: Sendable {
         let (head, json) = (line.prefix(Self.nameBytes), line.dropFirst(Self.nameBytes + 1))
         let name = String(decoding: head, as: UTF8.self)
         guard line.count <= Self.limit, !json.isEmpty, ContentHash(of: Array(json)).description == name,
-            case .success(let record) = Result(catching: { try EntryRecord(Array(json)) })
+            let record = try? EntryRecord(Array(json))
         else { return nil }
         (bytes, version) = (Array(line), EntryIndex.Version(name: name, record: record))
     }

@@ -24,7 +24,7 @@ public struct KnownEntry: Sendable {
         guard let version = shown.first, let entry = version.record.entry else { return nil }
         (self.version, self.entry, others) = (version, entry, Array(shown.dropFirst()))
         (kind, area) = (entry.kind, Area(around: entry.shape))
-        if let date = entry.date, case .success(let range) = Result(catching: { try DateRange(date) }),
+        if let date = entry.date, let range = try? DateRange(date),
             let start = range.start, let end = range.end
         {
             period = start...max(start, end)

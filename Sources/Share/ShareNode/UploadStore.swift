@@ -65,9 +65,7 @@ public final class UploadStore: Sendable {
     public func standing(of id: String) -> (upload: Upload, offset: Int)? {
         guard id.utf8.count == 32, id.allSatisfy({ $0.isASCII && $0.isHexDigit }),
             let text = FileManager.default.contents(atPath: path(id) + ".json"),
-            case .success(let upload) = Result(catching: {
-                try JSONDecoder().decode(Upload.self, from: text)
-            })
+            let upload = try? JSONDecoder().decode(Upload.self, from: text)
         else { return nil }
         if upload.file != nil { return (upload, upload.length) }
         var facts = stat()
@@ -214,7 +212,7 @@ enum PictureType: String, Sendable {
 
     init?(of path: String) {
         guard let file = FileHandle(forReadingAtPath: path),
-            case .success(let start?) = Result(catching: { try file.read(upToCount: 8) })
+            let start = try? file.read(upToCount: 8)
         else { return nil }
         let bytes = Array(start)
         if bytes.starts(with: [0xFF, 0xD8, 0xFF]) {

@@ -66,7 +66,7 @@ struct JobFilter: ParsableArguments {
         }
         let days = Date.ISO8601FormatStyle(timeZone: .current).year().month().day()
         guard text.wholeMatch(of: /\d{4}-\d{2}-\d{2}/) != nil,
-            case .success(let day) = Result(catching: { try days.parse(text) })
+            let day = try? days.parse(text)
         else {
             throw RequestError(
                 "invalid time \(RequestError.quoted(text)): use --since with 12h, 3d, 2w or a day such as "

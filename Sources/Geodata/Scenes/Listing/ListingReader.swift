@@ -111,7 +111,7 @@ public final class ListingReader {
     /// The folders of a product's images, from the product's own on.
     private static func folders(in path: String, from name: String) -> [String] {
         guard !besideImages.contains(SourceAddress.name(of: name)),
-            case .success(let entries) = Result(catching: { try FolderEntries("\(path)/\(name)") })
+            let entries = try? FolderEntries("\(path)/\(name)")
         else { return [] }
         return [name] + entries.folders.flatMap { folders(in: path, from: "\(name)/\($0)") }
     }

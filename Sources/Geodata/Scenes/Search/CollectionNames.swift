@@ -20,7 +20,7 @@ public enum CollectionNames {
 
     /// Whether an answer is the collection of this name.
     public static func isNamed(_ name: String, _ bytes: Data) -> Bool {
-        guard case .success(let json) = Result(catching: { try Json(Array(bytes)) }) else { return false }
+        guard let json = try? Json(Array(bytes)) else { return false }
         return json["id"]?.string == name
     }
 

@@ -94,8 +94,7 @@ extension FoundScene {
     /// Whether one of these files, by their addresses in plans, is a band of the scene.
     public func has(oneOf files: Set<String>) -> Bool {
         bands.values.contains { band in
-            let path = Result { try SourceAddress.virtualPath(band.href) }
-            guard case .success(let path) = path else { return false }
+            guard let path = try? SourceAddress.virtualPath(band.href) else { return false }
             return files.contains(SourceFile(address: path).address)
         }
     }

@@ -12,7 +12,7 @@ public actor FileSignatures {
 
     /// Whether the files of a service need no signature.
     public nonisolated func isOpen(_ stac: String) -> Bool {
-        guard case .success(let service) = Result(catching: { try search.services.service(stac) }) else {
+        guard let service = try? search.services.service(stac) else {
             return false
         }
         return service.access == .open && !service.hasKey

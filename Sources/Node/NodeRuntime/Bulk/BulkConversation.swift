@@ -107,7 +107,7 @@ final class BulkConversation: BulkReceiver, Sendable {
         switch kind {
         case .data: part = .data(frames.copy(payload))
         case .control:
-            guard case .success(let reply) = Result(catching: { try WireBulk.reply([UInt8](payload)) }) else {
+            guard let reply = try? WireBulk.reply([UInt8](payload)) else {
                 return link.close()
             }
             part = .reply(reply)

@@ -39,7 +39,7 @@ struct LocalItems: Sendable {
             return outputs.manifestBytes(digest.hash).map { Source.bytes(Array($0)) }
         case .blob(let key):
             guard let entry = store.find(key.hash, verify: false),
-                case .success(let file) = Result(catching: { try store.open(entry) })
+                let file = try? store.open(entry)
             else { return nil }
             return .file(descriptor: file, offset: BlobStore.Entry.headBytes, length: entry.length)
         case .output(let digest):

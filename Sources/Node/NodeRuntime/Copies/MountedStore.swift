@@ -53,8 +53,7 @@ final class MountedStore: Sendable {
             path += "/\(name)"
             NamedFolder.share(path, as: folder.path)
         }
-        let files = Result { try FileManager.default.contentsOfDirectory(atPath: path) }
-        guard case .success(let files) = files else { return }
+        guard let files = try? FileManager.default.contentsOfDirectory(atPath: path) else { return }
         for file in files { NamedFolder.share("\(path)/\(file)", as: folder.path) }
     }
 }

@@ -75,8 +75,7 @@ struct DataFolder {
     /// The first folder in it that no node made; hidden ones belong to the user whose home it is.
     private static func otherFolder(in path: String) -> String? {
         let own: Set = ["at-work", "died", "entries", "lost+found", "mosaics", "store", "verify"]
-        let found = Result { try FileManager.default.contentsOfDirectory(atPath: path) }
-        guard case .success(let names) = found else { return nil }
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: path) else { return nil }
         return names.sorted().first { name in
             var facts = stat()
             return !name.hasPrefix(".") && !own.contains(name) && lstat("\(path)/\(name)", &facts) == 0

@@ -112,7 +112,7 @@ final class JobHistories: @unchecked Sendable {
 
     private func scenes(of header: JobHeader) -> [HistoryChapter.SceneName] {
         guard let digest = header.reign.plan,
-            case .success(let known) = Result(catching: { try contents.plan(digest, of: header.id) })
+            let known = try? contents.plan(digest, of: header.id)
         else { return [] }
         return known.engine.plan.scenes.map { HistoryChapter.SceneName(id: $0.id, time: $0.acquired) }
     }

@@ -78,9 +78,7 @@ final class ChildChannel: Sendable {
         let text = try read(sizes[0])
         let bytes = try read(sizes[1])
         guard
-            case .success(let message) = Result(catching: {
-                try JSONDecoder().decode(M.self, from: Data(text))
-            })
+            let message = try? JSONDecoder().decode(M.self, from: Data(text))
         else { throw Ended() }
         return (message, bytes)
     }

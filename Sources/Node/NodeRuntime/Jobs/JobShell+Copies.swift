@@ -114,7 +114,7 @@ extension JobShell {
         _ digest: Digest, _ job: JobID, from node: NodeID, done: @escaping @Sendable (Bool) -> Void
     ) {
         guard !isDeleted(job) else { return done(false) }
-        if case .success(true) = Result(catching: { try parts.outputs.take(digest.hash, for: job) }) {
+        if (try? parts.outputs.take(digest.hash, for: job)) == true {
             return done(true)
         }
         let isFirst = copies.begin(digest.hash) { [self] in

@@ -106,8 +106,7 @@ extension JobShell {
 
     /// The keys of all blobs that a job's plans on this disk name, apart from plans that others have, too.
     private func blobKeys(of job: JobID, besides shared: Set<Digest>) -> Set<ContentHash> {
-        let contents = Result { try parts.journal.contents(of: job.bytes) }
-        guard case .success(let digests) = contents else { return [] }
+        guard let digests = try? parts.journal.contents(of: job.bytes) else { return [] }
         // Most of them are plans, and one is the request.
         let plans = digests.map { Digest(bytes: $0) }.filter { !shared.contains($0) }
         return Set(plans.flatMap { keys(of: $0, job) })
@@ -119,7 +118,7 @@ extension JobShell {
     }
 
     private func keys(of plan: Digest, _ job: JobID) -> [ContentHash] {
-        guard case .success(let known) = Result(catching: { try contents.plan(plan, of: job) }) else {
+        guard let known = try? contents.plan(plan, of: job) else {
             return []
         }
         return known.engine.keys

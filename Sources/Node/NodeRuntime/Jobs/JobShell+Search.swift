@@ -29,8 +29,7 @@ extension JobShell {
     /// The request as an earlier run of the job was planned with.
     func formerPlan(of job: JobID) -> MosaicRequest? {
         guard let digest = formerPlans.withLock({ $0[job] }) else { return nil }
-        let known = Result { try contents.plan(digest, of: job, from: parts.scenes.members()) }
-        guard case .success(let plan) = known else { return nil }
+        guard let plan = try? contents.plan(digest, of: job, from: parts.scenes.members()) else { return nil }
         return plan.content.request
     }
 }

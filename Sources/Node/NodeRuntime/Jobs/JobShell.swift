@@ -351,7 +351,7 @@ final class JobShell: Sendable {
 
     /// A kept job's plan after a start, and its blobs, which a live job keeps; nil when the plan is not here.
     func restored(_ plan: Digest, of header: JobHeader) -> (plan: JobPlan, blobs: [TaskResult])? {
-        guard case .success(let known) = Result(catching: { try contents.plan(plan, of: header.id) }) else {
+        guard let known = try? contents.plan(plan, of: header.id) else {
             return nil
         }
         formerPlans.withLock { $0[header.id] = plan }
@@ -363,7 +363,7 @@ final class JobShell: Sendable {
     }
 
     func key(of task: TaskID, _ plan: Digest, _ job: JobID) -> ContentHash? {
-        guard case .success(let known) = Result(catching: { try contents.plan(plan, of: job) }),
+        guard let known = try? contents.plan(plan, of: job),
             known.engine.keys.indices.contains(task.index)
         else { return nil }
         return known.engine.keys[task.index]
@@ -416,7 +416,7 @@ final class JobShell: Sendable {
     }
 
     private func setPins(_ plan: Digest, _ job: JobID, _ isPinned: Bool) {
-        guard case .success(let known) = Result(catching: { try contents.plan(plan, of: job) }) else {
+        guard let known = try? contents.plan(plan, of: job) else {
             return
         }
         for key in known.engine.keys {

@@ -121,7 +121,7 @@ struct SceneLocator: Sendable {
     ///
     /// - Throws: `UnsharedScene`, which does not tell whether there is such a file.
     func checkShared(_ file: String) throws(UnsharedScene) {
-        if case .success = Result(catching: { try roots.status(file) }) { return }
+        if (try? roots.status(file)) != nil { return }
         let away = missing()
         do { _ = try owner(of: file, among: members().sorted(), away) } catch {
             throw UnsharedScene(path: file, mayCome: (error as? SceneAbsent)?.mayCome ?? false)
@@ -147,7 +147,7 @@ struct SceneLocator: Sendable {
         let own = "\(own)"
         let ours = owners.filter { $0.value == own }.keys.sorted().compactMap(PeerAddress.file)
         let unshared = ours.filter { path in
-            if case .success = Result(catching: { try roots.status(path) }) { false } else { true }
+            if (try? roots.status(path)) != nil { false } else { true }
         }
         guard let first = unshared.first, !members().isEmpty else { return }
         logger.warning(

@@ -97,9 +97,7 @@ struct TaskLedger: Sendable {
 
     private func names(in folder: String) -> [Name] {
         guard
-            case .success(let found) = Result(catching: {
-                try FileManager.default.contentsOfDirectory(atPath: folder)
-            })
+            let found = try? FileManager.default.contentsOfDirectory(atPath: folder)
         else { return [] }
         return found.sorted().compactMap(Name.init)
     }

@@ -244,7 +244,7 @@ extension NodeLoop {
     ) -> T? {
         let answer = Awaited<T>()
         ask { answer.give(.success(question($0))) }
-        guard case .success(let value) = Result(catching: { try answer.wait(atMost: span) }) else {
+        guard let value = try? answer.wait(atMost: span) else {
             return nil
         }
         return value

@@ -62,7 +62,7 @@ extension ClusterNode {
         guard let bytes = try await ask(question, of: nodes) else { return nil }
         var answer = try JSONDecoder().decode(PointAnswer.self, from: Data(bytes))
         // Who made it is the coordinator's to say; without it the rest of the answer stands.
-        if case .success(let states?) = await Result.of({ try await self.taskStates(of: job) }),
+        if let states = try? await taskStates(of: job),
             let task = answer.task, states.tasks.indices.contains(task), states.tasks[task].node >= 0
         {
             answer.node = states.nodes[states.tasks[task].node]

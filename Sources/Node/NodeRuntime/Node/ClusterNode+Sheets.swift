@@ -128,7 +128,7 @@ extension ClusterNode {
             try Self.wait { [self] in
                 var most = 0
                 for node in loop.liveMembers() {
-                    if case .success(let answer?) = await Result.of({ try await facts(of: node) }) {
+                    if let answer = try? await facts(of: node) {
                         most = max(most, answer.facts.room?.free ?? 0)
                     }
                 }

@@ -207,7 +207,7 @@ public final class ClusterNode: Sendable {
         let kept = try storage.journal.restored(
             { [shell] in shell.restored($0, of: $1) },
             hasOutputs: { [outputs] digest, job in
-                if case .success(true) = Result(catching: { try outputs.take(digest.hash, for: job) }) {
+                if (try? outputs.take(digest.hash, for: job)) == true {
                     return true
                 }
                 return outputs.manifest(digest.hash) != nil

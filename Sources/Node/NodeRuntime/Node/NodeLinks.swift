@@ -175,7 +175,7 @@ final class NodeLinks: Sendable {
     /// Whether the record's subject signed it: the id is the key's, and the key's signature is over the
     /// claim.
     private func isSigned(_ record: AliveRecord) -> Bool {
-        guard case .success(let seal) = Result(catching: { try WireRecord.seal(of: record) }),
+        guard let seal = try? WireRecord.seal(of: record),
             let key = SigningPublicKey(bytes: seal.publicKey), NodeID(of: key) == record.id
         else { return false }
         return key.verifies(seal.signature, of: seal.signed, purpose: .record)

@@ -62,8 +62,7 @@ final class DiskSurvey: Sendable {
     }
 
     private static func bytes(below folder: String) -> Int {
-        let found = Result { try FileManager.default.subpathsOfDirectory(atPath: folder) }
-        guard case .success(let names) = found else { return 0 }
+        guard let names = try? FileManager.default.subpathsOfDirectory(atPath: folder) else { return 0 }
         return names.reduce(0) { $0 + bytes(of: "\(folder)/\($1)") }
     }
 }

@@ -34,8 +34,7 @@ extension OutputStore {
 
     /// What each job has here.
     func owned() -> [JobID: Set<ContentHash>] {
-        let found = Result { try FileManager.default.contentsOfDirectory(atPath: notes) }
-        guard case .success(let names) = found else { return [:] }
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: notes) else { return [:] }
         return names.reduce(into: [:]) { owned, name in
             let parts = name.split(separator: "-", omittingEmptySubsequences: false).map(String.init)
             guard parts.count == 2, let job = JobID(parts[0]),
@@ -105,9 +104,7 @@ extension OutputStore {
     /// The files that a manifest names; none when it is not here.
     func files(of outputs: ContentHash) -> [ContentHash] {
         guard let bytes = manifestBytes(outputs),
-            case .success(let manifest) = Result(catching: {
-                try JSONDecoder().decode(OutputManifest.self, from: bytes)
-            })
+            let manifest = try? JSONDecoder().decode(OutputManifest.self, from: bytes)
         else { return [] }
         return manifest.files.compactMap { ContentHash(hexadecimal: $0.digest) }
     }

@@ -15,7 +15,7 @@ struct RecordStore {
     /// A job's header as it was when its outputs came; nil when none can be read.
     func header(of job: JobID) -> JobHeader? {
         guard let bytes = FileManager.default.contents(atPath: path(job, "header")),
-            case .success(let header) = Result(catching: { try WireHeader.decode(Array(bytes)) })
+            let header = try? WireHeader.decode(Array(bytes))
         else { return nil }
         return header.id == job ? header : nil
     }

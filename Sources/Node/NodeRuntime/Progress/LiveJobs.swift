@@ -228,7 +228,7 @@ final class LiveJobs: Sendable {
     private func worth(of sight: JobSnapshot) -> [JobTrace.Worth]? {
         guard let digest = sight.header.reign.plan, sight.count > 0 else { return [] }
         guard
-            case .success(let known) = Result(catching: { try contents.plan(digest, of: sight.header.id) })
+            let known = try? contents.plan(digest, of: sight.header.id)
         else { return nil }
         return known.engine.plan.tasks.map { task in
             let id = TaskID(task.number)

@@ -92,9 +92,7 @@ final class ClusterScenes: Sendable {
             let question = BulkRequest.question(.scenes(after: before?.number))
             let bytes = try peers.bytes(question, from: node, limit: Self.listLimit)
             guard
-                case .success(var list) = Result(catching: {
-                    try JSONDecoder().decode(SceneList.self, from: Data(bytes))
-                })
+                var list = try? JSONDecoder().decode(SceneList.self, from: Data(bytes))
             else {
                 return Copy(
                     note: "node \(node) is too old to list its scenes; upgrade it",

@@ -50,9 +50,7 @@ final class SceneWalk {
         let decoder = JSONDecoder()
         try shelf.load { path, bytes in
             guard
-                case .success(let place) = Result(catching: {
-                    try decoder.decode(ListedPath.self, from: bytes)
-                })
+                let place = try? decoder.decode(ListedPath.self, from: bytes)
             else { return }
             places[path] = place
         }

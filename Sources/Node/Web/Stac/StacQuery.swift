@@ -235,7 +235,7 @@ struct StacQuery {
             (1...12).contains(month), (1...31).contains(day), hour < 24, minute < 60, second <= 60
         else { return nil }
         for style in [Date.ISO8601FormatStyle(), Date.ISO8601FormatStyle(includingFractionalSeconds: true)] {
-            if case .success(let date) = Result(catching: { try style.parse(upper) }) { return date }
+            if let date = try? style.parse(upper) { return date }
         }
         return nil
     }

@@ -55,8 +55,7 @@ struct JobFields {
 
     private static func outside(_ file: FieldFile, _ request: MosaicRequest, _ scenes: Area) -> EngineError {
         let whole = Area(west: -180, south: -90, east: 180, north: 90)
-        let own = Result { try file.area(within: whole) }
-        guard case .success(let area?) = own else {
+        guard let area = try? file.area(within: whole) else {
             return EngineError(
                 "\(start(of: request)): they are not on the Earth; check their coordinate system")
         }

@@ -26,7 +26,7 @@ package struct LongGeometries {
         }
         var isCollection = Self.isReadByFeature(text)
         // GDAL also takes some texts that are no JSON.
-        if !text.starts(with: [0xEF]), case .success(let root) = Result(catching: { try Json(text) }) {
+        if !text.starts(with: [0xEF]), let root = try? Json(text) {
             isCollection = isCollection && root["type"]?.string == "FeatureCollection"
             var (short, from) = ([UInt8](), 0)
             for geometry in root["features"]?.array?.compactMap({ $0["geometry"] }) ?? [

@@ -24,7 +24,7 @@ struct TiffLayout: Sendable {
     /// nil for a file of another kind, with a mask, or with blocks that are left out or lost.
     private init?(_ dataset: Dataset, _ known: TiffEntries?) {
         guard dataset.bandCount > 0, !PeerAddress.isArchived(dataset.path),
-            case .success(let band) = Result(catching: { try dataset.band(1) }),
+            let band = try? dataset.band(1),
             let format = RawBlocks.Format(dataset, band: band)
         else { return nil }
         (columns, rows) = dataset.size

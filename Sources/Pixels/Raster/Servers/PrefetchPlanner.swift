@@ -28,7 +28,7 @@ final class PrefetchPlanner {
     func step(of number: Int, depth: Int) -> ReadStep {
         let (plan, task) = (observer.plan, observer.plan.tasks[number])
         let blocks = plan.blocks(of: task).filter { block in
-            guard let clip, case .success(let kept) = Result(catching: { try clip.plane(block) }) else {
+            guard let clip, let kept = try? clip.plane(block) else {
                 return true
             }
             return kept.contains(1)
@@ -78,7 +78,7 @@ final class PrefetchPlanner {
         var known: Set<ServerRange> = []
         return step.blocks.flatMap { window in
             scenes(of: step, in: window).flatMap { scene in
-                guard case .success(let parts) = Result(catching: { try found(scene, window) }) else {
+                guard let parts = try? found(scene, window) else {
                     return [ServerRange]()
                 }
                 return parts.filter { known.insert($0).inserted }

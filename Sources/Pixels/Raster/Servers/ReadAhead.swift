@@ -91,7 +91,7 @@ public final class ReadAhead: Sendable {
         self.errand = errand
         scout = WorkThreads("scout", count: 1) { [depth] next in
             // The workers meet the same trouble, and say so.
-            guard case .success(let finders) = Result(catching: { try contexts.map(PrefetchPlanner.init) }) else {
+            guard let finders = try? contexts.map(PrefetchPlanner.init) else {
                 return
             }
             while let tasks = next() {
@@ -132,7 +132,7 @@ public final class ReadAhead: Sendable {
     func begin(_ steps: [ReadStep], of context: RenderContext) -> Errand {
         let errand = Errand(self.errand.requests)
         let thread = Thread {
-            guard case .success(let finder) = Result(catching: { try PrefetchPlanner(context) }) else { return }
+            guard let finder = try? PrefetchPlanner(context) else { return }
             Self.walk(steps.indices, errand, context.sources) { [(finder, steps[$0])] }
         }
         (thread.name, thread.stackSize) = ("arbutus scout", 4 << 20)

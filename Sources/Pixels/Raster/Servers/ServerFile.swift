@@ -59,7 +59,7 @@ package enum ServerFile {
     /// Whether a web server gives a page for people in place of a raster.
     static func isPage(_ path: String) -> Bool {
         guard path.hasPrefix("/vsicurl/"),
-            case .success(let start) = Result(catching: { try VirtualFile.start(path, bytes: 256) })
+            let start = try? VirtualFile.start(path, bytes: 256)
         else { return false }
         let text = String(decoding: start, as: UTF8.self).lowercased().drop { $0.isWhitespace }
         return text.hasPrefix("<!doctype html") || text.hasPrefix("<html")

@@ -34,8 +34,8 @@ extension SceneFence {
                 guard allows(name) else { throw Self.refusal(of: dataset.address, naming: name) }
                 try check(name, beside: Self.besideRasters)
                 // One that cannot be read leads nowhere, and its reader is told why.
-                guard case .success(false) = Result(catching: { try VirtualFile.isTiff(name) }),
-                    case .success(let inner) = Result(catching: { try Dataset(opening: name) })
+                guard (try? VirtualFile.isTiff(name)) == false,
+                    let inner = try? Dataset(opening: name)
                 else { continue }
                 waiting.append(inner)
             }

@@ -80,8 +80,7 @@ public struct SceneFence: Codable, Hashable, Sendable {
                 return nil
             }
             // A link to nothing is judged as one to something.
-            let target = Result { try FileManager.default.destinationOfSymbolicLink(atPath: String(known)) }
-            if case .success(let target) = target {
+            if let target = try? FileManager.default.destinationOfSymbolicLink(atPath: String(known)) {
                 links += 1
                 guard links < 40 else { return nil }
                 known = target.hasPrefix("/") ? target[...] : known[...slash] + target

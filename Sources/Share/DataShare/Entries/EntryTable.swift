@@ -78,7 +78,7 @@ enum EntryTable {
             ).compactMap { row -> SharedVersion? in
                 let json = Array((row["record"] ?? "").utf8)
                 // A form of a later version of Arbutus is its clusters' alone.
-                guard case .success(let record) = Result(catching: { try EntryRecord(json) }) else {
+                guard let record = try? EntryRecord(json) else {
                     return nil
                 }
                 return SharedVersion(name: try row.value("version"), record: record, json: json)

@@ -9,9 +9,7 @@ extension RequestRules {
     static func table(_ value: Any) throws(RequestError) -> (text: String, area: Area) {
         var whole = value
         if let text = value as? String,
-            case .success(let read) = Result(catching: {
-                try JSONSerialization.jsonObject(with: Data(text.utf8))
-            })
+            let read = try? JSONSerialization.jsonObject(with: Data(text.utf8))
         {
             whole = read
         }
@@ -19,11 +17,7 @@ extension RequestRules {
         let object = whole as? [String: Any] ?? [:]
         let features = object["features"] as? [[String: Any]] ?? [object]
         guard let area = area(of: polygons(of: whole)),
-            case .success(let text) = Result(catching: {
-                try JSONSerialization.data(
-                    withJSONObject: ["type": "FeatureCollection", "features": features.map(feature)],
-                    options: .sortedKeys)
-            })
+            let text = try? JSONSerialization.data(withJSONObject: ["type": "FeatureCollection", "features": features.map(feature)], options: .sortedKeys)
         else {
             throw RequestError(
                 "`fields` has no polygons; use GeoJSON in longitude and latitude")

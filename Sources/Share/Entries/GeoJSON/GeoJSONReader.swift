@@ -16,7 +16,7 @@ enum GeoJSONReader {
         do { return [try Json(text)] } catch let fault as JsonFault {
             let lines = text.split { $0 == 0x0A || $0 == 0x0D || $0 == 0x1E }
             // Only whole lines make a sequence; otherwise the first fault is the one to tell.
-            guard let first = lines.first, case .success = Result(catching: { try Json(Array(first)) })
+            guard let first = lines.first, (try? Json(Array(first))) != nil
             else { throw located(fault, text) }
             return try lines.enumerated().compactMap { index, line -> Json? in
                 guard line.contains(where: { $0 > 0x20 }) else { return nil }

@@ -23,7 +23,7 @@ struct TableHeader {
             var rows = TableRows(text, separator: separator)
             for _ in 0..<20 {
                 // A mark that does not separate here may leave a quotation open.
-                guard case .success(let row?) = Result(catching: { try rows.next() }) else { break }
+                guard let row = try? rows.next() else { break }
                 if row.cells.count > widest.count { widest = row.cells }
                 guard let place = PlaceColumns(row.cells) else { continue }
                 if row.line < bestLine || row.line == bestLine && row.cells.count > best?.names.count ?? 0 {
@@ -51,7 +51,7 @@ struct TableHeader {
     func firstRows(_ count: Int) -> [[String]] {
         var rows = rows
         var found: [[String]] = []
-        while found.count < count, case .success(let row?) = Result(catching: { try rows.next() }) {
+        while found.count < count, let row = try? rows.next() {
             if !row.isEmpty, row.cells.count <= names.count { found.append(row.cells.map(CellText.plain)) }
         }
         return found

@@ -51,7 +51,7 @@ enum TableReader {
             let text = cell(column)
             if text.isEmpty { return nil }
             if let first = text.unicodeScalars.first, first.properties.isAlphabetic || first == "{" {
-                if case .success(let shape) = Result(catching: { try geometry(text) }) { return shape }
+                if let shape = try? geometry(text) { return shape }
             }
             guard let both = try angles(text, 2) else {
                 throw unreadable(text, header.names[column], "47.07, 15.44")
