@@ -61,7 +61,7 @@ let package = Package(
             name: "NodeRuntime",
             dependencies: [
                 "Cluster", "Transport", "Wire", "Sodium", "Cipher", "Engine", "Mosaic", "Raster", "Scenes",
-                "Blobs", "Journals", "Threads", "ObjectStorage", "Gazetteer", .product(name: "Logging", package: "swift-log"),
+                "Blobs", "Journals", "Threads", "ObjectStorage", "Vectors", .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
             name: "Web",

@@ -16,7 +16,7 @@ import Wire
 /// The scenes on the nodes' own disks: listed by all of them, and found for jobs.
 @Suite(.serialized) struct NodeScenesTests {
     private func scenes(_ node: ClusterNode) async -> NodesScenes {
-        do { return try await node.scenes() } catch {
+        do { return try await node.previews.scenes() } catch {
             Issue.record("\(error)")
             return NodesScenes()
         }

@@ -24,7 +24,7 @@ import Wire
             digests += try await node.outputs(of: part).map(\.digest).sorted()
         }
         let area = try #require(try await node.grid(of: job)?.area)
-        let point = try await node.point(
+        let point = try await node.pixels.point(
             longitude: (area.west + area.east) / 2, latitude: (area.south + area.north) / 2, of: job)
         return digests + ["\(try #require(point).values.map(\.value))"]
     }
@@ -67,7 +67,7 @@ import Wire
         // Each alone could leave. Both at once cannot.
         for node in [a, b] { node.post(.drain(.begin(forced: false))) }
         try await eventually("both say why they wait") {
-            let facts = await Result.of { [try await a.facts(of: a.id), try await a.facts(of: b.id)] }
+            let facts = await Result.of { [try await a.questions.facts(of: a.id), try await a.questions.facts(of: b.id)] }
             guard case .success(let all) = facts else { return false }
             return all.contains { $0?.facts.drain?.contains("\(id), are only on node") == true }
                 || all.contains { $0?.facts.drain == nil }

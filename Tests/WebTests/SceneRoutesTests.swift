@@ -27,7 +27,7 @@ import Testing
         let node = try ClusterNode(setup)
         _ = try await node.start()
         let end = ContinuousClock.now + .seconds(30)
-        while try await !node.scenes().isWhole, ContinuousClock.now < end {
+        while try await !node.previews.scenes().isWhole, ContinuousClock.now < end {
             try await Task.sleep(for: .milliseconds(50))
         }
         try await body(

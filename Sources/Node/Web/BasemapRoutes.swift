@@ -20,7 +20,7 @@ extension WebServer {
         }
         router.get("basemap/coast-fine.bin") { _, _ in
             let bytes = try await Self.installed {
-                try await self.fineCoast.value { try await self.node.coastline(Coastline.finePath).bytes }
+                try await self.fineCoast.value { try await self.node.questions.blocking { try Coastline(path: Coastline.finePath).bytes } }
             }
             return Self.lasting(bytes)
         }
@@ -47,7 +47,7 @@ extension WebServer {
     }
 
     private func coastline() async throws -> WorldCoast {
-        try await coast.value { WorldCoast(try await self.node.coastline(Coastline.usualPath)) }
+        try await coast.value { WorldCoast(try await self.node.questions.blocking { try Coastline(path: Coastline.usualPath) }) }
     }
 
     /// What is not installed is not there.
@@ -56,7 +56,7 @@ extension WebServer {
     }
 
     private func atlas() async throws -> Atlas {
-        try await places.value { try await self.node.atlas() }
+        try await places.value { try await self.node.questions.blocking { Atlas() } }
     }
 
     private static func lasting(_ bytes: [UInt8], type: String = "application/octet-stream") -> Response {

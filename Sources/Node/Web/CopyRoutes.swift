@@ -12,7 +12,7 @@ extension WebServer {
                     .badRequest, "add the address of a copied file: /copies?address=s3://…/ndvi.tif")
             }
             do {
-                let link = try await self.node.link(to: address)
+                let link = try await self.node.copies.link(to: address)
                 // The link ends, so that nobody may keep it.
                 return Response(
                     status: .temporaryRedirect, headers: [.location: link, .cacheControl: "no-store"])

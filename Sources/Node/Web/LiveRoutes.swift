@@ -63,7 +63,7 @@ extension WebServer {
         }
         router.post("processes/mosaic/estimate") { request, _ in
             let inputs = try await self.inputs(request)
-            do { return try Self.json(try await self.node.estimate(inputs)) } catch let problem as Problem {
+            do { return try Self.json(try await self.node.previews.estimate(inputs)) } catch let problem as Problem {
                 throw problem
             } catch {
                 throw Problem(.badRequest, "\(error)")
@@ -111,7 +111,7 @@ extension WebServer {
         if let tag, request.headers[.ifNoneMatch] == tag {
             return Response(status: .notModified, headers: [.eTag: tag, .cacheControl: Self.aDay])
         }
-        guard let bytes = try await reaching({ try await node.tile(tile, index: index, colours, of: job) })
+        guard let bytes = try await reaching({ try await node.pixels.tile(tile, index: index, colours, of: job) })
         else { throw Self.lackOfPixels(job) }
         var headers: HTTPFields = [.contentType: "image/png"]
         headers[.cacheControl] = tag == nil ? "no-store" : Self.aDay
@@ -168,7 +168,7 @@ extension WebServer {
             )
         }
         return try await answer(job) {
-            try await node.point(longitude: place.0, latitude: place.1, of: $0)
+            try await node.pixels.point(longitude: place.0, latitude: place.1, of: $0)
         }
     }
 
@@ -180,7 +180,7 @@ extension WebServer {
             throw Problem(.badRequest, "add the place of the pixel in degrees: ?lon=13.4&lat=52.5")
         }
         return try await answer(job) {
-            try await node.series(longitude: place.0, latitude: place.1, of: $0)
+            try await node.pixels.series(longitude: place.0, latitude: place.1, of: $0)
         }
     }
 

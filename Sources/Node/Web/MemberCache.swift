@@ -79,7 +79,7 @@ final class MemberCache: Sendable {
             for id in nodes {
                 group.addTask {
                     let answer: (facts: NodeFacts, seconds: Double)?
-                    do { answer = try await self.node.facts(of: id) } catch { answer = nil }
+                    do { answer = try await self.node.questions.facts(of: id) } catch { answer = nil }
                     self.state.withLock { state in
                         state.heard[id]?.isOpen = false
                         guard let answer else { return }

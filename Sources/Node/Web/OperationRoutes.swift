@@ -11,7 +11,7 @@ extension WebServer {
         router.get("keys") { [node] request, _ in
             // Their names help nobody who may not change them.
             try self.access.demandToken(request.head, to: "reading the keys")
-            return try Self.json(KeyList(keys: await node.keys()))
+            return try Self.json(KeyList(keys: await node.keys.all()))
         }
         router.post("keys") { request, _ in try await self.installKey(request) }
         router.post("keys/:key/use") { _, context in
@@ -46,7 +46,7 @@ extension WebServer {
 
     /// The keys of the cluster.
     private struct KeyList: Codable {
-        let keys: [ClusterNode.KeyStatus]
+        let keys: [ClusterKeys.Status]
         /// The one that this request installed.
         var installed: String?
     }
@@ -62,7 +62,7 @@ extension WebServer {
     private func installKey(_ request: Request) async throws -> Response {
         let (name, secret) = try await key(in: request)
         _ = try await decide(.install(name, secret: secret))
-        return try Self.json(KeyList(keys: await node.keys(), installed: "\(name)"))
+        return try Self.json(KeyList(keys: await node.keys.all(), installed: "\(name)"))
     }
 
     /// The secret in the body, and its name.
@@ -78,18 +78,18 @@ extension WebServer {
             throw Problem(
                 .badRequest, "invalid request body: send {\"secret\": \"…\"} with the key in hexadecimal")
         }
-        do { return (try ClusterNode.keyName(of: secret), secret) } catch {
+        do { return (try ClusterKeys.name(of: secret), secret) } catch {
             throw Problem(.badRequest, "\(error)")
         }
     }
 
     private func decide(_ wish: KeyRequest) async throws -> Response {
         do {
-            try await node.decide(wish)
+            try await node.keys.decide(wish)
         } catch let error as RuntimeError {
             throw Problem(.conflict, "\(error)")
         }
-        return try Self.json(KeyList(keys: await node.keys()))
+        return try Self.json(KeyList(keys: await node.keys.all()))
     }
 
     /// Answers with a line of JSON for each task, as it comes, and blank lines meanwhile.
@@ -99,9 +99,9 @@ extension WebServer {
         guard let share = Double(text), share > 0, share <= 1 else {
             throw Problem(.badRequest, "invalid share '\(text)'; use a number above 0, up to 1")
         }
-        let verification: ClusterNode.Verification
+        let verification: TaskVerifier.Verification
         do {
-            verification = try await node.verification(of: job, share: share)
+            verification = try await node.verifier.verification(of: job, share: share)
         } catch let error as RuntimeError {
             throw Problem(.conflict, "\(error)")
         }
@@ -117,7 +117,7 @@ extension WebServer {
                 defer { lines.continuation.finish() }
                 lines.continuation.yield(
                     try Self.line(["drawn": verification.tasks.count, "total": verification.total]))
-                try await node.verify(verification) { lines.continuation.yield(try Self.line($0)) }
+                try await node.verifier.verify(verification) { lines.continuation.yield(try Self.line($0)) }
             }
             defer {
                 pulse.cancel()

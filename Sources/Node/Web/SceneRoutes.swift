@@ -7,7 +7,7 @@ import NodeRuntime
 extension WebServer {
     func addSceneRoutes(to router: Router<BasicRequestContext>) {
         router.get("scenes") { request, _ in
-            var scenes = try await self.node.scenes()
+            var scenes = try await self.node.previews.scenes()
             if let box = try StacQuery(request.uri.queryParameters).shape?.box {
                 var filter = SceneFilter()
                 filter.area = Area(west: box[0], south: box[1], east: box[2], north: box[3])

@@ -12,12 +12,12 @@ import Scenes
 extension WebServer {
     func addSearchRoutes(to router: Router<BasicRequestContext>) {
         router.get("search/services") { _, _ in
-            try Self.json(["services": try await self.node.sceneServices()])
+            try Self.json(["services": try await self.node.previews.sceneServices()])
         }
         router.post("search") { request, _ in
             let inputs = try await self.inputs(request)
             let text = try await Self.asking {
-                let found = try await self.node.choices(for: inputs)
+                let found = try await self.node.previews.choices(for: inputs)
                 let request = try JSONSerialization.jsonObject(with: JSONEncoder().encode(found.request))
                 return try FoundItems.geoJSON(
                     found.request.found ?? [], others: ["notes": found.notes, "inputs": request])
@@ -29,7 +29,7 @@ extension WebServer {
         router.post("search/quicklook") { request, _ in
             let body = Data(try await self.collect(request))
             let look = try await Self.asking {
-                try await self.node.quickLook(of: try JSONDecoder().decode(SceneName.self, from: body))
+                try await self.node.previews.quickLook(of: try JSONDecoder().decode(SceneName.self, from: body))
             }
             return Response(
                 status: .ok, headers: [.contentType: look.type, .cacheControl: "private, max-age=86400"],

@@ -100,7 +100,7 @@ public struct WebServer: Sendable {
         }
         router.get("jobs/:id") { _, context in
             let job = try await self.job(context)
-            return try Self.json(await self.answers([job], copy: self.node.copy(of: job))[0])
+            return try Self.json(await self.answers([job], copy: self.node.copies.standing(of: job))[0])
         }
         router.get("jobs/:id/results") { _, context in try await self.results(context) }
         router.post("processes/mosaic/execution") { request, _ in try await self.execute(request) }

@@ -10,6 +10,6 @@ extension ClusterNode {
         guard let entries = part as? ClusterEntries else {
             throw EntryRefusal("this node has no data share; ask another node", .absent)
         }
-        return try await blocking { try work(entries) }
+        return try await questions.blocking { try work(entries) }
     }
 }

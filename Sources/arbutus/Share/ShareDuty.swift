@@ -27,7 +27,7 @@ struct ShareDuty: Sendable {
         var service: (value: ShareService, task: Task<Void, Never>)?
         while !Task.isCancelled {
             let isOurs = await turn.isOurs(among: livingNodes()) { id in
-                do { return try await node.facts(of: id)?.facts.share } catch {
+                do { return try await node.questions.facts(of: id)?.facts.share } catch {
                     // Who does not answer serves nobody.
                     return false
                 }
@@ -67,9 +67,9 @@ struct ShareDuty: Sendable {
         var options = ShareService.Options(
             address: share.address, node: "\(node.id)", name: settings.name, url: share.url,
             rules: rules, overlayCatalogue: share.overlayCatalogue)
-        options.copies = node.store.map { store in
+        options.copies = node.copies.store.map { store in
             StoredCopies(start: (store.url ?? "\(store.address)") + "/") { [node] job in
-                node.knownCopy(of: job).map { copy in
+                node.copies.known(of: job).map { copy in
                     let folders = store.address.names(to: copy.address) ?? []
                     return StoredCopy(
                         address: copy.address,

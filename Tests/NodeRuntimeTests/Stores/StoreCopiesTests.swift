@@ -24,8 +24,8 @@ import Testing
     }
 
     private func waitForCopy(of job: JobView, _ node: ClusterNode) async throws -> CopyStanding {
-        try await eventually("the copy is whole", within: 60) { await node.copy(of: job)?.state == .copied }
-        return try #require(await node.copy(of: job))
+        try await eventually("the copy is whole", within: 60) { await node.copies.standing(of: job)?.state == .copied }
+        return try #require(await node.copies.standing(of: job))
     }
 
     @Test func finishedOutputsAreCopiedOnce() async throws {
@@ -62,8 +62,8 @@ import Testing
         try await eventually("they see each other") { await group.nodes[0].members().count == 1 }
         let job = try await finishedJob(group)
         let nodes = group.nodes.sorted { $0.id < $1.id }
-        try await eventually("the copy waits") { await nodes[1].copy(of: job)?.reason != nil }
-        let waiting = try #require(await nodes[1].copy(of: job))
+        try await eventually("the copy waits") { await nodes[1].copies.standing(of: job)?.reason != nil }
+        let waiting = try #require(await nodes[1].copies.standing(of: job))
         #expect(waiting.state == .waiting)
         #expect(waiting.reason?.contains("cannot copy to file://\(place)") == true)
         #expect(nodes.contains { waiting.reason?.contains("node \($0.id) ") == true })
@@ -84,17 +84,17 @@ import Testing
         try await eventually("they see each other") { await other.members().count == 1 }
         let job = try await finishedJob(group)
         let copy = try await waitForCopy(of: job, node)
-        #expect(await other.copy(of: job) == copy)
+        #expect(await other.copies.standing(of: job) == copy)
         let place = copy.address.split(separator: "/").suffix(2).joined(separator: "/")
         #expect(
-            try await node.link(to: copy.address + "/ndvi.tif")
+            try await node.copies.link(to: copy.address + "/ndvi.tif")
                 == "https://maps.example.org/m/\(place)/ndvi.tif")
         for wrong in [
             "file:///etc/passwd", copy.address, copy.address + "/../../x", "file://\(group.folder)/a",
         ] {
-            await #expect(throws: RuntimeError.self) { try await node.link(to: wrong) }
+            await #expect(throws: RuntimeError.self) { try await node.copies.link(to: wrong) }
         }
-        await #expect(throws: RuntimeError.self) { try await other.link(to: copy.address + "/ndvi.tif") }
+        await #expect(throws: RuntimeError.self) { try await other.copies.link(to: copy.address + "/ndvi.tif") }
         await group.stop()
     }
 }

@@ -19,7 +19,7 @@ extension ClusterNode {
     /// - Throws: `RuntimeError` when it runs, or the node does not answer.
     public func delete(_ job: JobView, forced: Bool) async throws -> DeletedJob {
         let size = await sizes(of: [job])[job.id]
-        let copy = await copy(of: job)
+        let copy = await copies.standing(of: job)
         let sheets = await sheetJobs(of: [job.id])[job.id] ?? []
         let answer = await waiters.answer(within: .seconds(10)) { number in
             post(.delete(job.id, forced: forced, number: number))

@@ -7,7 +7,7 @@ extension ClusterNode {
     ///
     /// - Parameter fromAll: whether to ask nodes, too, that had no special part in the job.
     public func history(of job: JobView, fromAll: Bool = true) async throws -> JobHistory {
-        let known = try await blocking { [answers] in answers.histories.history(of: job.id) }
+        let known = try await questions.blocking { [answers] in answers.histories.history(of: job.id) }
         let isHere = job.state == .running ? job.coordinator == id : known.tellsEnd(of: job.run)
         if isHere { return known }
         let living = Set(await members().filter { $0.standing == .alive }.map(\.id))
@@ -17,7 +17,7 @@ extension ClusterNode {
         where living.contains(node) && asked.insert(node).inserted {
             let answer = await Result.of {
                 // A node of an earlier version tells of itself, which is no history.
-                try await ask(.history(job.id, given: []), of: [node]).map {
+                try await questions.ask(.history(job.id, given: []), of: [node]).map {
                     try JSONDecoder().decode(JobHistory.self, from: Data($0))
                 }
             }

@@ -47,7 +47,7 @@ extension ClusterNode {
                     for (node, outputs) in questions {
                         group.addTask {
                             _ = await Result.of {
-                                try await self.blocking { known.learn(outputs, from: node) }
+                                try await self.questions.blocking { known.learn(outputs, from: node) }
                             }
                         }
                     }

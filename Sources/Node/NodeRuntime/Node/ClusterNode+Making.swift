@@ -227,6 +227,11 @@ final class NodeEndpoints: Sendable {
 }
 
 extension NodeLoop {
+    /// Looks at the node between two of its steps.
+    func look<T: Sendable>(_ question: @escaping @Sendable (Node) -> T) async -> T {
+        await withCheckedContinuation { continuation in ask { continuation.resume(returning: question($0)) } }
+    }
+
     /// Members that are alive; none when the protocol's thread does not answer, as at the end.
     func liveMembers() -> [NodeID] {
         lookNow(within: .seconds(5)) { node in

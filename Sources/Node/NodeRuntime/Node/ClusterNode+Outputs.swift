@@ -13,7 +13,7 @@ extension ClusterNode {
         let here = localOutputs(of: job)
         guard here.isEmpty else { return here }
         let holders = job.holders.filter { $0 != id }
-        let manifest = try await blocking { [shell] in try shell.manifest(digest, from: holders) }
+        let manifest = try await questions.blocking { [shell] in try shell.manifest(digest, from: holders) }
         guard let manifest else {
             throw RuntimeError(
                 "no node with the outputs of job \(job.id) can be reached; start one of them, or resume "
@@ -40,7 +40,7 @@ extension ClusterNode {
         guard let hash = ContentHash(hexadecimal: file.digest), !holders.isEmpty else {
             throw RuntimeError("no other node has \(file.name) of job \(job.id); resume the job")
         }
-        return try await blocking { [shell] in
+        return try await questions.blocking { [shell] in
             var bytes: [UInt8] = []
             bytes.reserveCapacity(range.count)
             try shell.parts.peers.copy(
@@ -55,7 +55,7 @@ extension ClusterNode {
     public func smallOutput(_ name: String, of job: JobView) async throws -> [UInt8]? {
         guard let digest = job.outputs else { return nil }
         let holders = job.holders.filter { $0 != id }
-        return try await blocking { [shell, outputs] in
+        return try await questions.blocking { [shell, outputs] in
             try shell.smallOutput(name, digest, outputs, holders)
         }
     }

@@ -12,7 +12,7 @@ extension ClusterNode {
     public func events(of job: JobView, after id: LiveEventID) async throws -> LiveEvents? {
         guard job.coordinator != self.id else { return answers.live.events(of: job.id, after: id) }
         let question = PeerQuestion.events(job.id, term: id.term, number: id.number)
-        return try await ask(question, of: [job.coordinator]).map {
+        return try await questions.ask(question, of: [job.coordinator]).map {
             try JSONDecoder().decode(LiveEvents.self, from: Data($0))
         }
     }
@@ -21,7 +21,7 @@ extension ClusterNode {
     ///
     /// - Throws: `BulkFailure` when the coordinator cannot be reached.
     public func taskStates(of job: JobView) async throws -> TaskStates? {
-        try await ask(.tasks(job.id), of: [job.coordinator]).map {
+        try await questions.ask(.tasks(job.id), of: [job.coordinator]).map {
             try JSONDecoder().decode(TaskStates.self, from: Data($0))
         }
     }
@@ -45,7 +45,7 @@ extension ClusterNode {
     public func grid(of job: JobView) async throws -> JobGrid? {
         guard let digest = job.header.reign.plan else { return nil }
         let nodes = job.planHolders
-        return try await blocking { [self] in
+        return try await questions.blocking { [self] in
             if let known = grids.withLock({ $0[digest] }) { return known }
             let others = nodes.filter { $0 != id }
             let known = try shell.contents.planToShow(digest, of: job.id, from: others)
@@ -65,7 +65,7 @@ extension ClusterNode {
     public func fields(of job: JobView) async throws -> Data? {
         guard let digest = job.header.reign.plan else { return nil }
         let others = job.planHolders.filter { $0 != id }
-        return try await blocking { [self] in
+        return try await questions.blocking { [self] in
             let plan = try shell.contents.planToShow(digest, of: job.id, from: others).engine.plan
             return plan.fields == nil ? nil : try FieldFeatures.geoJSON(of: plan)
         }

@@ -6,7 +6,7 @@ extension ClusterNode {
         var known: [ShareState] = []
         for member in await memberViews() where member.standing == .alive {
             // Who does not answer says nothing of it.
-            guard let answer = try? await facts(of: member.id) else {
+            guard let answer = try? await questions.facts(of: member.id) else {
                 continue
             }
             if let state = answer.facts.shareState { known.append(state) }

@@ -79,45 +79,6 @@ extension ClusterNode {
         }
     }
 
-    // MARK: Pixels
-
-    /// The sheet at a place in degrees; nil for a mosaic without sheets, and where it has none.
-    func sheet(longitude: Double, latitude: Double, of job: JobView) async throws -> JobView? {
-        guard let places = try await grid(of: job)?.sheets,
-            let cell = try places.sheet(longitude: longitude, latitude: latitude)
-        else { return nil }
-        return try await sheets(of: job).first { $0.cell == cell && $0.job.outputs != nil }?.job
-    }
-
-    /// The sheets under a map tile; nil when the job's own pixels are fine enough for it.
-    func sheets(under tile: MapTileName, of job: JobView) async throws -> [JobView]? {
-        guard job.header.sheet == nil, let cells = try await grid(of: job)?.sheets?.sheets(under: tile) else {
-            return nil
-        }
-        let found = try await sheets(of: job).filter { cells.contains($0.cell) && $0.job.outputs != nil }
-        return found.isEmpty ? nil : found.map(\.job)
-    }
-
-    /// A map tile of some sheets of a job; nil when the pixels of one cannot be had, for a tile with a hole
-    /// would stay in browsers.
-    func tile(
-        _ tile: MapTileName, index: Int, _ colours: MapColours?, of sheets: [JobView], in job: JobView
-    ) async throws -> [UInt8]? {
-        let name = try await grid(of: job)?.indices.dropFirst(index).first?.name
-        var pictures: [[UInt8]] = []
-        for sheet in sheets {
-            // A sheet lacks the periods in which it has no scene.
-            guard let own = try await grid(of: sheet)?.indices.firstIndex(where: { $0.name == name }) else {
-                continue
-            }
-            guard let picture = try await self.tile(tile, index: own, colours, of: sheet) else { return nil }
-            pictures.append(picture)
-        }
-        guard !pictures.isEmpty else { return try await ownTile(tile, index: index, colours, of: job) }
-        guard pictures.count > 1 else { return pictures.first }
-        return try await blocking { [pictures] in try PictureStack.png(pictures) }
-    }
-
     // MARK: Room
 
     /// The most bytes that are free on a node's disk; others are asked only if this one has too few. Blocks.
@@ -128,7 +89,7 @@ extension ClusterNode {
             try Self.wait { [self] in
                 var most = 0
                 for node in loop.liveMembers() {
-                    if let answer = try? await facts(of: node) {
+                    if let answer = try? await questions.facts(of: node) {
                         most = max(most, answer.facts.room?.free ?? 0)
                     }
                 }
@@ -141,7 +102,7 @@ extension ClusterNode {
 }
 
 extension SheetView {
-    fileprivate var cell: SheetLayout.Cell { SheetLayout.Cell(column: column, row: row) }
+    var cell: SheetLayout.Cell { SheetLayout.Cell(column: column, row: row) }
 
     /// A sheet of release 0.3.0, whose title ends with its place.
     fileprivate init?(legacy job: JobView) {

@@ -82,7 +82,7 @@ public final class ClusterNode: Sendable {
     let grids = Mutex<[Digest: JobGrid]>([:])
     /// Threads that wait for other nodes' answers, or for pixels.
     let asking = TransferQueue(atOnce: 8)
-    /// Threads that wait for quick looks, which nobody misses.
+    /// Threads for thumbnails, which may be dropped.
     let looking = TransferQueue(atOnce: 6)
     private let storage: NodeStorage
     private let disk = DispatchQueue(label: "arbutus facts")
@@ -223,7 +223,7 @@ public final class ClusterNode: Sendable {
         answers.copies?.start(
             StoreCopies.Snapshot(
                 jobs: { [weak self] in await self?.jobs(includingSheets: true).map(\.header) ?? [] },
-                standing: { [weak self] in await self?.copy(of: $0, from: $1) }))
+                standing: { [weak self] in await self?.copies.standing(of: $0, from: $1) }))
         return port
     }
 
@@ -256,9 +256,7 @@ public final class ClusterNode: Sendable {
 
     /// Looks at the node between two of its steps.
     func look<T: Sendable>(_ question: @escaping @Sendable (Node) -> T) async -> T {
-        await withCheckedContinuation { continuation in
-            loop.ask { continuation.resume(returning: question($0)) }
-        }
+        await loop.look(question)
     }
 
     func post(_ event: JobEvent) { loop.post(.job(event)) }
@@ -319,7 +317,9 @@ public final class ClusterNode: Sendable {
             answers.memberChanged(change)
         case .useKeys(let keys):
             transport.use(SealingKeys(keys, members: knownMembers.withLock { $0 }))
-        case .keysRefused(let refusal): keysRefused(refusal)
+        case .keysRefused(let refusal):
+            logger.debug("keys: \(refusal)")
+            waiters.keysRefused(refusal)
         case .job(let action): perform(action)
         case .ready:
             readiness.withLock { $0 = true }

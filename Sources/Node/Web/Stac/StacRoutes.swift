@@ -19,7 +19,7 @@ extension WebServer {
         router.get("stac/collections") { request, _ in
             let origin = Self.origin(request)
             let items = try await self.items(origin)
-            let scenes = StacScenes(try await self.node.scenes(), origin)
+            let scenes = StacScenes(try await self.node.previews.scenes(), origin)
             return try Self.json(
                 StacDocument.object([
                     "collections": .list(
@@ -35,7 +35,7 @@ extension WebServer {
             let origin = Self.origin(request)
             switch try await self.collection(context, origin) {
             case .mosaics: return try Self.json(StacDocument.collection(origin, try await self.items(origin)))
-            case .scenes: return try Self.json(StacScenes(try await self.node.scenes(), origin).document)
+            case .scenes: return try Self.json(StacScenes(try await self.node.previews.scenes(), origin).document)
             case .series(let series): return try Self.json(series.document(origin))
             }
         }
@@ -55,7 +55,7 @@ extension WebServer {
             let item: JSONValue?
             switch try await self.collection(context, origin) {
             case .mosaics: item = try await self.mosaic(id, origin)
-            case .scenes: item = try StacScenes(try await self.node.scenes(), origin).item(id)
+            case .scenes: item = try StacScenes(try await self.node.previews.scenes(), origin).item(id)
             case .series(let series): item = series.items.first { $0["id"]?.text == id }
             }
             guard let item else {
@@ -128,7 +128,7 @@ extension WebServer {
     private func item(of job: JobView, _ origin: String) async throws -> JSONValue? {
         guard let outputs = job.outputs else { return nil }
         let key = "\(outputs)"
-        let copy = node.knownCopy(of: job.id)?.address
+        let copy = node.copies.known(of: job.id)?.address
         if let known = stac.item(key) { return StacDocument.item(known, job, origin, copy: copy) }
         do {
             guard let bytes = try await node.smallOutput("mosaic.json", of: job) else { return nil }
@@ -166,7 +166,7 @@ extension WebServer {
         var time = SearchTime()
         mosaics = try await time.filter(mosaics, query.matches)
         let scenes = StacScenes(
-            wanted.contains(StacScenes.collection) ? try await node.scenes() : NodesScenes(), origin)
+            wanted.contains(StacScenes.collection) ? try await node.previews.scenes() : NodesScenes(), origin)
         let found = try await Matches(mosaics: mosaics, scenes: scenes, query, &time)
         let features = found.page.map(query.form.cut)
         var links = [

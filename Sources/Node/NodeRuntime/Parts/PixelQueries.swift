@@ -5,9 +5,10 @@ import Mosaic
 public import Raster
 public import Wire
 
-// What a mosaic shows: answered here, or by a node that has the pixels.
+/// What a mosaic shows: answered here, or by a node that has the pixels.
+public struct PixelQueries: Sendable {
+    let node: ClusterNode
 
-extension ClusterNode {
     /// A map tile as PNG, painted here or by a node that has the pixels; nil when none has them.
     ///
     /// - Parameters:
@@ -24,15 +25,15 @@ extension ClusterNode {
     }
 
     /// The same of the job's own pixels, which are an overview where it has sheets.
-    func ownTile(
+    private func ownTile(
         _ tile: MapTileName, index: Int, _ colours: MapColours?, of job: JobView
     ) async throws -> [UInt8]? {
         let outputs = job.outputs
         let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
-        if let name, let found = answers.pictures.cache[name] { return found }
-        let nodes = [id] + (outputs == nil ? [job.coordinator] : job.holders)
-        let bytes = try await ask(.tile(job.id, index: index, tile, colours), of: nodes)
-        if let name, let bytes { answers.pictures.cache[name] = bytes }
+        if let name, let found = node.answers.pictures.cache[name] { return found }
+        let nodes = [node.id] + (outputs == nil ? [job.coordinator] : job.holders)
+        let bytes = try await node.questions.ask(.tile(job.id, index: index, tile, colours), of: nodes)
+        if let name, let bytes { node.answers.pictures.cache[name] = bytes }
         return bytes
     }
 
@@ -41,8 +42,8 @@ extension ClusterNode {
     ///
     /// - Throws: a sentence when the pixels cannot be read.
     public func histogram(in box: MapBox, index: Int, of job: JobView) async throws -> ValueHistogram? {
-        let nodes = [id] + (job.outputs == nil ? [job.coordinator] : job.holders)
-        guard let bytes = try await ask(.values(job.id, index: index, box), of: nodes) else { return nil }
+        let nodes = [node.id] + (job.outputs == nil ? [job.coordinator] : job.holders)
+        guard let bytes = try await node.questions.ask(.values(job.id, index: index, box), of: nodes) else { return nil }
         do { return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes)) } catch {
             throw RuntimeError("the node with the pixels is older than this one; update it")
         }
@@ -57,12 +58,12 @@ extension ClusterNode {
         if let sheet = try await sheet(longitude: longitude, latitude: latitude, of: job) {
             return try await point(longitude: longitude, latitude: latitude, of: sheet)
         }
-        let nodes = [id] + (job.outputs == nil ? [job.coordinator] : job.holders)
+        let nodes = [node.id] + (job.outputs == nil ? [job.coordinator] : job.holders)
         let question = PeerQuestion.point(job.id, longitude: longitude, latitude: latitude)
-        guard let bytes = try await ask(question, of: nodes) else { return nil }
+        guard let bytes = try await node.questions.ask(question, of: nodes) else { return nil }
         var answer = try JSONDecoder().decode(PointAnswer.self, from: Data(bytes))
         // Who made it is the coordinator's to say; without it the rest of the answer stands.
-        if let states = try? await taskStates(of: job),
+        if let states = try? await node.taskStates(of: job),
             let task = answer.task, states.tasks.indices.contains(task), states.tasks[task].node >= 0
         {
             answer.node = states.nodes[states.tasks[task].node]
@@ -84,13 +85,13 @@ extension ClusterNode {
         guard let digest = job.header.reign.plan,
             let point = try await point(longitude: longitude, latitude: latitude, of: job)
         else { return nil }
-        let nodes = job.planHolders.filter { $0 != id }
-        return try await blocking { [self] in
-            let known = try shell.contents.planToShow(digest, of: job.id, from: nodes)
+        let nodes = job.planHolders.filter { $0 != node.id }
+        return try await node.questions.blocking {
+            let known = try node.shell.contents.planToShow(digest, of: job.id, from: nodes)
             var (scenes, doubt): ([PixelSeries.SceneValue], String?) = ([], point.doubt)
             if known.engine.plan.periods == nil {
                 do {
-                    let found = try answers.pictures.sceneValues(
+                    let found = try node.answers.pictures.sceneValues(
                         longitude: longitude, latitude: latitude, known, "\(digest.hash)")
                     scenes = found.scenes
                     if !found.isWhole {
@@ -105,5 +106,44 @@ extension ClusterNode {
                 select: known.engine.plan.rules.select.rawValue, mosaics: point.values, scenes: scenes,
                 doubt: doubt)
         }
+    }
+
+    // MARK: Sheets
+
+    /// The sheet at a place in degrees; nil for a mosaic without sheets, and where it has none.
+    private func sheet(longitude: Double, latitude: Double, of job: JobView) async throws -> JobView? {
+        guard let places = try await node.grid(of: job)?.sheets,
+            let cell = try places.sheet(longitude: longitude, latitude: latitude)
+        else { return nil }
+        return try await node.sheets(of: job).first { $0.cell == cell && $0.job.outputs != nil }?.job
+    }
+
+    /// The sheets under a map tile; nil when the job's own pixels are fine enough for it.
+    private func sheets(under tile: MapTileName, of job: JobView) async throws -> [JobView]? {
+        guard job.header.sheet == nil, let cells = try await node.grid(of: job)?.sheets?.sheets(under: tile) else {
+            return nil
+        }
+        let found = try await node.sheets(of: job).filter { cells.contains($0.cell) && $0.job.outputs != nil }
+        return found.isEmpty ? nil : found.map(\.job)
+    }
+
+    /// A map tile of some sheets of a job; nil when the pixels of one cannot be had, for a tile with a hole
+    /// would stay in browsers.
+    private func tile(
+        _ tile: MapTileName, index: Int, _ colours: MapColours?, of sheets: [JobView], in job: JobView
+    ) async throws -> [UInt8]? {
+        let name = try await node.grid(of: job)?.indices.dropFirst(index).first?.name
+        var pictures: [[UInt8]] = []
+        for sheet in sheets {
+            // A sheet lacks the periods in which it has no scene.
+            guard let own = try await node.grid(of: sheet)?.indices.firstIndex(where: { $0.name == name }) else {
+                continue
+            }
+            guard let picture = try await self.tile(tile, index: own, colours, of: sheet) else { return nil }
+            pictures.append(picture)
+        }
+        guard !pictures.isEmpty else { return try await ownTile(tile, index: index, colours, of: job) }
+        guard pictures.count > 1 else { return pictures.first }
+        return try await node.questions.blocking { [pictures] in try PictureStack.png(pictures) }
     }
 }

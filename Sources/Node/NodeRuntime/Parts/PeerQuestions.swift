@@ -3,7 +3,13 @@ import Foundation
 import Threads
 import Wire
 
-extension ClusterNode {
+/// Asks this node and others, and runs what waits for them.
+public struct PeerQuestions: Sendable {
+    let id: NodeID
+    let peers: any PeerFiles
+    let answers: NodeAnswers
+    let threads: TransferQueue
+
     /// What a node says of itself, and how long the answer took in seconds.
     ///
     /// - Throws: `BulkFailure` when it cannot be reached.
@@ -21,14 +27,14 @@ extension ClusterNode {
     func ask(_ question: PeerQuestion, of nodes: [NodeID]) async throws -> [UInt8]? {
         var order: [NodeID] = []
         for node in nodes where !order.contains(node) { order.append(node) }
-        return try await blocking { [id, shell, answers, order] in
+        return try await blocking { [order] in
             var failure: (any Error)?
             for node in order {
                 do {
                     if node == id {
                         if let bytes = try answers.answer(question) { return bytes }
                     } else {
-                        return try shell.parts.peers.bytes(
+                        return try peers.bytes(
                             .question(question), from: node, limit: Self.answerLimit)
                     }
                 } catch BulkFailure.absent {
@@ -50,7 +56,7 @@ extension ClusterNode {
     /// Runs what may block on a thread that may.
     package func blocking<T: Sendable>(_ work: @escaping @Sendable () throws -> T) async throws -> T {
         try await withCheckedThrowingContinuation { continuation in
-            asking.add { continuation.resume(with: Result(catching: work)) }
+            threads.add { continuation.resume(with: Result(catching: work)) }
         }
     }
 }

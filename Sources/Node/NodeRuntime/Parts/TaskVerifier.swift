@@ -4,10 +4,11 @@ import Foundation
 import Logging
 import Wire
 
-// `verify`: some tasks of a finished job are rendered again on other nodes than those that made them, and the
-// digests are compared with those in the published `provenance.json`.
+/// `verify`: some tasks of a finished job are rendered again on other nodes than those that made them, and the
+/// digests are compared with those in the published `provenance.json`.
+public struct TaskVerifier: Sendable {
+    let node: ClusterNode
 
-extension ClusterNode {
     /// The blobs of tasks as `provenance.json` tells of them.
     private struct Published: Decodable {
         struct Blob: Decodable {
@@ -41,7 +42,7 @@ extension ClusterNode {
         guard let plan = header.reign.plan, job.outputs != nil else {
             throw RuntimeError(job.lackOfOutputs)
         }
-        guard let bytes = try await smallOutput("provenance.json", of: job) else {
+        guard let bytes = try await node.smallOutput("provenance.json", of: job) else {
             throw RuntimeError("job \(header.id) has no provenance.json to compare with; resume the job")
         }
         let published: Published
@@ -49,19 +50,19 @@ extension ClusterNode {
             throw RuntimeError("the provenance.json of job \(header.id) is damaged: \(error); resume the job")
         }
         let whole = published.tasks.filter(\.failures.isEmpty)
-        let able = await look { node in
+        let able = await node.look { node in
             (node.jobs?.view.peers ?? []).filter { peer in
                 peer.standing == .alive && peer.fingerprint == header.reign.fingerprint
             }.map(\.id)
         }
-        guard able.contains(where: { $0 != id }) else {
+        guard able.contains(where: { $0 != node.id }) else {
             throw RuntimeError(
                 "no other reachable node has the engine of job \(header.id); start one to verify the job")
         }
         try await knowPlan(plan, of: header)
         var makers: [Int: NodeID] = [:]
-        for node in await members().filter(\.standing.isPresent).map(\.id) + [id] {
-            for task in await made(header.id, by: node).tasks { makers[task.index] = node }
+        for maker in await node.members().filter(\.standing.isPresent).map(\.id) + [node.id] {
+            for task in await made(header.id, by: maker).tasks { makers[task.index] = maker }
         }
         let count = max(1, Int((Double(whole.count) * min(1, share)).rounded(.up)))
         let drawn = whole.shuffled().prefix(count).sorted { $0.task < $1.task }
@@ -118,7 +119,7 @@ extension ClusterNode {
                 case .done(let digest):
                     let isEqual = verification.digests[task] == digest
                     if !isEqual {
-                        logger.error(
+                        node.logger.error(
                             "a recomputed task differs from the published one",
                             metadata: [
                                 "job": "\(verification.job)", "task": "\(task)", "checker": "\(checker)",
@@ -139,29 +140,29 @@ extension ClusterNode {
         -> Recomputations.Status
     {
         let (job, plan) = (verification.job, verification.plan)
-        guard checker == id else {
-            let answer = try await instruct(checker, .render(job, plan: plan, TaskID(task)))
+        guard checker == node.id else {
+            let answer = try await node.instruct(checker, .render(job, plan: plan, TaskID(task)))
             return try JSONDecoder().decode(Recomputations.Status.self, from: answer)
         }
         return try await onOperations {
-            try self.recomputations.status(job, plan, TaskID(task), from: self.id)
+            try node.recomputations.status(job, plan, TaskID(task), from: node.id)
         }
     }
 
     /// Has the plan in this node's journal, from where the checkers take it.
     private func knowPlan(_ plan: Digest, of header: JobHeader) async throws {
-        let nodes = ([header.term.node] + header.reign.keepers + header.outputHolders).filter { $0 != id }
-        try await onOperations { _ = try self.shell.contents.plan(plan, of: header.id, from: nodes) }
+        let nodes = ([header.term.node] + header.reign.keepers + header.outputHolders).filter { $0 != node.id }
+        try await onOperations { _ = try node.shell.contents.plan(plan, of: header.id, from: nodes) }
     }
 
     /// What a node remembers to have made; nothing when it does not answer.
-    private func made(_ job: JobID, by node: NodeID) async -> TaskSet {
-        if node == id { return madeLog.tasks(of: job) }
+    private func made(_ job: JobID, by maker: NodeID) async -> TaskSet {
+        if maker == node.id { return node.madeLog.tasks(of: job) }
         do {
-            let answer = try await instruct(node, .made(job))
+            let answer = try await node.instruct(maker, .made(job))
             return TaskSet(decoding: Array(answer), count: JobPlan.maxTasks) ?? TaskSet()
         } catch {
-            logger.debug("node \(node) did not return its result of job \(job): \(error)")
+            node.logger.debug("node \(maker) did not return its result of job \(job): \(error)")
             return TaskSet()
         }
     }
@@ -169,12 +170,12 @@ extension ClusterNode {
     /// Runs what may wait on a thread that may.
     private func onOperations<T: Sendable>(_ body: @escaping @Sendable () throws -> T) async throws -> T {
         try await withCheckedThrowingContinuation { continuation in
-            operations.async { continuation.resume(with: Result(catching: body)) }
+            node.operations.async { continuation.resume(with: Result(catching: body)) }
         }
     }
 }
 
-extension ClusterNode.Verification {
+extension TaskVerifier.Verification {
     fileprivate func failed(_ task: Int, _ reason: String, _ checker: NodeID? = nil) -> VerifiedTask {
         VerifiedTask(
             task: task, maker: makers[task].map { "\($0)" }, checker: checker.map { "\($0)" }, isEqual: nil,

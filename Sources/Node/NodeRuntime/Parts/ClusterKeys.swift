@@ -3,11 +3,16 @@ import Foundation
 import Logging
 import Transport
 
-// The cluster's keys as operators see and change them (LinksAndKeys.md, Keys).
+/// The cluster's keys as operators see and change them (LinksAndKeys.md, Keys).
+public struct ClusterKeys: Sendable {
+    let loop: NodeLoop
+    let waiters: Waiters
+    /// One request at a time: a refusal does not say whose it is.
+    let requests: AsyncMutex
+    let logger: Logger
 
-extension ClusterNode {
     /// One key of the cluster.
-    public struct KeyStatus: Codable, Equatable, Sendable {
+    public struct Status: Codable, Equatable, Sendable {
         /// Its name: the first four bytes of the secret's hash, in hexadecimal.
         public let id: String
         /// `installed`, `narrowed` or `retired`.
@@ -18,15 +23,15 @@ extension ClusterNode {
     }
 
     /// All keys that this node knows.
-    public func keys() async -> [KeyStatus] {
-        await look { node in
+    public func all() async -> [Status] {
+        await loop.look { node in
             let table = node.membership.keys.table
             let replaced = node.membership.replaced
             let members = node.membership.table.rows.filter {
                 $0.standing != .left && !replaced.contains($0.id)
             }
             return table.keys.map { key in
-                KeyStatus(
+                Status(
                     id: "\(key.id)", stage: "\(key.stage)", isInUse: table.keyInUse == key.id,
                     lacking: members.filter { !$0.record.keys.contains(key.id) }.map { "\($0.id)" })
             }
@@ -36,7 +41,7 @@ extension ClusterNode {
     /// The name of a secret.
     ///
     /// - Throws: `RuntimeError` when a secret cannot have that size.
-    public static func keyName(of secret: [UInt8]) throws -> KeyID {
+    public static func name(of secret: [UInt8]) throws -> KeyID {
         guard SealingKeys.secretSizes.contains(secret.count) else {
             throw RuntimeError(
                 "a cluster key cannot have \(secret.count) bytes; create one with arbutus key new")
@@ -61,18 +66,13 @@ extension ClusterNode {
 
     /// The protocol's word on a request; nil: it is done.
     private func ask(_ request: KeyRequest) async -> KeyRefusal? {
-        await keyRequests.run { [self] in
+        await requests.run {
             _ = waiters.takeKeyRefusal()
-            post(.keys(request))
+            loop.post(.keys(request))
             // A look comes after the inputs before it.
-            await look { _ in }
+            await loop.look { _ in }
             return waiters.takeKeyRefusal()
         }
-    }
-
-    func keysRefused(_ refusal: KeyRefusal) {
-        logger.debug("keys: \(refusal)")
-        waiters.keysRefused(refusal)
     }
 }
 

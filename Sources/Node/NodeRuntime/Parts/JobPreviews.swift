@@ -1,24 +1,24 @@
 import Cluster
 public import Engine
-import Gazetteer
 public import Mosaic
-public import Raster
+import Raster
 public import Scenes
 import Threads
 
-// What people ask this node before a job: the scenes that it may have, and what it would be.
+/// What people ask a node before a job: the scenes that it may have, and what it would be.
+public struct JobPreviews: Sendable {
+    let node: ClusterNode
 
-extension ClusterNode {
     /// The scenes below the scene roots of all nodes.
     public func scenes() async throws -> NodesScenes {
-        try await blocking { [answers] in answers.scenes.all() }
+        try await node.questions.blocking { [answers = node.answers] in answers.scenes.all() }
     }
 
     /// Where jobs can search: on the nodes' disks, and in services, by this node's credentials or another
     /// one's.
     public func sceneServices() async throws -> [SceneServiceState] {
-        let services = shell.parts.scenes.services
-        return try await blocking { [answers] in
+        let services = node.shell.parts.scenes.services
+        return try await node.questions.blocking { [answers = node.answers] in
             let nodes = SceneServiceState(name: SceneQuery.nodes)
             let others = try services.states()
             return answers.scenes.all().scenes.isEmpty ? others + [nodes] : [nodes] + others
@@ -37,8 +37,8 @@ extension ClusterNode {
         var wanted = request
         wanted.found = nil
         try wanted.validate()
-        let finder = shell.parts.scenes
-        return try await blocking { [wanted] in
+        let finder = node.shell.parts.scenes
+        return try await node.questions.blocking { [wanted] in
             do { return try finder.settled(wanted) } catch let error as EngineError {
                 throw RequestError("\(error)")
             }
@@ -49,9 +49,9 @@ extension ClusterNode {
     ///
     /// - Throws: a sentence: there is no such service or scene, or no picture.
     public func quickLook(of scene: SceneName) async throws -> QuickLook {
-        let services = shell.parts.scenes.services
+        let services = node.shell.parts.scenes.services
         return try await withCheckedThrowingContinuation { continuation in
-            looking.add { continuation.resume(with: Result { try services.quickLook(of: scene) }) }
+            node.looking.add { continuation.resume(with: Result { try services.quickLook(of: scene) }) }
         }
     }
 
@@ -60,11 +60,11 @@ extension ClusterNode {
     /// - Throws: `RequestError`, or a sentence about a scene.
     public func estimate(_ request: MosaicRequest) async throws -> JobPreview {
         try request.validate()
-        let members = await memberViews()
+        let members = await node.memberViews()
         let slots = max(
             1, members.filter { $0.standing == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
-        let finder = shell.parts.scenes
-        return try await blocking {
+        let finder = node.shell.parts.scenes
+        return try await node.questions.blocking {
             let settled = try finder.settled(request).request
             let asksNodes = settled.hasListedScenes || finder.fence.isSet
             let owners = asksNodes ? try finder.owners(of: settled) : finder.ownDisk
@@ -81,18 +81,5 @@ extension ClusterNode {
                 seconds: [estimate.secondsLow, estimate.secondsHigh], slots: slots,
                 warnings: plan.warnings)
         }
-    }
-
-    /// The coastlines for maps.
-    ///
-    /// - Parameter path: `Coastline.usualPath` or `finePath`.
-    /// - Throws: `RasterError` when they are not installed.
-    public func coastline(_ path: String) async throws -> Coastline {
-        try await blocking { try Coastline(path: path) }
-    }
-
-    /// Borders and names for maps, and a search of places, as far as their data are installed.
-    public func atlas() async throws -> Atlas {
-        try await blocking { Atlas() }
     }
 }

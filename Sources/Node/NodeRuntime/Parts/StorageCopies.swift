@@ -3,38 +3,38 @@ import Foundation
 import Raster
 import Wire
 
-// The outputs' copies in object storage, as users of any node ask for them.
+/// The outputs' copies in object storage, as users of any node ask for them.
+public struct StorageCopies: Sendable {
+    let id: NodeID
+    /// Those that this node makes; nil without object storage.
+    let own: StoreCopies?
+    let questions: PeerQuestions
 
-extension ClusterNode {
     /// Where this node copies outputs; nil: nowhere.
-    public var store: StoreSettings? { answers.copies?.settings }
+    public var store: StoreSettings? { own?.settings }
 
     /// The copy of a job's outputs, when this node knows that it is whole.
-    public func knownCopy(of job: JobID) -> CopyStanding? {
-        answers.copies?.standing(of: job).flatMap { $0.state == .copied ? $0 : nil }
+    public func known(of job: JobID) -> CopyStanding? {
+        own?.standing(of: job).flatMap { $0.state == .copied ? $0 : nil }
     }
 
     /// How the copy of a finished job's outputs stands; nil when no node that has the outputs copies any.
-    public func copy(of job: JobView) async -> CopyStanding? {
+    public func standing(of job: JobView) async -> CopyStanding? {
         guard job.state != .running, job.outputs != nil else { return nil }
-        var found = [answers.copies?.standing(of: job.id)].compactMap(\.self)
-        if let own = found.first, own.state != .waiting { return own }
+        var found = [own?.standing(of: job.id)].compactMap(\.self)
+        if let first = found.first, first.state != .waiting { return first }
         for holder in job.holders where holder != id {
-            if let told = await copy(of: job.id, from: holder) { found.append(told) }
+            if let told = await standing(of: job.id, from: holder) { found.append(told) }
         }
         return found.first { $0.state == .copied } ?? found.first { $0.state == .copying }
             ?? found.first { $0.reason != nil } ?? found.first
     }
 
     /// What a node says of a copy; nil when it copies none, or cannot be asked.
-    func copy(of job: JobID, from node: NodeID) async -> CopyStanding? {
-        let asked = await Result.of {
-            // A node of an earlier version tells of itself.
-            try await ask(.copy(job), of: [node]).map {
-                try JSONDecoder().decode(CopyStanding.self, from: Data($0))
-            }
-        }
-        return if case .success(let standing) = asked { standing } else { nil }
+    func standing(of job: JobID, from node: NodeID) async -> CopyStanding? {
+        // A node of an earlier version tells of itself.
+        guard let answer = try? await questions.ask(.copy(job), of: [node]) else { return nil }
+        return try? JSONDecoder().decode(CopyStanding.self, from: Data(answer))
     }
 
     /// How long browsers may read a file by the address that `link` gives: an hour.
@@ -46,7 +46,7 @@ extension ClusterNode {
     ///   the copies of mosaics is opened.
     /// - Throws: `RuntimeError` when it is not the address of a copy, or cannot be signed.
     public func link(to address: String) async throws -> String {
-        guard let copies = answers.copies else {
+        guard let copies = own else {
             throw RuntimeError("this node has no object storage; set outputs.store, or ask another node")
         }
         guard let names = copies.settings.address.names(to: address), names.count == 3,
@@ -60,7 +60,7 @@ extension ClusterNode {
                 "\(copies.settings.address) is a folder, which browsers cannot read; ask for "
                     + "/artifacts/\(names[0])/\(names[2])")
         }
-        return try await blocking {
+        return try await questions.blocking {
             do { return try copies.store.signedLink(to: names, seconds: Self.linkSeconds) } catch {
                 throw RuntimeError("cannot sign a link to \(copies.settings.address): \(error)")
             }
