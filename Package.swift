@@ -67,7 +67,7 @@ let package = Package(
             name: "Web",
             dependencies: [
                 "NodeRuntime", "Cluster", "Wire", "Mosaic", "Raster", "Scenes", "Sodium", "Blobs",
-                "Transport", "Gazetteer",
+                "Transport", "Gazetteer", "API",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -77,7 +77,8 @@ let package = Package(
             ], resources: [.copy("Resources")]),
         .target(name: "HTTP", dependencies: ["CCurl"]),
         .target(name: "Services", dependencies: ["HTTP", "Mosaic", "Scenes", "Sodium"]),
-        .target(name: "Client", dependencies: ["Sodium", "HTTP"]),
+        .target(name: "API"),
+        .target(name: "Client", dependencies: ["API", "Sodium", "HTTP"]),
         .target(name: "Entries", dependencies: ["Mosaic", "CISAL"]),
         .target(
             name: "ShareNode",
@@ -103,7 +104,7 @@ let package = Package(
             name: "arbutus",
             dependencies: [
                 "Mosaic", "Raster", "Blobs", "Scenes", "Engine", "Sample", "Cluster", "Simulator",
-                "NodeRuntime", "Web", "Client", "Services", "Threads", "Vectors", "ObjectStorage", "Yams",
+                "NodeRuntime", "Web", "Client", "Services", "Threads", "Vectors", "ObjectStorage", "API", "Yams",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
@@ -190,7 +191,7 @@ let groups = [
     "Pixels": ["Mosaic", "Raster", "Engine", "CKernels", "Blobs", "Sample"],
     "Geodata": ["Scenes", "Services", "Vectors", "Archives", "ObjectStorage", "Gazetteer"],
     "Protocol": ["Cluster", "Wire", "Transport", "Simulator"],
-    "Node": ["NodeRuntime", "Journals", "Web", "Client"],
+    "Node": ["NodeRuntime", "Journals", "Web", "Client", "API"],
     "Share": ["Entries", "ShareNode", "ShareWeb", "DataShare"],
     "Support": ["HTTP", "Threads", "Sodium", "Cipher", "CCurl", "CGDAL", "CISAL", "COpenSSL", "CPostgres", "CSodium"],
 ]

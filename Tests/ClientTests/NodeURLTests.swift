@@ -1,3 +1,4 @@
+import API
 import Testing
 
 @testable import Client
@@ -49,7 +50,7 @@ import Testing
             + "\"count\":8,\"done\":2,\"secondsLeft\":[3,9]}"
         let isTaken = report.take(json)
         #expect(isTaken)
-        #expect(report.progress == 25 && report.run == 2 && report.coordinator == "b")
+        #expect(report.tasksPercent == 25 && report.run == 2 && report.coordinator == "b")
         #expect(report.message == nil && report.ending == nil)
     }
 

@@ -116,7 +116,7 @@ import Testing
         #expect(try await asking.submit(request, id: id) == 1)
         #expect(try await JobWatch(asking, job: id).run { _ in }.ending == .done)
         let counted = await asking.withTasks([try await asking.job(id).job])[0]
-        #expect(counted.tasksTotal == 1 && counted.progress == 100)
+        #expect(counted.tasksTotal == 1 && counted.tasksPercent == 100)
         let node = "\(stations.all[0].node.id)"
         await #expect {
             try await asking.drain(node, forced: false)

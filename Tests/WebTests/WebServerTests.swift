@@ -1,3 +1,4 @@
+import API
 import Cluster
 import Foundation
 import Testing
@@ -123,7 +124,7 @@ import Testing
         (reign.phase, reign.reason) = (.planning, "waiting for a node")
         func message() -> String? {
             let state = RunState(run: .first, manifest: .running, author: reign.term)
-            return JobAnswer(
+            return JobReport(
                 JobView(
                     JobHeader(
                         id: JobID(high: 1, low: 2), title: "ndvi", request: Digest(1, 2, 3, 4), reign: reign,

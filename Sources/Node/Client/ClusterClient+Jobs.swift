@@ -1,3 +1,4 @@
+import API
 public import Foundation
 
 // What users ask of the cluster, one call each.

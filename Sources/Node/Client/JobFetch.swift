@@ -1,3 +1,4 @@
+import API
 import Foundation
 
 /// Copies the outputs of a job into a folder. A file appears under its name when it is whole and matches its

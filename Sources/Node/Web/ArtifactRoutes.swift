@@ -1,3 +1,4 @@
+import API
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -64,7 +65,7 @@ extension WebServer {
         if request.headers[.ifNoneMatch]?.contains(tag) == true {
             return Response(status: .notModified, headers: headers)
         }
-        let type = Artifact.type(of: file.name)
+        let type = OutputReport.type(of: file.name)
         headers[.contentType] = type
         // Only GET knows ranges; those of another version make no sense here.
         let isWhole = request.method != .get || (request.headers[.ifRange] ?? tag) != tag

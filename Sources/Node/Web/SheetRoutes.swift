@@ -1,26 +1,9 @@
+import API
 import Foundation
 import HTTPTypes
 import Hummingbird
 import Mosaic
 import NodeRuntime
-
-/// The sheets of a mosaic.
-private struct SheetList: Codable {
-    let sheets: [SheetAnswer]
-    /// Left, bottom, right and top of the whole mosaic, in units of its coordinate system; nil while there is
-    /// none.
-    let bounds: [Double]?
-}
-
-/// A sheet of a mosaic, and the job whose outputs it is.
-struct SheetAnswer: Codable {
-    let jobID: String
-    let column: Int
-    let row: Int
-    let state: JobState
-    /// Why it stands so; nil when all is well.
-    let message: String?
-}
 
 extension WebServer {
     /// The sheets of mosaics that are cut into some.
@@ -28,14 +11,14 @@ extension WebServer {
         router.get("jobs/:id/sheets") { _, context in
             let job = try await self.job(context)
             let sheets = try await self.reaching { try await self.node.sheets(of: job) }.map { sheet in
-                SheetAnswer(
-                    jobID: "\(sheet.job.id)", column: sheet.column, row: sheet.row, state: sheet.job.state,
+                SheetReport(
+                    jobID: "\(sheet.job.id)", column: sheet.column, row: sheet.row, state: sheet.job.state.rawValue,
                     message: sheet.job.reason.isEmpty ? nil : sheet.job.reason)
             }
             // Files can be fetched whose plan was lost.
             let whole = await self.gridIfAny(of: job)?.mosaicGrid.bounds
             return try Self.json(
-                SheetList(sheets: sheets, bounds: whole.map { [$0.left, $0.bottom, $0.right, $0.top] }))
+                SheetsReport(sheets: sheets, bounds: whole.map { [$0.left, $0.bottom, $0.right, $0.top] }))
         }
         router.get("artifacts/:id/sheets/:place/:file") { request, context in
             let (job, place) = (try await self.job(context), try context.parameters.require("place"))

@@ -1,3 +1,4 @@
+import API
 import Cluster
 import Foundation
 import Gazetteer
@@ -183,13 +184,13 @@ public struct WebServer: Sendable {
     }
 
     /// Jobs with their times and sizes, and how far the running ones are.
-    private func answers(_ jobs: [JobView], copy: CopyStanding? = nil) async -> [JobAnswer] {
+    private func answers(_ jobs: [JobView], copy: CopyStanding? = nil) async -> [JobReport] {
         async let times = node.times(of: jobs)
         async let sizes = node.sizes(of: jobs)
         let shares = await self.shares.shares(of: jobs)
         let (known, bytes) = await (times, sizes)
         return jobs.map { job in
-            JobAnswer(
+            JobReport(
                 job, copy: copy, size: bytes[job.id], times: known[job.id],
                 share: job.sheetShare ?? shares[job.id])
         }
@@ -210,7 +211,7 @@ public struct WebServer: Sendable {
         let job = try await job(context)
         guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
         let files = try await reaching { try await node.outputs(of: job) }
-        let named = files.map { ($0.name, Artifact(job: job.id, file: $0)) }
+        let named = files.map { ($0.name, OutputReport(job: job.id, file: $0)) }
         return try Self.json(Dictionary(named) { first, _ in first })
     }
 

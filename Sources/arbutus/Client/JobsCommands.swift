@@ -1,3 +1,4 @@
+import API
 import ArgumentParser
 import Client
 import Foundation
@@ -170,7 +171,7 @@ enum JobListing {
 
     /// `12 of 48, 25 %`
     private static func tasks(_ job: JobReport) -> String {
-        guard let progress = job.progress, let done = job.tasksDone, let total = job.tasksTotal else {
+        guard let progress = job.tasksPercent, let done = job.tasksDone, let total = job.tasksTotal else {
             return job.ending == .done ? "100 %" : "–"
         }
         return "\(done) of \(total), \(progress) %"

@@ -1,3 +1,4 @@
+import API
 import ArgumentParser
 import Client
 import Foundation
@@ -100,7 +101,7 @@ final class WatchPrinter: Sendable {
         case .silence(let reason): return "arbutus: " + Terminal.sentence(reason) + "; trying again"
         case .stands(let job):
             var parts = [job.ending == nil ? JobListing.words(job.phase) : job.state]
-            if let progress = job.progress, let done = job.tasksDone, let total = job.tasksTotal,
+            if let progress = job.tasksPercent, let done = job.tasksDone, let total = job.tasksTotal,
                 job.ending == nil
             {
                 parts += ["\(done) of \(total) tasks", "\(progress) %"]
@@ -119,7 +120,7 @@ final class WatchPrinter: Sendable {
     static func bar(
         _ news: JobWatch.News, _ names: NodeNames = NodeNames(), columns: Int, colour: Bool
     ) -> String? {
-        guard case .stands(let job) = news, let progress = job.progress, job.ending == nil else { return nil }
+        guard case .stands(let job) = news, let progress = job.tasksPercent, job.ending == nil else { return nil }
         let words = line(news, names)
         let room = min(30, columns - words.count - 3)
         guard room >= 5 else { return String(words.prefix(max(0, columns - 1))) }

@@ -1,4 +1,4 @@
-import Foundation
+// What nodes say of jobs over HTTP, as the server writes it and clients read it.
 
 /// A job as a node tells of it; what a later version adds is left out.
 public struct JobReport: Codable, Equatable, Sendable {
@@ -29,14 +29,36 @@ public struct JobReport: Codable, Equatable, Sendable {
     public var created: String?
     /// When its last run ended; nil while it goes on.
     public var finished: String?
+    /// When its last run began.
+    public var started: String?
+    /// Percent of the tasks that are done, as the node knows it.
+    public var progress: Int?
+    /// OGC's `process`.
+    public var type: String?
     /// Tasks of the plan, and those that are done; nil until an event tells.
     public var tasksTotal: Int?
     public var tasksDone: Int?
     /// How long the rest will take, from and to.
     public var secondsLeft: [Double]?
 
-    /// The share of the tasks that are done, in percent.
-    public var progress: Int? {
+    package init(
+        jobID: String, status: String, title: String, message: String? = nil, state: String, phase: String, run: Int,
+        coordinator: String, keepers: [String], holders: [String]
+    ) {
+        self.jobID = jobID
+        self.status = status
+        self.title = title
+        self.message = message
+        self.state = state
+        self.phase = phase
+        self.run = run
+        self.coordinator = coordinator
+        self.keepers = keepers
+        self.holders = holders
+    }
+
+    /// `tasksDone` in percent.
+    public var tasksPercent: Int? {
         guard let tasksTotal, let tasksDone, tasksTotal > 0 else { return nil }
         return 100 * tasksDone / tasksTotal
     }
@@ -71,6 +93,8 @@ public struct SheetsReport: Codable, Equatable, Sendable {
     public var sheets: [SheetReport]
     /// Left, bottom, right and top of the whole mosaic, in units of its coordinate system.
     public var bounds: [Double]?
+
+    package init(sheets: [SheetReport], bounds: [Double]?) { (self.sheets, self.bounds) = (sheets, bounds) }
 }
 
 /// A sheet of a mosaic that is cut into some.
@@ -84,6 +108,11 @@ public struct SheetReport: Codable, Equatable, Sendable {
     public var state: String
     /// Why it stands so; nil when all is well.
     public var message: String?
+
+    package init(jobID: String, column: Int, row: Int, state: String, message: String? = nil) {
+        (self.jobID, self.column, self.row) = (jobID, column, row)
+        (self.state, self.message) = (state, message)
+    }
 
     /// It has outputs, or is making them again.
     public var hasFiles: Bool { !["failed", "cancelled"].contains(state) }
@@ -108,46 +137,10 @@ public struct CopyReport: Codable, Equatable, Sendable {
     public var address: String
     /// Why it waits, and what to do.
     public var reason: String?
-}
 
-/// A member as the answering node sees it.
-public struct MemberReport: Codable, Equatable, Sendable {
-    public var node: String
-    /// What its operator calls it; nil while unknown, and from a node of an older version.
-    public var name: String?
-    /// `alive`, `suspect`, `dead`, `left`.
-    public var state: String
-    public var address: String
-    /// Counts its starts.
-    public var epoch: Int
-    /// Tasks at a time.
-    public var slots: Int?
-    public var hasRoom: Bool?
-    /// It is being drained; nil for others, and for a node of an older version.
-    public var isDraining: Bool?
-    /// Why it is in this state, in a sentence.
-    public var why: String?
-    /// What it says of itself; nil while it was not heard.
-    public var facts: MemberFacts?
-}
-
-/// What a member says of itself, as far as commands show it.
-public struct MemberFacts: Codable, Equatable, Sendable {
-    /// What its operator calls it.
-    public var name: String?
-    /// Of its program.
-    public var version: String?
-    /// What it waits for before it leaves; nil unless it is being drained.
-    public var drain: String?
-}
-
-/// The membership in one node's view.
-public struct MembersReport: Codable, Equatable, Sendable {
-    /// Who answers.
-    public var node: String
-    public var members: [MemberReport]
-    /// What is wrong with the cluster as a whole; nil from a node of an older version.
-    public var warnings: [String]?
+    package init(state: String, address: String, reason: String? = nil) {
+        (self.state, self.address, self.reason) = (state, address, reason)
+    }
 }
 
 /// An output file as a node offers it.
@@ -160,6 +153,10 @@ public struct OutputReport: Codable, Equatable, Sendable {
     public var size: Int?
     /// A multihash in hexadecimal (STAC's file extension).
     public var checksum: String?
+
+    package init(href: String, type: String, size: Int?, checksum: String?) {
+        (self.href, self.type, self.size, self.checksum) = (href, type, size, checksum)
+    }
 
     enum CodingKeys: String, CodingKey {
         case href, type
