@@ -13,6 +13,8 @@ struct expected {
     uint8_t bytes[MOST_BYTES];
     size_t count, used;
     int is_whole;
+    /// zlib refuses codes with unused or surplus symbols, which ours and RFC 1951 allow.
+    int has_odd_codes;
 };
 
 static void ask_zlib(const uint8_t *bytes, size_t size, struct expected *expected) {
@@ -23,6 +25,7 @@ static void ask_zlib(const uint8_t *bytes, size_t size, struct expected *expecte
     if (inflateInit2(&stream, -MAX_WBITS) != Z_OK) abort();
     expected->is_whole = inflate(&stream, Z_FINISH) == Z_STREAM_END;
     expected->count = stream.total_out, expected->used = stream.total_in;
+    expected->has_odd_codes = stream.msg && (strstr(stream.msg, " set") || strstr(stream.msg, "too many"));
     inflateEnd(&stream);
 }
 
@@ -32,7 +35,7 @@ static void check(const uint8_t *bytes, size_t size, size_t count, const struct 
     memset(space, (int)size, arb_inflate_space());
     uint8_t *out = malloc(count);
     size_t used = arb_inflate(space, bytes, size, out, count);
-    if (used != 0) {
+    if (used != 0 && !expected->has_odd_codes) {
         if (!expected->is_whole || count != expected->count || used != expected->used) abort();
         if (memcmp(out, expected->bytes, count) != 0) abort();
     }

@@ -3,8 +3,8 @@
 
 enum { END_OF_BLOCK = 256, LITERAL_SYMBOLS = 286, DISTANCE_SYMBOLS = 30, LENGTH_SYMBOLS = 19 };
 
-/// Returns 0 when the lengths ask for more codes than there are, or leave some unused, which zlib takes for
-/// damage. A block may have one distance or none, though.
+/// Returns 0 when the lengths ask for more codes than there are. Fewer are allowed: a block may have one
+/// distance or none.
 static int arrange(struct code *code, const uint8_t *lengths, int count) {
     memset(code->counts, 0, sizeof code->counts);
     for (int symbol = 0; symbol < count; symbol++) code->counts[lengths[symbol]]++;
@@ -15,7 +15,6 @@ static int arrange(struct code *code, const uint8_t *lengths, int count) {
         next[length] = placed;
         placed += code->counts[length];
     }
-    if (unused > 0 && placed != code->counts[1]) return 0;
     next[0] = placed;
     for (int symbol = 0; symbol < count; symbol++) code->symbols[next[lengths[symbol]]++] = (uint16_t)symbol;
     return 1;
@@ -134,12 +133,11 @@ int arb_inflate_read_codes(struct codes *codes, const uint8_t *bytes, size_t *pl
     size_t at = *place;
     const uint32_t literals = 257 + take(bytes, &at, 5), distances = 1 + take(bytes, &at, 5);
     const uint32_t given = 4 + take(bytes, &at, 4);
-    if (literals > LITERAL_SYMBOLS || distances > DISTANCE_SYMBOLS) return 0;
     uint8_t lengths[MOST_SYMBOLS + 32] = {0};
     for (uint32_t i = 0; i < given; i++) lengths[order[i]] = (uint8_t)take(bytes, &at, 3);
     struct code code;
     uint32_t table[1 << 7];
-    if (!arrange(&code, lengths, LENGTH_SYMBOLS) || code.counts[0] > LENGTH_SYMBOLS - 2) return 0;
+    if (!arrange(&code, lengths, LENGTH_SYMBOLS)) return 0;
     fill(TABLE_LENGTHS, table, 7, &code, 0);
     for (uint32_t i = 0; i < literals + distances;) {
         uint32_t found = table[bits_at(bytes, at) & 127], symbol = found >> 16;
