@@ -19,8 +19,10 @@ import Testing
     }
 
     @Test func gdalOpensFilesWhereTheFenceIsAsked() throws {
-        #expect(try files(with: ["GDALOpen"]) == ["Dataset", "VectorFile"])
-        #expect(try files(with: ["VectorFile(opening:"]) == ["VectorOpening"])
+        // Beside the two: the maps' own data, an upload by its one driver, and what `sample` has just written.
+        let others = ["Coastline", "UserPicture", "BandFile"]
+        #expect(try files(with: ["GDALOpen"]) == Set(["Dataset", "VectorFile"] + others))
+        #expect(try files(with: ["VectorFile(opening:"]) == ["VectorOpening", "WorldRegions"])
     }
 
     @Test func waysToFilesAreMadeInFewPlaces() throws {

@@ -125,7 +125,7 @@ public final class ClusterClient: Sendable {
                 // That one node lacks a thing says less than the trouble of another that may have it.
                 let first = refusals.first { !$0.isNotFound } ?? refusals.first
                 guard let first else { throw ClientError.noNode(reasons) }
-                let isUnanimous = refusals.count { $0 == first } == reasons.count
+                let isUnanimous = !first.isNotFound && refusals.count { $0 == first } == reasons.count
                 throw isUnanimous ? first : first.joined(with: reasons)
             }
             try await Task.sleep(for: .seconds(1))
