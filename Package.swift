@@ -174,7 +174,7 @@ let package = Package(
             ]),
         .testTarget(name: "EntriesTests", dependencies: ["Entries", "Fuzzing"]),
         .testTarget(name: "SampleTests", dependencies: ["Sample", "Mosaic", "Raster"]),
-        .testTarget(name: "EndToEndTests", dependencies: ["arbutus", "Raster", "CGDAL"]),
+        .testTarget(name: "EndToEndTests", dependencies: ["arbutus", "Raster", "CGDAL", "Fuzzing"]),
         .testTarget(
             name: "ArbutusTests",
             dependencies: [

@@ -12,6 +12,8 @@ final class ProgressPrinter: Sendable {
         case silent
         case lines
         case redrawn(colour: Bool)
+        /// JSON lines on stdout.
+        case events
 
         /// Silent with `--json`; otherwise what stderr is good for.
         static func fitting(json: Bool) -> Style {
@@ -40,7 +42,7 @@ final class ProgressPrinter: Sendable {
             guard !state.isFinished else { return }
             state.line.update(progress, at: now)
             let line = state.line
-            show(at: now, &state) {
+            show(ProgressValues(line), at: now, &state) {
                 line.bar(columns: Terminal.columns, colour: $0)
             } or: {
                 line.plain
@@ -53,7 +55,7 @@ final class ProgressPrinter: Sendable {
         let now = (ContinuousClock.now - started) / .seconds(1)
         state.withLock { state in
             guard !state.isFinished, now >= 1 else { return }
-            show(at: now, &state) { _ in
+            show(ProgressValues(progress), at: now, &state) { _ in
                 String("planning: \(progress)".prefix(max(0, Terminal.columns - 1)))
             } or: {
                 "planning: \(progress)"
@@ -62,7 +64,7 @@ final class ProgressPrinter: Sendable {
     }
 
     /// - Parameter drawn: the line for a terminal, in colour or not.
-    private func show(at now: Double, _ state: inout State, drawn: (Bool) -> String, or plain: () -> String) {
+    private func show(_ values: ProgressValues, at now: Double, _ state: inout State, drawn: (Bool) -> String, or plain: () -> String) {
         switch style {
         case .lines where due(state.lastShown, now, every: 5):
             Terminal.say(plain())
@@ -71,7 +73,11 @@ final class ProgressPrinter: Sendable {
             Terminal.write("\r\u{1B}[2K" + drawn(colour), to: .standardError)
             state.lastShown = now
             state.isDrawn = true
-        case .silent, .lines, .redrawn: break
+        case .events where due(state.lastShown, now, every: 0.25):
+            // A reader that is gone is noticed with the summary.
+            try? RunEvent(event: "progress", values: values).print()
+            state.lastShown = now
+        case .silent, .lines, .redrawn, .events: break
         }
     }
 

@@ -28,6 +28,9 @@ struct RunCommand: ParsableCommand {
     @Flag(help: "Write the summary as JSON to stdout; show no progress.")
     var json = false
 
+    @Flag(help: "Write progress, warnings and the summary to stdout, one JSON object a line.")
+    var jsonLines = false
+
     mutating func run() throws {
         guard try !request.printsOnly() else { return }
         let wanted = try request.validated()
@@ -37,17 +40,18 @@ struct RunCommand: ParsableCommand {
         guard wanted.sheets == nil else {
             throw RequestError("`sheets` is for clusters; use arbutus submit, or leave it out")
         }
+        let output = try RunOutput(json: json, jsonLines: jsonLines)
         let limits = try machine.limits()
         let found = try request.search.settled(wanted, on: cluster)
         let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
-            threads: limits.threads, showing: .fitting(json: json))
-        for warning in plan.warnings { Terminal.say("arbutus: warning: " + Terminal.sentence(warning)) }
+            threads: limits.threads, showing: output.style)
+        try output.warn(plan.findings)
         try machine.verify(plan, from: sources)
         let job = RenderPlan(
             request: found.request, plan: plan, fingerprint: try EngineFingerprint().text, sources: sources)
         let runner = JobRunner(job: job, store: try BlobStore(folder: machine.place.folder()), limits: limits)
-        let summary = try watched(runner, into: out, showing: ProgressPrinter(.fitting(json: json)))
-        try Terminal.print(json ? JSONText.of(summary) : SummaryPrinter.text(summary))
+        let summary = try watched(runner, into: out, showing: ProgressPrinter(output.style))
+        try output.finish(summary)
         if summary.state == .partial { throw ExitCode(ExitStatus.partial) }
     }
 

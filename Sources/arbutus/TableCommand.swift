@@ -30,6 +30,9 @@ struct TableCommand: ParsableCommand {
     @Flag(help: "Write the summary as JSON to stdout.")
     var json = false
 
+    @Flag(help: "Write progress, warnings and the summary to stdout, one JSON object a line.")
+    var jsonLines = false
+
     @OptionGroup(title: "Machine")
     var machine: MachineOptions
 
@@ -37,15 +40,14 @@ struct TableCommand: ParsableCommand {
         guard let fields = table.fields else {
             throw RequestError("table needs a file with polygons: `fields=FILE`")
         }
+        let output = try RunOutput(json: json, jsonLines: jsonLines)
         let job = try FinishedMosaic(in: mosaic).job(
             measuring: fields, naming: table.fieldID, of: indices.flatMap(ArgumentText.list),
             fingerprint: try EngineFingerprint().text)
-        for warning in job.plan.fields?.warnings ?? [] {
-            Terminal.say("arbutus: warning: " + Terminal.sentence(warning))
-        }
+        try output.warn(job.plan.findings.filter { $0.code == .fields })
         let store = try BlobStore(folder: machine.place.folder())
         let summary = try JobRunner(job: job, store: store, limits: try machine.limits()).run(into: out)
-        try Terminal.print(json ? JSONText.of(summary) : SummaryPrinter.text(summary))
+        try output.finish(summary)
         if summary.state == .partial { throw ExitCode(ExitStatus.partial) }
     }
 }

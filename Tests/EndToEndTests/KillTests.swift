@@ -1,4 +1,5 @@
 import Foundation
+import Fuzzing
 import Testing
 
 /// Nodes as processes that are killed, stopped and started again.
@@ -55,20 +56,24 @@ struct KillTests {
         let cluster = try LocalCluster(Program.killNodes)
         try await cluster.startAll()
         let end = ContinuousClock.now + .seconds(Program.killMinutes * 60)
+        let seed = Fuzzer.seed(otherwise: .random(in: 0...UInt64.max))
+        print("random kills: ARBUTUS_FUZZ_SEED=\(seed)")
         let killer = Task {
+            var chance = Fuzzer(seed: seed)
             while ContinuousClock.now < end {
-                try await Task.sleep(for: .milliseconds(Int.random(in: 4500...5500)))
-                guard let victim = cluster.nodes.filter(\.isRunning).randomElement() else { continue }
+                try await Task.sleep(for: .milliseconds(Int.random(in: 4500...5500, using: &chance)))
+                guard let victim = cluster.nodes.filter(\.isRunning).randomElement(using: &chance) else { continue }
                 victim.kill()
-                try await Task.sleep(for: .milliseconds(Int.random(in: 100...3000)))
+                try await Task.sleep(for: .milliseconds(Int.random(in: 100...3000, using: &chance)))
                 try cluster.start(victim)
             }
         }
+        var chance = Fuzzer(seed: ~seed)
         var number = 10
         var finished = 0
         while ContinuousClock.now < end || finished == 0 {
             number += 1
-            guard let job = try await submit(number, in: cluster) else { continue }
+            guard let job = try await submit(number, in: cluster, &chance) else { continue }
             try await cluster.expectSuccess(number, job, within: 180)
             finished += 1
         }
@@ -76,8 +81,8 @@ struct KillTests {
     }
 
     /// Hands a job in somewhere; nil when that node was killed before it answered.
-    private func submit(_ number: Int, in cluster: LocalCluster) async throws -> String? {
-        guard let node = cluster.nodes.filter(\.isRunning).randomElement(),
+    private func submit(_ number: Int, in cluster: LocalCluster, _ chance: inout Fuzzer) async throws -> String? {
+        guard let node = cluster.nodes.filter(\.isRunning).randomElement(using: &chance),
             await node.ask("/healthz", within: 2) != nil
         else { return nil }
         return try await cluster.offer(number, to: node)

@@ -7,15 +7,22 @@ public struct Fuzzer: RandomNumberGenerator {
     public let seed: UInt64
     private var state: UInt64
 
+    public init(seed: UInt64) { (self.seed, state) = (seed, seed) }
+
+    /// The seed that ARBUTUS_FUZZ_SEED names.
+    public static func seed(otherwise: UInt64) -> UInt64 {
+        ProcessInfo.processInfo.environment["ARBUTUS_FUZZ_SEED"].flatMap(UInt64.init) ?? otherwise
+    }
+
     /// Runs at least `count` rounds, each with a fuzzer of its own.
     public static func rounds(_ count: Int, _ round: (inout Fuzzer) throws -> Void) rethrows {
         let environment = ProcessInfo.processInfo.environment
-        let first = environment["ARBUTUS_FUZZ_SEED"].flatMap(UInt64.init) ?? 1
+        let first = seed(otherwise: 1)
         let end =
             ContinuousClock.now + .seconds(environment["ARBUTUS_FUZZ_SECONDS"].flatMap(Double.init) ?? 0)
         var done: UInt64 = 0
         while done < count || ContinuousClock.now < end {
-            var fuzzer = Fuzzer(seed: first &+ done, state: first &+ done)
+            var fuzzer = Fuzzer(seed: first &+ done)
             try round(&fuzzer)
             done += 1
         }

@@ -26,7 +26,7 @@ import Wire
         let trio = try NodeGroup()
         let node = try await trio.start("a")
         let stranger = try await trio.start("b", secret: [UInt8](repeating: 8, count: 32))
-        try await Task.sleep(for: .seconds(2))
+        try await eventually("the stranger is refused") { await node.figures().handshakesFailed > 0 }
         #expect(await node.members().isEmpty)
         #expect(await stranger.members().isEmpty)
         await trio.stop()

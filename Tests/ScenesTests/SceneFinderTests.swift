@@ -18,6 +18,12 @@ import Testing
 
     private func path(_ name: String) -> String { "\(folder.path)/\(name)" }
 
+    private func resolved(_ paths: String...) throws -> (scenes: [Scene], warnings: [JobWarning]) {
+        var request = MosaicRequest()
+        request.scenes = paths
+        return try SceneResolver(request: request).resolved()
+    }
+
     @Test func whatAPatternCatchesBesideScenesIsPassedOverAndNamed() throws {
         try write(["a/B04.tif": .band(10), "b/B04.tif": .band(10), "out/ndvi.tif": .band(10)])
         let mosaic = """
@@ -30,11 +36,11 @@ import Testing
             "notes/todo": "x",
         ]
         for (name, text) in others { try folder.write(text, to: name) }
-        let scenes = try resolve(
+        let (scenes, warnings) = try resolved(
             path("README.txt"), path("a"), path(".DS_Store"), path("area.geojson"), path("notes"),
             path("out"), path("b"))
         #expect(scenes.map(\.id) == ["a", "b"])
-        let warning = try #require(scenes[0].warnings.first { $0.hasPrefix("ignoring files") })
+        let warning = try #require(warnings.first { $0.code == .notScenes }).sentence
         #expect(
             warning == "ignoring files and folders that are not scenes: "
                 + ["README.txt", ".DS_Store", "area.geojson", "notes", "out"].map(path).joined(
@@ -60,9 +66,9 @@ import Testing
             "all/2023/a/B04.tif": .band(10), "all/2023/b/B04.tif": .band(10), "all/c/B04.tif": .band(10),
         ])
         try folder.write("x", to: "all/notes/todo")
-        let scenes = try resolve(path("all"))
+        let (scenes, warnings) = try resolved(path("all"))
         #expect(scenes.map(\.id) == ["a", "b", "c"])
-        #expect(scenes[0].warnings.contains { $0.hasSuffix("not scenes: \(path("all/notes"))") })
+        #expect(warnings.contains { $0.text.hasSuffix("not scenes: \(path("all/notes"))") })
     }
 
     /// Its file begins with the low byte of the first sample: 379 is 0x7B and 0x01.

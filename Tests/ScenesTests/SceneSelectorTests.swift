@@ -24,11 +24,11 @@ import Testing
         }
     }
 
-    private func chosen(_ paths: [String], _ dates: String?, _ maxCloud: Double? = nil) throws -> [Scene] {
+    private func chosen(_ paths: [String], _ dates: String?, _ maxCloud: Double? = nil) throws -> (scenes: [Scene], warnings: [JobWarning]) {
         var request = MosaicRequest()
         (request.scenes, request.maxCloud) = (paths, maxCloud)
         request.datetime = try dates.map { try DateRange($0) }
-        return try SceneResolver(request: request).resolve()
+        return try SceneResolver(request: request).resolved()
     }
 
     @Test func otherDatesAndCloudsAreLeftOutAndNamed() throws {
@@ -37,16 +37,16 @@ import Testing
             ("uncounted", "2024-07-15", nil),
         ])
         let inJuly = try chosen(paths, "2024-07")
-        #expect(inJuly.map(\.id) == ["july", "cloudy", "uncounted"])
+        #expect(inJuly.scenes.map(\.id) == ["july", "cloudy", "uncounted"])
         #expect(
-            inJuly[0].warnings.contains("left out 1 of 4 scenes for `datetime=2024-07`: june (2024-06-30)"))
+            inJuly.warnings.map(\.sentence).contains("left out 1 of 4 scenes for `datetime=2024-07`: june (2024-06-30)"))
         let clear = try chosen(paths, "2024-07", 20)
-        #expect(clear.map(\.id) == ["july"])
+        #expect(clear.scenes.map(\.id) == ["july"])
         #expect(
-            clear[0].warnings.contains(
+            clear.warnings.map(\.sentence).contains(
                 "left out 3 of 4 scenes for `datetime=2024-07` and `max_cloud=20`: june (2024-06-30), "
                     + "cloudy (60.04 % clouds), uncounted (unknown cloud cover)"))
-        #expect(try chosen(paths, nil).count == 4)
+        #expect(try chosen(paths, nil).scenes.count == 4)
     }
 
     @Test func noSceneLeftIsASentence() throws {

@@ -39,6 +39,11 @@ public struct SceneResolver: Sendable {
     ///   bands (Radiometry.md, Guard), also where the job itself reads none.
     /// - Throws: `SceneError` or `RasterError`, a sentence with the address, the reason and the remedy.
     public func resolve(checkingRadiometry: Bool = false) throws -> [Scene] {
+        try resolved(checkingRadiometry: checkingRadiometry).scenes
+    }
+
+    /// The same with the warnings that are about none of them.
+    public func resolved(checkingRadiometry: Bool = false) throws -> (scenes: [Scene], warnings: [JobWarning]) {
         var lost = LostScenes()
         let foundDrafts =
             try FoundDrafts.drafts(of: request, SceneFiles(on: nil, ledger))
@@ -63,13 +68,17 @@ public struct SceneResolver: Sendable {
         let assembler = SceneAssembler(request: request, needed: needed, masks: masks)
         let scenes = try scenes(
             of: SceneDuplicates.dropped(drafts), by: assembler, checking: checkingRadiometry, &lost)
-        let absence = try lost.warning(besides: scenes.count)
-        var kept = SceneDuplicates.withoutCopies(scenes)
-        if let absence { kept[0].warnings.append(absence) }
-        for note in [chosen.note, NoScene.warning(about: found.strays)] {
-            if let note { kept[0].warnings.append(note) }
-        }
-        return kept
+        let notes: [(JobWarning.Code, String?)] = [
+            (.scenesUnusable, try lost.warning(besides: scenes.count)), (.scenesLeftOut, chosen.note),
+            (.notScenes, NoScene.warning(about: found.strays)),
+        ]
+        // A request may come from elsewhere.
+        let searched = (request.found ?? []).lazy.flatMap { $0.warnings ?? [] }.prefix(3)
+        return (
+            SceneDuplicates.withoutCopies(scenes),
+            searched.map { JobWarning(.search, String($0.prefix(500)).onOneLine) }
+                + notes.compactMap { code, text in text.map { JobWarning(code, $0) } }
+        )
     }
 
     /// The scenes that can be used, with the offsets that their pixels have.

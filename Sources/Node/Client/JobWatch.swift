@@ -11,6 +11,8 @@ public struct JobWatch: Sendable {
         case stands(JobReport)
         /// Nobody answers at the moment; why. It is tried again.
         case silence(String)
+        /// What planning noticed; each is told once.
+        case warning(WarningReport)
     }
 
     private let client: ClusterClient
@@ -34,9 +36,12 @@ public struct JobWatch: Sendable {
         report(.stands(last))
         var events = ServerSentEvents()
         var heard = ContinuousClock.now
+        var hasWarned = false
+        await warn(of: last, &hasWarned, report)
         while last.ending == nil {
             do {
-                try await follow(&last, &events, report)
+                try await follow(&last, &events, &hasWarned, report)
+                await warn(of: last, &hasWarned, report)
                 heard = .now
                 if last.ending == nil { try await Task.sleep(for: .seconds(period)) }
             } catch let error as ClientError {
@@ -51,6 +56,14 @@ public struct JobWatch: Sendable {
         return last
     }
 
+    /// Tells the warnings when the job has its plan. Older nodes have none, and the watch goes on without.
+    private func warn(of last: JobReport, _ hasWarned: inout Bool, _ report: (News) -> Void) async {
+        guard !hasWarned, ["running", "assembling", "ended"].contains(last.phase) else { return }
+        hasWarned = true
+        let answer = try? await client.value(WarningsReport.self, ClusterClient.Call("/jobs/\(job)/warnings"))
+        for warning in answer?.warnings ?? [] { report(.warning(warning)) }
+    }
+
     /// A node that has just started knows no jobs for a moment.
     private static func mayPass(_ error: ClientError) -> Bool {
         switch error {
@@ -61,7 +74,7 @@ public struct JobWatch: Sendable {
 
     /// Reads one stream until it ends, or looks once where there is none.
     private func follow(
-        _ last: inout JobReport, _ events: inout ServerSentEvents, _ report: (News) -> Void
+        _ last: inout JobReport, _ events: inout ServerSentEvents, _ hasWarned: inout Bool, _ report: (News) -> Void
     ) async throws {
         var call = ClusterClient.Call("/jobs/\(job)/events")
         if let id = events.lastID { call.fields["Last-Event-ID"] = id }
@@ -87,6 +100,7 @@ public struct JobWatch: Sendable {
                 client.skip(answer.node)
                 return report(.silence("\(answer.node) does not answer"))
             }
+            await warn(of: last, &hasWarned, report)
             // The stream says how the job goes on; how it ended, and who has the mosaic, the job itself says.
             if last.state != "running" || ContinuousClock.now - looked > .seconds(5 * period) {
                 try await look(&last, report)

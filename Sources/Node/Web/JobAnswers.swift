@@ -1,7 +1,9 @@
-import API
+package import API
 import Cluster
 import Foundation
+package import Mosaic
 import NodeRuntime
+import Raster
 
 extension JobReport {
     /// A job as OGC API Processes tells it (18-062r2, section 7.12), with what this cluster adds.
@@ -61,5 +63,12 @@ extension OutputReport {
         case "xml", "qml": "application/xml"
         default: "text/plain"
         }
+    }
+}
+
+extension WarningReport {
+    /// Without what opens the addresses in it.
+    package init(_ warning: JobWarning) {
+        self.init(code: warning.code.rawValue, scenes: warning.scenes, text: warning.sentence.withoutSecrets)
     }
 }

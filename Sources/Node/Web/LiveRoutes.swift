@@ -1,3 +1,4 @@
+import API
 import Cluster
 import Foundation
 import HTTPTypes
@@ -33,6 +34,11 @@ extension WebServer {
             let job = try await self.job(context)
             let grid = try await self.reaching { try await self.node.grid(of: job) }
             return try Self.json(["scenes": grid?.scenes ?? []])
+        }
+        router.get("jobs/:id/warnings") { _, context in
+            let job = try await self.job(context)
+            let grid = try await self.reaching { try await self.node.grid(of: job) }
+            return try Self.json(WarningsReport((grid?.warnings ?? []).map { WarningReport($0) }))
         }
         router.get("jobs/:id/fields") { _, context in
             let job = try await self.job(context)

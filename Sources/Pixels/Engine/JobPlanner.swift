@@ -97,7 +97,7 @@ public struct JobPlanner {
         let bands = try request.neededBands()
         let resolver = SceneResolver(
             request: request, needed: bands, owners: owners, found: found, work: work)
-        let found = try resolver.resolve(checkingRadiometry: checkRadiometry)
+        let (found, warnings) = try resolver.resolved(checkingRadiometry: checkRadiometry)
         for scene in found { try check(scene, has: bands) }
         var scenes = try request.select.order(found).map { found[$0] }
         let fields = try JobFields(request, owners, scenes, bands)
@@ -122,13 +122,15 @@ public struct JobPlanner {
         try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge)
         let sources = resolver.sources
         let indices = try indices(of: scenes, sources)
-        let plan = MosaicPlan(
+        var plan = MosaicPlan(
             grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices,
             rules: try rules(grid, clip: area.clip?.text), taskEdge: edge,
             periods: try request.each.map {
                 try MosaicPeriod.all(of: scenes, each: $0, indices: indices.count)
-            }, fields: try fields?.outlines(on: grid))
-        return (plan.fittedToDepth, sources)
+            }, fields: try fields?.outlines(on: grid)
+        ).fittedToDepth
+        plan.jobWarnings = warnings.isEmpty ? nil : warnings
+        return (plan, sources)
     }
 
     /// The indices with the ranges of their colours: those that the request leaves open come from a sample

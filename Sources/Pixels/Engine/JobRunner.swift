@@ -126,7 +126,7 @@ public final class JobRunner: Sendable {
             bytesWritten: made.files.reduce(0) { $0 + $1.bytes },
             tasks: progress.tasksTotal, tasksReused: progress.tasksReused, tasksFailed: progress.tasksFailed,
             blocksDecoded: 0, failures: failures,
-            warnings: job.plan.scenes.flatMap { scene in scene.warnings.map { "\(scene.id): \($0)" } }
+            warnings: job.plan.warningsByScene
                 + made.products.compactMap(\.emptiness)
                 + made.renamed.map { old, new in
                     "renamed \(old), which arbutus did not write, to \(new) in \(output)"

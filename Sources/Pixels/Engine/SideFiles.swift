@@ -119,7 +119,7 @@ struct SideFiles {
             for (name, band) in scene.bands { scene.bands[name]?.href = band.href.withoutSecrets }
             return scene
         }
-        let warnings = job.plan.scenes.flatMap { scene in scene.warnings.map { "\(scene.id): \($0)" } }
+        let warnings = job.plan.warningsByScene
         let record = Provenance(
             version: ArbutusVersion.string, request: request, warnings: warnings.map(\.withoutSecrets),
             taskEdge: job.plan.taskEdge, tasks: tasks)

@@ -19,6 +19,8 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
     public internal(set) var periods: [MosaicPeriod]?
     /// Of a job that makes tables in place of mosaics. Only cells under a field have tasks.
     public private(set) var fields: FieldOutlines?
+    /// Warnings that are about no scene of the plan; nil without any.
+    public var jobWarnings: [JobWarning]?
 
     /// Side of a block in pixels: the unit of compression, of statistics and of rendering.
     public static let blockEdge = 512

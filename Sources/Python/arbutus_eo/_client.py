@@ -8,6 +8,7 @@ import urllib.parse
 import urllib.request
 import uuid
 import warnings
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -145,6 +146,9 @@ class Job:
         if status["status"] != "successful":
             reason = status.get("message") or "nobody said why"
             raise ArbutusError(f"job {self.id} is {status['state']}: {reason}")
+        with suppress(ArbutusError):  # older nodes tell none
+            for warning in self.client.ask(f"/jobs/{self.id}/warnings")["warnings"]:
+                warnings.warn(warning["text"], stacklevel=2)
         if status["state"] == "partial":
             warnings.warn(f"job {self.id} has gaps: {status.get('message')}", stacklevel=2)
         return _JobMosaic(self)

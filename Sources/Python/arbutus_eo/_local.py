@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import json
 import os
-import re
 import shutil
 import sys
 import warnings
 from contextlib import suppress
 from pathlib import Path
-from subprocess import DEVNULL, PIPE, Popen
-from typing import TYPE_CHECKING
+from subprocess import PIPE, Popen
+from tempfile import TemporaryFile
+from typing import TYPE_CHECKING, Any
 
 from ._errors import ArbutusError
 from ._mosaic import Mosaic
@@ -74,31 +75,38 @@ def call(*words: str, text: str = "", progress: bool = False) -> None:
     # The data of this Python's GDAL and PROJ, as conda names them, may be too new for those of the program.
     foreign = [name for name in _DATA if os.environ.get(name, "").startswith(sys.prefix + os.sep)]
     own = {name: value for name, value in os.environ.items() if name not in foreign}
-    child = Popen([program(), *words], stdin=PIPE, stdout=DEVNULL, stderr=PIPE, encoding="utf-8", env=own)
-    bar, said = Progress(progress), list[str]()
-    assert child.stdin and child.stderr
-    try:
-        with suppress(BrokenPipeError), child.stdin as stdin:  # it may have ended, and says why below
-            stdin.write(text)
-        for line in child.stderr:
-            match = re.match(r"(?:rendering|assembling): .*?(\d+) %", line)
-            if match:
-                bar.show(int(match[1]), line.strip())
-            else:
-                said.append(line.strip().removeprefix("arbutus: "))
-        code = child.wait()
-    except BaseException:  # an interrupted cell; what is finished is kept
-        child.terminate()
-        child.wait()
-        raise
-    finally:
-        bar.finish()
-        child.stderr.close()
+    bar, doubts = Progress(progress), list[str]()
+    with TemporaryFile("w+", encoding="utf-8") as said:
+        command = [program(), *words, "--json-lines"]
+        child = Popen(command, stdin=PIPE, stdout=PIPE, stderr=said, encoding="utf-8", env=own)
+        assert child.stdin and child.stdout
+        try:
+            with suppress(BrokenPipeError), child.stdin as stdin:  # it may have ended, and says why below
+                stdin.write(text)
+            for event in map(json.loads, child.stdout):
+                if event["event"] == "progress":
+                    bar.show(event["percent"], _progress_words(event))
+                elif event["event"] == "warning":
+                    doubts.append(event["text"])
+            code = child.wait()
+        except BaseException:  # an interrupted cell; what is finished is kept
+            child.terminate()
+            child.wait()
+            raise
+        finally:
+            bar.finish()
+            child.stdout.close()
+        if code not in (0, 3):
+            said.seek(0)
+            lines = [*(f"warning: {doubt}" for doubt in doubts), *said.read().splitlines()]
+            reason = "\n".join(line.strip().removeprefix("arbutus: ") for line in lines)
+            raise ArbutusError(reason.replace("cannot read request from stdin: ", "") or f"arbutus ended with {code}")
     if code == 3:
-        said.append("warning: some tasks failed; provenance.json names the gaps")
-    elif code:
-        reason = "\n".join(said).replace("cannot read request from stdin: ", "")
-        raise ArbutusError(reason or f"arbutus ended with {code}")
-    for line in said:
-        if line.startswith("warning: "):
-            warnings.warn(line.removeprefix("warning: "), stacklevel=3)
+        doubts.append("some tasks failed; provenance.json names the gaps")
+    for doubt in doubts:
+        warnings.warn(doubt, stacklevel=3)
+
+
+def _progress_words(event: dict[str, Any]) -> str:
+    left = event.get("secondsLeft")
+    return f"{event['phase']}: {event['percent']} %" + (f", {left:.0f} s left" if left else "")

@@ -108,7 +108,7 @@ final class FetchPrinter: Sendable {
                 state.shownAt.map { now - $0 >= .seconds(seconds) } ?? true
             }
             switch style {
-            case .silent: return
+            case .silent, .events: return
             case .lines where due(5): Terminal.say(Self.line(progress))
             case .redrawn where due(0.1):
                 let line = Self.line(progress).prefix(max(0, Terminal.columns - 1))

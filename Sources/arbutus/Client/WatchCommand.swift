@@ -59,8 +59,12 @@ final class WatchPrinter: Sendable {
         state.withLock { state in
             guard !state.isFinished else { return }
             let line = Self.line(news, state.names)
+            if case .warning = news {
+                if state.isDrawn { Terminal.write("\r\u{1B}[2K", to: .standardError) }
+                return Terminal.say(line)
+            }
             switch style {
-            case .silent: return
+            case .silent, .events: return
             case .lines where line != state.shown && Self.isDue(news, state): Terminal.say(line)
             case .redrawn(let colour):
                 let text =
@@ -99,6 +103,7 @@ final class WatchPrinter: Sendable {
     static func line(_ news: JobWatch.News, _ names: NodeNames = NodeNames()) -> String {
         switch news {
         case .silence(let reason): return "arbutus: " + Terminal.sentence(reason) + "; trying again"
+        case .warning(let warning): return "arbutus: warning: " + Terminal.sentence(warning.text)
         case .stands(let job):
             var parts = [job.ending == nil ? JobListing.words(job.phase) : job.state]
             if let progress = job.tasksPercent, let done = job.tasksDone, let total = job.tasksTotal,

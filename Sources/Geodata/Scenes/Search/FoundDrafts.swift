@@ -15,8 +15,6 @@ enum FoundDrafts {
     private static func draft(_ scene: FoundScene, _ files: SceneFiles) throws -> SceneDraft {
         let item = scene.item
         var draft = SceneDraft(address: scene.id, files: files, about: item.about, isFound: true)
-        // A request may come from elsewhere.
-        draft.warnings = (scene.warnings ?? []).prefix(3).map { String($0.prefix(500)).onOneLine }
         for (band, places) in item.places {
             let path = try files.address(of: SourceAddress.virtualPath(places[0].href))
             var evidence = ItemScenes.evidence(item, band, places[0], files.names(above: path))

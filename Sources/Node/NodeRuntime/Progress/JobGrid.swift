@@ -21,6 +21,8 @@ public struct JobGrid: Sendable {
     public let area: Area?
     /// In plan order.
     public let scenes: [JobPreview.Footprint]
+    /// What planning noticed.
+    public let warnings: [JobWarning]
     /// Where the files lie that a large mosaic is cut into; nil for other ones.
     var sheets: SheetLayout?
     /// How many pixels of the finest files make a side of one of `grid`.
@@ -38,6 +40,7 @@ public struct JobGrid: Sendable {
         }
         scenes = try JobPreview.Footprint.all(of: plan)
         taskPeriods = (plan.periods ?? []).flatMap { Array(repeating: $0.name, count: $0.taskCount) }
+        warnings = plan.findings
         windows = plan.tasks.map(\.window)
         var (x, y): ([Double], [Double]) = ([], [])
         for window in windows {

@@ -1,4 +1,5 @@
 // The page of a job: what it waits for, then who renders what and how fast, in the end the mosaic.
+import { ask } from './api.js';
 import { h, fill, say, nodeName, styles } from './dom.js';
 import { downloads, itemOf } from './downloads.js';
 import { JobFeed } from './job-feed.js';
@@ -9,7 +10,7 @@ import { part } from './job-parts.js';
 import { JobProgress, JobShares } from './job-progress.js';
 import { JobTables } from './job-tables.js';
 import { scenesOf } from './job-scenes.js';
-import { hasMosaic } from './job-words.js';
+import { hasMosaic, sentence } from './job-words.js';
 
 /** How many pixels a mosaic has, how large they are, and how many of them have a value. */
 function sizeOf(item) {
@@ -51,6 +52,7 @@ class JobPage {
   }
 
   #arrange(main) {
+    this.warnings = h('div', { class: 'stack', hidden: true });
     this.doubt = h('p', { class: 'small soft', role: 'status' });
     this.coordinator = h('p', { class: 'small soft' });
     this.size = h('p', { class: 'small soft part' });
@@ -74,7 +76,7 @@ class JobPage {
       h('div', { class: 'stack' }, middle),
       h('div', { class: 'side' }, side),
     );
-    fill(main, this.head.element, h('div', { class: 'stack' }, this.progress.element, this.body));
+    fill(main, this.head.element, h('div', { class: 'stack' }, this.progress.element, this.warnings, this.body));
   }
 
   async open() {
@@ -162,10 +164,21 @@ class JobPage {
     this.map.place(answer, this.feed.tasks);
     if (this.#hasScenes) return;
     this.#hasScenes = true;
+    this.#warn();
     fill(
       this.scenes,
       scenesOf(this.job, (outlines) => this.map.mark(outlines)),
     );
+  }
+
+  /** What planning noticed; older nodes tell nothing of it. */
+  async #warn() {
+    const { warnings } = await ask(`/jobs/${this.job}/warnings`).catch(() => ({ warnings: [] }));
+    const lines = warnings.map(({ text }) => h('p', { class: 'small' }, sentence(text)));
+    const title = `${warnings.length} warning${warnings.length === 1 ? '' : 's'}`;
+    const open = warnings.length <= 3;
+    fill(this.warnings, h('details', { class: 'banner warn', open }, h('summary', {}, title), lines));
+    this.warnings.hidden = !warnings.length;
   }
 
   /** The files of the mosaic on the map, once there are any. */
