@@ -5,7 +5,7 @@ import Testing
 @testable import Engine
 @testable import Raster
 
-/// `max:ndvi` and its like: one scene gives all outputs (Selection.md, One choice).
+/// `max:ndvi` and its like: one scene gives all outputs (Compositing.md, One choice).
 @Suite struct GuidedSelectionTests {
     /// Three pixels: green in scene a, b and c in turn.
     private func trial(_ rule: SelectionRule) throws -> Trial {

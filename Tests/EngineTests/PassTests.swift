@@ -5,7 +5,7 @@ import Testing
 
 @testable import Engine
 
-/// Selection.md, Passes: tiles that overlap show one pass, and it counts once.
+/// Compositing.md, Passes: tiles that overlap show one pass, and it counts once.
 @Suite struct PassTests {
     /// Two tiles of one day that share columns 20 to 29, and one of them on another day. `nir` is shown.
     private func trial(_ rule: SelectionRule, _ names: [String], cloudy: Int? = nil) throws -> Trial {

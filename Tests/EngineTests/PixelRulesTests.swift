@@ -125,7 +125,7 @@ extension Trial {
     }
 }
 
-/// Selection.md, Rules: which scene gives the pixel.
+/// Compositing.md, Rules: which scene gives the pixel.
 @Suite struct SelectionRulesTests {
     private static let nan = Float.nan
     /// Reflectance of four pixels by rule, from the rows in `scenes` by hand.

@@ -7,7 +7,7 @@ import Testing
 @testable import Engine
 @testable import Raster
 
-/// Bands and true colour: one choice of scene for all of them (Selection.md, One choice).
+/// Bands and true colour: one choice of scene for all of them (Compositing.md, One choice).
 @Suite struct TrueColourTests {
     /// Red, green and blue of a scene as digital numbers; no scene has another band.
     private func scene(

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Mosaic
 
-/// Selection.md, Passes.
+/// Compositing.md, Passes.
 @Suite struct OverpassTests {
     private static let day = 18_000.0 * 86_400
 

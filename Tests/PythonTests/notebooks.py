@@ -33,7 +33,7 @@ def main():
     install(work / "site")
     with Cluster(program, work, nodes=1, scenes=work / "scenes") as cluster:
         os.environ["ARBUTUS_NODES"] = cluster.address(0)
-        for path in sorted((ROOT / "notebooks").glob("*.ipynb")):
+        for path in sorted((ROOT / "docs/tutorials").glob("*.ipynb")):
             notebook = nbformat.read(path, as_version=4)
             expected = kinds(notebook)
             # In a folder of its own: what a notebook writes does not land in the repository.

@@ -11,7 +11,7 @@ import Testing
 /// Goes through the tables of Limits.md: one more than each limit is refused, with a sentence that names it.
 @Suite struct LimitsTests {
     private static let manual = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../../Sources/arbutus/Manual.docc/Limits.md")
+        .appending(path: "../../docs/reference/Limits.md")
 
     /// By what is limited: the limit, and its number as it is written.
     private static func listed() throws -> [String: (most: Int, number: String)] {

@@ -1,7 +1,7 @@
 import Mosaic
 import Raster
 
-/// Which of several processings of one acquisition to keep (Selection.md, Duplicates).
+/// Which of several processings of one acquisition to keep (Compositing.md, Duplicates).
 enum SceneDuplicates {
     /// Keeps, of each tile, datatake and data strip, the highest level's processing of the highest baseline,
     /// the later one of two with the same. Pieces of a datatake in different data strips complete each other

@@ -11,7 +11,7 @@ import NIOCore
 package import NodeRuntime
 import Raster
 
-/// The HTTP API of a node (Routes.md): any node answers for every job of the cluster.
+/// The HTTP API of a node (HttpApi.md): any node answers for every job of the cluster.
 public struct WebServer: Sendable {
     package let node: ClusterNode
     private let host: String

@@ -71,7 +71,7 @@ struct Overpass: Hashable {
 }
 
 /// The scenes that show one pass of a satellite. Tiles and rows of a pass overlap, and show the same light
-/// there more than once: rules that weigh scenes against each other count it once (Selection.md, Passes).
+/// there more than once: rules that weigh scenes against each other count it once (Compositing.md, Passes).
 public struct Overpasses: Sendable {
     /// For each scene the number of its pass; those of scenes that stand alone are nobody else's.
     public let numbers: [Int]

@@ -1,4 +1,4 @@
-/// One decision at each pixel: which scenes give it, and what is taken of them (Selection.md, One choice).
+/// One decision at each pixel: which scenes give it, and what is taken of them (Compositing.md, One choice).
 public struct SceneChoice: Hashable, Sendable {
     /// What is computed of each scene. Where the rule compares values, the first decides; the others come
     /// from the scene that it chose.

@@ -1,4 +1,4 @@
-/// What a pixel becomes where several scenes cover it (Selection.md, Rules).
+/// What a pixel becomes where several scenes cover it (Compositing.md, Rules).
 public enum SelectionRule: Hashable, Sendable {
     case first, last, newest, leastCloud
     case mean, median, quartile, medoid, min, max, count

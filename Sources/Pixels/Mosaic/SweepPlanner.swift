@@ -13,7 +13,7 @@ public struct BlockBatch: Hashable, Sendable {
     public let sweeps: [Sweep]
 }
 
-/// Decides how a task goes through its scenes within the memory that it has (Selection.md, Long series).
+/// Decides how a task goes through its scenes within the memory that it has (Compositing.md, Long series).
 ///
 /// A task of few scenes is rendered block by block, and the cache keeps what neighbours share. No cache holds
 /// hundreds of dates, so a deep task takes each scene once for all of its blocks. Where memory lacks, it

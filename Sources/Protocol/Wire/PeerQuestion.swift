@@ -8,7 +8,7 @@ import SwiftProtobuf
 #endif
 
 /// What a node asks another about what it knows, so that any node can answer for the whole cluster
-/// (Routes.md). The answer's bytes follow a `BulkReply.follows`.
+/// (HttpApi.md). The answer's bytes follow a `BulkReply.follows`.
 public enum PeerQuestion: Hashable, Sendable {
     /// What happened to a job after an event: the counter of the coordinator's term and the event's number.
     case events(JobID, term: UInt64, number: UInt64)

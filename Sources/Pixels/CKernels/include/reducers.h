@@ -1,4 +1,4 @@
-// The loops of Mosaic's reducers, which make one value of those of many scenes (Selection.md, Rules). NaN is "no
+// The loops of Mosaic's reducers, which make one value of those of many scenes (Compositing.md, Rules). NaN is "no
 // value"; a reason of 0 is "valid".
 #pragma once
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/// A statistic over time: how the values that many scenes have at a pixel become one (Selection.md, Rules).
+/// A statistic over time: how the values that many scenes have at a pixel become one (Compositing.md, Rules).
 ///
 /// A reducer is a `RunningReducer` or a `SeriesReducer`. It declares what it needs and gives, and computes on
 /// memory that it is handed. Reading, masks, passes, reasons, threads and the memory limit are the

@@ -1,0 +1,15 @@
+import Foundation
+import Testing
+
+@Suite struct OptionsPageTests {
+    @Test func theReferenceIsWhatTheProgramSays() throws {
+        let products = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent()
+        let process = Process()
+        process.executableURL = URL(filePath: #filePath).deletingLastPathComponent()
+            .appending(path: "../../scripts/generate-options").standardizedFileURL
+        process.arguments = [products.appending(path: "arbutus").path, "--check"]
+        try process.run()
+        process.waitUntilExit()
+        #expect(process.terminationStatus == 0, "run scripts/generate-options")
+    }
+}
