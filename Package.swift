@@ -110,6 +110,7 @@ let package = Package(
             ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
             exclude: [hasShare ? "Shareless" : "Share"]),
         .target(name: "Fuzzing", path: "Tests/Fuzzing"),
+        .target(name: "RealData", path: "Tests/RealData"),
         .testTarget(name: "ThreadsTests", dependencies: ["Threads"]),
         .testTarget(name: "MosaicTests", dependencies: ["Mosaic", "Fuzzing"]),
         .testTarget(name: "ClusterTests", dependencies: ["Cluster"]),
@@ -163,8 +164,8 @@ let package = Package(
             name: "PythonTests", dependencies: ["arbutus"],
             exclude: ["cluster.py", "module.py", "notebooks.py"]),
         .testTarget(
-            name: "EngineTests", dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL"]),
-        .testTarget(name: "ScenesTests", dependencies: ["Mosaic", "Raster", "Scenes", "CGDAL"]),
+            name: "EngineTests", dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData"]),
+        .testTarget(name: "ScenesTests", dependencies: ["Mosaic", "Raster", "Scenes", "Archives", "CGDAL", "RealData"]),
         .testTarget(name: "ServicesTests", dependencies: ["Services", "HTTP", "Mosaic", "Scenes"]),
         .testTarget(
             name: "DataShareTests",
@@ -179,7 +180,7 @@ let package = Package(
             name: "ArbutusTests",
             dependencies: [
                 "arbutus", "Mosaic", "Engine", "Raster", "Services", "NodeRuntime", "Web", "Cluster", "CGDAL",
-                "Client",
+                "Client", "API", "RealData",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
     ],

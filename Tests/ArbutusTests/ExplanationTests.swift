@@ -3,23 +3,14 @@ import Engine
 import Foundation
 import Mosaic
 import Raster
+import RealData
 import Testing
 
 @testable import arbutus
 
-/// Real scenes, when they lie beside the repository.
-enum SharedData {
-    static let scenes = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().deletingLastPathComponent().appending(path: "shared/data/scenes").path
-    static let isHere = FileManager.default.fileExists(atPath: scenes)
-    static let reason: Comment = "the real scenes of ../shared/data are not here"
-}
-
-@Suite(.enabled(if: SharedData.isHere, SharedData.reason)) struct ExplanationTests {
+@Suite struct ExplanationTests {
     private func explain(_ words: String...) throws -> Explanation {
-        let scenes = ["S2A_33TWM_20230815_0_L2A", "S2A_33TWM_20230818_0_L2A"].map {
-            SharedData.scenes + "/" + $0
-        }
+        let scenes = try ["20160805", "20160815"].map(RealData.forest)
         let line = GroupedNumbers.joined(["explain"] + scenes + words)
         let command = try #require(try Arbutus.parseAsRoot(line) as? ExplainCommand)
         let place = try command.place()
@@ -28,43 +19,43 @@ enum SharedData {
     }
 
     @Test func everySceneAndTheDecisionAreShown() throws {
-        let found = try explain("--at", "15.7", "46.1")
-        #expect(found.column == 451 && found.row == 788)
-        // DN as gdallocationinfo shows them; (3850 − 264) / (3850 + 264) and (3484 − 330) / (3484 + 330).
+        let found = try explain("--at", "22.152", "45.205")
+        #expect(found.column == 48 && found.row == 47)
+        // DN as gdallocationinfo shows them; (2288 − 103) / (2288 + 103) and (2111 − 80) / (2111 + 80).
         #expect(
-            found.scenes.map(\.finding.numbers) == [["nir": 3850, "red": 264], ["nir": 3484, "red": 330]])
+            found.scenes.map(\.finding.numbers) == [["nir": 2288, "red": 103], ["nir": 2111, "red": 80]])
         #expect(found.scenes.map(\.finding.classification) == [4, 4])
-        let values = [Float(3586) / 4114, Float(3154) / 3814].map { Double($0) }
+        let values = [Float(2185) / 2391, Float(2031) / 2191].map { Double($0) }
         #expect(found.scenes.map(\.finding.verdicts[0].value) == values)
         #expect(found.decision.map(\.value) == [values[0]])
         #expect(found.decision.map(\.scene) == [0])
-        #expect(found.text.hasSuffix("ndvi: 0.8716577, from S2A_33TWM_20230815_0_L2A by --select first"))
+        #expect(found.text.hasSuffix("ndvi: 0.9138436, from S2A_35TLM_20160805_0_L2A by --select first"))
     }
 
     @Test func aMaskedSceneGivesWayToTheNext() throws {
-        let found = try explain("--at", "15.7", "46.1", "--mask", "4", "--select", "count", "--range", "0,2")
+        let found = try explain("--at", "22.152", "45.205", "--mask", "4", "--select", "count", "--range", "0,2")
         #expect(found.scenes.map { $0.finding.verdicts[0].reason } == ["masked", "masked"])
         #expect(found.decision[0].value == nil)
         #expect(found.text.hasSuffix("ndvi: no value: masked by the scene classification (--mask)"))
     }
 
     @Test func eachDayHasItsDecision() throws {
-        let found = try explain("--at", "15.7", "46.1", "--each", "date")
-        #expect(found.mosaics == ["ndvi_2023-08-15", "ndvi_2023-08-18"])
+        let found = try explain("--at", "22.152", "45.205", "--each", "date")
+        #expect(found.mosaics == ["ndvi_2016-08-05", "ndvi_2016-08-15"])
         #expect(found.decision.map(\.scene) == [0, 1] && found.indices == ["ndvi"])
-        #expect(found.text.contains("ndvi_2023-08-18: 0.82695"))
+        #expect(found.text.contains("ndvi_2016-08-15: 0.92697"))
     }
 
     /// Whatever the scenes have there.
     @Test func theClipIsNamedWhereItDecides() throws {
         let path = FileManager.default.temporaryDirectory.path + "/arbutus-\(UUID().uuidString).geojson"
         defer { Program.remove(path) }
-        let ring = "[15.65,46.05],[15.66,46.05],[15.66,46.06],[15.65,46.05]"
+        let ring = "[22.149,45.202],[22.15,45.202],[22.15,45.203],[22.149,45.202]"
         try "{\"type\":\"Polygon\",\"coordinates\":[[\(ring)]]}".write(
             toFile: path, atomically: true, encoding: .utf8)
         for mask in ["3", "4"] {
             let found = try explain(
-                "--at", "15.7", "46.1", "--mask", mask, "--clip", path, "--bbox", "15.6,46,15.75,46.15")
+                "--at", "22.152", "45.205", "--mask", mask, "--clip", path, "--bbox", "22.148,45.201,22.156,45.208")
             #expect(found.text.hasSuffix("ndvi: excluded by --clip"))
         }
     }

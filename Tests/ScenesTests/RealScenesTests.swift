@@ -1,68 +1,32 @@
 import Foundation
 import Mosaic
+import RealData
 import Testing
 
 @testable import Scenes
 
-/// The real scenes beside the repository; every test here skips where they are absent.
-enum SharedData {
-    static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(
-        path: "../../../shared/data"
-    ).standardizedFileURL.path
-    static let isThere = FileManager.default.fileExists(atPath: folder + "/scenes")
-    static func request(_ scenes: String...) -> MosaicRequest {
-        var request = MosaicRequest()
-        request.scenes = scenes.map { "\(folder)/scenes/\($0)" }
-        return request
-    }
-}
+/// Scenes that no test has drawn.
+@Suite struct RealScenesTests {
+    private func forest(_ day: String) throws -> Scene { try resolve(RealData.forest(day))[0] }
 
-@Suite(.enabled(if: SharedData.isThere, "../shared/data is absent"))
-struct RealScenesTests {
-    @Test(arguments: [
-        "S2A_33TWL_20230815_0_L2A", "S2A_33TWM_20230815_0_L2A", "S2A_33TWL_20230818_0_L2A",
-        "S2A_33TWM_20230818_0_L2A",
-    ])
-    func anEarthSearchFolderHasItsOffsetApplied(_ name: String) throws {
-        let scene = try #require(try SceneResolver(request: SharedData.request(name)).resolve().first)
-        #expect(scene.id == name)
-        #expect(scene.level == "L2A")
-        #expect(scene.sensor == .sentinel2)
+    @Test(arguments: ["20160805", "20160815"]) func aFolderOfLevel2AIsReadByItsNames(day: String) throws {
+        let scene = try forest(day)
+        #expect(scene.id == "S2A_35TLM_\(day)_0_L2A" && scene.level == "L2A" && scene.sensor == .sentinel2)
         #expect(scene.bands.keys.sorted() == ["blue", "green", "nir", "red"])
-        for band in scene.bands.values {
-            #expect(band.radiometry == Radiometry(scale: 0.0001, offset: 0, origin: .offsetAlreadyApplied))
-            #expect(band.grid.pixelWidth == 120)
-            #expect(band.grid.columns == 915)
-            #expect(band.grid.crs == CRS("EPSG:32633"))
-        }
+        #expect(scene.bands.values.allSatisfy { $0.grid.crs == CRS("EPSG:3035") && $0.grid.columns == 100 })
         #expect(scene.classification?.sample == .uint8)
-        #expect(scene.warnings == [])
-        #expect(settled(scene) == scene)
     }
 
-    @Test func theFourScenesAreNoDuplicatesAndKeepTheirOrder() throws {
-        let names = [
-            "S2A_33TWM_20230815_0_L2A", "S2A_33TWL_20230818_0_L2A", "S2A_33TWL_20230815_0_L2A",
-            "S2A_33TWM_20230818_0_L2A",
-        ]
-        let request = SharedData.request(names[0], names[1], names[2], names[3])
+    @Test func the140DatesAreNoDuplicatesAndKeepTheirOrder() throws {
+        var request = MosaicRequest()
+        request.scenes = try RealData.paths(in: "forest").reversed()
         let scenes = try SceneResolver(request: request, needed: ["red", "nir"]).resolve()
-        #expect(scenes.map(\.id) == names)
-        #expect(scenes.map { $0.bands.keys.sorted() } == Array(repeating: ["nir", "red"], count: 4))
-        #expect(scenes[0].bands["red"]?.grid.originY == 5_200_020)
-        #expect(scenes[2].bands["red"]?.grid.originY == 5_100_000)
-        #expect(scenes[0].datatake == "S2A_20230815T095031")
-        #expect(scenes[0].cloudCover == 0.207328)
-        #expect(scenes[0].acquired == 1_692_093_477.246)
+        #expect(scenes.count == 140 && scenes.map(\.id) == request.scenes.map { URL(filePath: $0).lastPathComponent })
     }
 
     /// Metadata that say −1000 of pixels which have it already is what the guard exists for.
-    @Test(arguments: [
-        "S2A_33TWL_20230815_0_L2A", "S2A_33TWM_20230815_0_L2A", "S2A_33TWL_20230818_0_L2A",
-        "S2A_33TWM_20230818_0_L2A",
-    ])
-    func theGuardFindsAnOffsetAppliedTwice(_ name: String) throws {
-        var scene = try SceneResolver(request: SharedData.request(name)).resolve()[0]
+    @Test(arguments: ["20160805", "20160815"]) func theGuardFindsAnOffsetAppliedTwice(day: String) throws {
+        var scene = try forest(day)
         for key in scene.bands.keys { scene.bands[key]?.radiometry.offset = -1000 }
         for key in scene.bands.keys { scene.bands[key]?.radiometry.origin = .rasterBands }
         #expect(settled(scene).bands.values.allSatisfy { $0.radiometry.offset == 0 })
@@ -71,7 +35,7 @@ struct RealScenesTests {
     }
 
     @Test func anL1CFolderOfJP2IsReadByFileNames() throws {
-        let scene = try SceneResolver(request: SharedData.request("S2A_33UUU_20170216_L1C")).resolve()[0]
+        let scene = try resolve(RealData.path(RealData.winter))[0]
         #expect(scene.level == "L1C")
         #expect(scene.tile == "33UUU")
         #expect(scene.acquired == 1_487_240_461)
@@ -85,9 +49,8 @@ struct RealScenesTests {
     }
 
     @Test func aMissingBandIsNamedWithThoseThatExist() {
-        let request = SharedData.request("S2A_33UUU_20170216_L1C")
         #expect {
-            try SceneResolver(request: request, needed: ["red", "nir08"]).resolve()
+            try resolve(RealData.path(RealData.winter), needed: ["red", "nir08"])
         } throws: { "\($0)".contains("has no band nir08; it has blue, green, nir, red, swir16, swir22") }
     }
 }

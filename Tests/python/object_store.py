@@ -1,16 +1,13 @@
-"""Object storage for tests, on loopback: `object_store.py s3 FOLDER`, `object_store.py azure FOLDER SERVER.py`.
+"""Object storage for tests, on loopback: `object_store.py s3 FOLDER`, `object_store.py azure FOLDER`.
 
 Prints its port, and ends with its standard input. FOLDER/requests lists what was asked. As long as the file
 FOLDER/refused exists, requests whose first line holds its text are refused.
 """
 
-import base64
-import hashlib
-import hmac
 import os
 import sys
 import threading
-from urllib.parse import parse_qsl, unquote, urlsplit
+from urllib.parse import unquote
 
 kind, folder = sys.argv[1:3]
 
@@ -51,56 +48,15 @@ def s3():
 
 
 def azure():
-    """The server of another folder, which checks signatures; with renaming, as Data Lake has it."""
-    with open(sys.argv[3]) as file:
-        source = file.read()
-    sys.argv[1:] = ["0"]
-    begin = "ThreadingHTTPServer(('127.0.0.1',int(sys.argv[1])),H).serve_forever()"
-    assert begin in source
-    names = {"__name__": "azure"}
-    exec(source.replace(begin, ""), names)
+    from http.server import ThreadingHTTPServer
 
-    lock = threading.Lock()
+    import azure_server
 
-    def is_signed(query, place):
-        """Whether the link is signed for this file alone (service SAS of version 2012-02-12)."""
-        text = "\n".join([*(query[name] for name in ("sp", "st", "se")), f"/{names['ACC']}/{'/'.join(place)}", "",
-                          query["sv"]])
-        mac = hmac.new(base64.b64decode(names["KEY"]), text.encode(), hashlib.sha256).digest()
-        return query["sr"] == "b" and query["sig"] == base64.b64encode(mac).decode()
+    class Handler(azure_server.Handler):
+        def is_refused(self):
+            return is_refused(f"{self.command} {unquote(self.path)}")
 
-    class Handler(names["H"]):
-        def log_message(self, *_):
-            pass
-
-        def handle_any(self):
-            if is_refused(f"{self.command} {unquote(self.path)}"):
-                self.rfile.read(int(self.headers.get("Content-Length") or 0))
-                return self.err(400, "OperationTimedOut")
-            url = urlsplit(self.path)
-            query = dict(parse_qsl(url.query))
-            place = tuple(unquote(url.path).strip("/").split("/", 2)[1:])
-            former = self.headers.get("x-ms-rename-source")
-            if former:
-                old = tuple(unquote(former.split("?")[0]).strip("/").split("/", 1))
-                names["B"][place] = names["B"].pop(old)
-                return self.rep(201)
-            if "sig" in query:
-                return self.rep(200, names["B"][place][0]) if is_signed(query, place) else self.err(403, "No")
-            if query.get("action") == "append":
-                # Parts come in any order.
-                body = self.rfile.read(int(self.headers["Content-Length"]))
-                begin = int(query["position"])
-                with lock:
-                    file = names["BLK"].setdefault((*place, "dfs"), bytearray())
-                    file.extend(bytes(max(0, begin + len(body) - len(file))))
-                    file[begin:begin + len(body)] = body
-                return self.rep(202)
-            return super().handle_any()
-
-        do_GET = do_PUT = do_HEAD = do_DELETE = do_PATCH = handle_any
-
-    return names["ThreadingHTTPServer"](("127.0.0.1", 0), Handler)
+    return ThreadingHTTPServer(("127.0.0.1", 0), Handler)
 
 
 def end_with_input():

@@ -100,7 +100,9 @@ def call(*words: str, text: str = "", progress: bool = False) -> None:
             said.seek(0)
             lines = [*(f"warning: {doubt}" for doubt in doubts), *said.read().splitlines()]
             reason = "\n".join(line.strip().removeprefix("arbutus: ") for line in lines)
-            raise ArbutusError(reason.replace("cannot read request from stdin: ", "") or f"arbutus ended with {code}")
+            raise ArbutusError(
+                reason.replace("cannot read request from stdin: ", "") or f"arbutus ended with {code}"
+            )
     if code == 3:
         doubts.append("some tasks failed; provenance.json names the gaps")
     for doubt in doubts:

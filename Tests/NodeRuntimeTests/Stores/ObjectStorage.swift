@@ -14,8 +14,6 @@ final class ObjectStorage: @unchecked Sendable {
 
     private static let repository = URL(filePath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent().path
-    /// It checks signatures; it lies beside the repository where there is one.
-    private static let azureServer = repository + "/../shared/services/azblob.py"
 
     private static let python: String? = {
         let own = ProcessInfo.processInfo.environment["ARBUTUS_TEST_PYTHON"]
@@ -34,9 +32,6 @@ final class ObjectStorage: @unchecked Sendable {
     static let hasS3 = python != nil
     static let noS3: Comment =
         "no Python with moto's server: set ARBUTUS_TEST_PYTHON or run scripts/setup --test"
-    static let hasAzure = FileManager.default.fileExists(atPath: azureServer)
-    static let noAzure: Comment =
-        "the Azure server is not beside the repository (../shared/services/azblob.py)"
 
     let port: Int
     private let folder: String
@@ -50,7 +45,7 @@ final class ObjectStorage: @unchecked Sendable {
         let output = Pipe()
         process.executableURL = URL(filePath: Self.python ?? "/usr/bin/python3")
         process.arguments = [
-            Self.repository + "/Tests/python/object_store.py", kind.rawValue, folder, Self.azureServer,
+            Self.repository + "/Tests/python/object_store.py", kind.rawValue, folder,
         ]
         (process.standardInput, process.standardOutput) = (input, output)
         process.standardError = FileHandle.nullDevice

@@ -136,7 +136,7 @@ final class SomeOutputs {
         #expect(refused?.description.contains("AWS_SECRET_ACCESS_KEY") == true, "\(refused as Any)")
     }
 
-    @Test(.enabled(if: ObjectStorage.hasAzure, ObjectStorage.noAzure)) func azure() async throws {
+    @Test func azure() async throws {
         let server = try ObjectStorage.azure.get()
         let address = try server.bucket("copies", "az")
         try resumes(
@@ -151,7 +151,7 @@ final class SomeOutputs {
         #expect(refused?.description.contains("AZURE_STORAGE_ACCESS_KEY") == true, "\(refused as Any)")
     }
 
-    @Test(.enabled(if: ObjectStorage.hasAzure, ObjectStorage.noAzure)) func dataLake() throws {
+    @Test func dataLake() throws {
         let server = try ObjectStorage.azure.get()
         let address = try server.bucket("lake", "abfs")
         try resumes(
