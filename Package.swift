@@ -53,7 +53,8 @@ let package = Package(
         .target(name: "Archives", dependencies: ["Raster", "CGDAL"]),
         .target(name: "ObjectStorage", dependencies: ["Raster", "CGDAL"]),
         .target(name: "Gazetteer", dependencies: ["Mosaic", "Raster", "CGDAL"]),
-        .target(name: "Scenes", dependencies: ["Mosaic", "Raster", "Vectors", "Archives", "Cipher", "Threads"]),
+        .target(
+            name: "Scenes", dependencies: ["Mosaic", "Raster", "Vectors", "Archives", "Cipher", "Threads"]),
         .target(
             name: "Sample", dependencies: ["Mosaic", "Raster", "Scenes", "CGDAL"], swiftSettings: optimized),
         .target(name: "Engine", dependencies: ["Mosaic", "Raster", "Blobs", "Scenes", "Vectors", "Threads"]),
@@ -61,7 +62,8 @@ let package = Package(
             name: "NodeRuntime",
             dependencies: [
                 "Cluster", "Transport", "Wire", "Sodium", "Cipher", "Engine", "Mosaic", "Raster", "Scenes",
-                "Blobs", "Journals", "Threads", "ObjectStorage", "Vectors", .product(name: "Logging", package: "swift-log"),
+                "Blobs", "Journals", "Threads", "ObjectStorage", "Vectors",
+                .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
             name: "Web",
@@ -104,7 +106,8 @@ let package = Package(
             name: "arbutus",
             dependencies: [
                 "Mosaic", "Raster", "Blobs", "Scenes", "Engine", "Sample", "Cluster", "Simulator",
-                "NodeRuntime", "Web", "Client", "Services", "Threads", "Vectors", "ObjectStorage", "API", "Yams",
+                "NodeRuntime", "Web", "Client", "Services", "Threads", "Vectors", "ObjectStorage", "API",
+                "Yams",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
@@ -117,7 +120,9 @@ let package = Package(
         .testTarget(name: "SimulatorTests", dependencies: ["Cluster", "Simulator"]),
         .testTarget(name: "StyleTests"),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP"]),
-        .testTarget(name: "RasterTests", dependencies: ["Raster", "Mosaic", "Vectors", "Archives", "CKernels", "CGDAL"]),
+        .testTarget(
+            name: "RasterTests",
+            dependencies: ["Raster", "Mosaic", "Vectors", "Archives", "CKernels", "CGDAL"]),
         .testTarget(name: "GeodataTests", dependencies: ["ObjectStorage", "Gazetteer", "Raster", "Mosaic"]),
         .testTarget(
             name: "JournalsTests", dependencies: ["Journals", .product(name: "GRDB", package: "GRDB.swift")]),
@@ -194,7 +199,9 @@ let groups = [
     "Protocol": ["Cluster", "Wire", "Transport", "Simulator"],
     "Node": ["NodeRuntime", "Journals", "Web", "Client", "API"],
     "Share": ["Entries", "ShareNode", "ShareWeb", "DataShare"],
-    "Support": ["HTTP", "Threads", "Sodium", "Cipher", "CCurl", "CGDAL", "CISAL", "COpenSSL", "CPostgres", "CSodium"],
+    "Support": [
+        "HTTP", "Threads", "Sodium", "Cipher", "CCurl", "CGDAL", "CISAL", "COpenSSL", "CPostgres", "CSodium",
+    ],
 ]
 for target in package.targets {
     guard let group = groups.first(where: { $0.value.contains(target.name) })?.key else { continue }

@@ -64,7 +64,10 @@ final class ProgressPrinter: Sendable {
     }
 
     /// - Parameter drawn: the line for a terminal, in colour or not.
-    private func show(_ values: ProgressValues, at now: Double, _ state: inout State, drawn: (Bool) -> String, or plain: () -> String) {
+    private func show(
+        _ values: ProgressValues, at now: Double, _ state: inout State, drawn: (Bool) -> String,
+        or plain: () -> String
+    ) {
         switch style {
         case .lines where due(state.lastShown, now, every: 5):
             Terminal.say(plain())

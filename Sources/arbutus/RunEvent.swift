@@ -44,7 +44,8 @@ struct ProgressValues: Encodable {
     init(_ line: ProgressLine) {
         let now = line.progress
         phase = now.phase.rawValue
-        (done, total) = now.phase == .rendering ? (now.tasksDone, now.tasksTotal) : (now.bytesWritten, now.bytesExpected)
+        (done, total) =
+            now.phase == .rendering ? (now.tasksDone, now.tasksTotal) : (now.bytesWritten, now.bytesExpected)
         percent = Int(line.share * 100)
         secondsLeft = line.remaining?.rounded()
     }
@@ -57,7 +58,9 @@ struct RunOutput {
 
     /// - Throws: `RequestError` for both at once.
     init(json: Bool, jsonLines: Bool) throws {
-        guard !(json && jsonLines) else { throw RequestError("--json and --json-lines both write to stdout; use one") }
+        guard !(json && jsonLines) else {
+            throw RequestError("--json and --json-lines both write to stdout; use one")
+        }
         (self.json, self.jsonLines) = (json, jsonLines)
     }
 

@@ -62,7 +62,9 @@ struct KillTests {
             var chance = Fuzzer(seed: seed)
             while ContinuousClock.now < end {
                 try await Task.sleep(for: .milliseconds(Int.random(in: 4500...5500, using: &chance)))
-                guard let victim = cluster.nodes.filter(\.isRunning).randomElement(using: &chance) else { continue }
+                guard let victim = cluster.nodes.filter(\.isRunning).randomElement(using: &chance) else {
+                    continue
+                }
                 victim.kill()
                 try await Task.sleep(for: .milliseconds(Int.random(in: 100...3000, using: &chance)))
                 try cluster.start(victim)
@@ -81,7 +83,9 @@ struct KillTests {
     }
 
     /// Hands a job in somewhere; nil when that node was killed before it answered.
-    private func submit(_ number: Int, in cluster: LocalCluster, _ chance: inout Fuzzer) async throws -> String? {
+    private func submit(_ number: Int, in cluster: LocalCluster, _ chance: inout Fuzzer) async throws
+        -> String?
+    {
         guard let node = cluster.nodes.filter(\.isRunning).randomElement(using: &chance),
             await node.ask("/healthz", within: 2) != nil
         else { return nil }

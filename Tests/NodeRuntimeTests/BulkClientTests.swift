@@ -69,7 +69,11 @@ struct BulkClientTests {
         }
         try await Task.sleep(for: .milliseconds(300))
         try await eventually("b answers a") {
-            if case .success(.some) = await Result.of({ try await a.questions.facts(of: b.id) }) { true } else { false }
+            if case .success(.some) = await Result.of({ try await a.questions.facts(of: b.id) }) {
+                true
+            } else {
+                false
+            }
         }
         await group.stop()
     }

@@ -67,7 +67,9 @@ import Wire
         // Each alone could leave. Both at once cannot.
         for node in [a, b] { node.post(.drain(.begin(forced: false))) }
         try await eventually("both say why they wait") {
-            let facts = await Result.of { [try await a.questions.facts(of: a.id), try await a.questions.facts(of: b.id)] }
+            let facts = await Result.of {
+                [try await a.questions.facts(of: a.id), try await a.questions.facts(of: b.id)]
+            }
             guard case .success(let all) = facts else { return false }
             return all.contains { $0?.facts.drain?.contains("\(id), are only on node") == true }
                 || all.contains { $0?.facts.drain == nil }

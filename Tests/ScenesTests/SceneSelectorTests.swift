@@ -24,7 +24,9 @@ import Testing
         }
     }
 
-    private func chosen(_ paths: [String], _ dates: String?, _ maxCloud: Double? = nil) throws -> (scenes: [Scene], warnings: [JobWarning]) {
+    private func chosen(_ paths: [String], _ dates: String?, _ maxCloud: Double? = nil) throws -> (
+        scenes: [Scene], warnings: [JobWarning]
+    ) {
         var request = MosaicRequest()
         (request.scenes, request.maxCloud) = (paths, maxCloud)
         request.datetime = try dates.map { try DateRange($0) }
@@ -39,7 +41,8 @@ import Testing
         let inJuly = try chosen(paths, "2024-07")
         #expect(inJuly.scenes.map(\.id) == ["july", "cloudy", "uncounted"])
         #expect(
-            inJuly.warnings.map(\.sentence).contains("left out 1 of 4 scenes for `datetime=2024-07`: june (2024-06-30)"))
+            inJuly.warnings.map(\.sentence).contains(
+                "left out 1 of 4 scenes for `datetime=2024-07`: june (2024-06-30)"))
         let clear = try chosen(paths, "2024-07", 20)
         #expect(clear.scenes.map(\.id) == ["july"])
         #expect(

@@ -19,7 +19,8 @@ import Testing
     }
 
     @Test func gdalOpensFilesWhereTheFenceIsAsked() throws {
-        // Beside the two: the maps' own data, an upload by its one driver, and what `sample` has just written.
+        // Beside the two: the maps' own data, an upload by its one driver, and what `sample` has just
+        // written.
         let others = ["Coastline", "UserPicture", "BandFile"]
         #expect(try files(with: ["GDALOpen"]) == Set(["Dataset", "VectorFile"] + others))
         #expect(try files(with: ["VectorFile(opening:"]) == ["VectorOpening", "WorldRegions"])

@@ -67,7 +67,7 @@ enum StyleRule {
     /// What the style forbids anywhere in code; comments are searched for unfinished work too.
     private static func bannedText(_ source: SourceText, path: String) -> [Violation] {
         let inCode = [
-            ("fatal" + "Error(", "end with a thrown sentence, or with a precondition that prints the state"),
+            ("fatal" + "Error(", "end with a thrown sentence, or with a precondition that prints the state")
         ]
         let anywhere = [("TO" + "DO", "unfinished work"), ("FIX" + "ME", "unfinished work")]
         var found: [Violation] = []
@@ -89,7 +89,8 @@ enum StyleRule {
 
     /// Modules that requests reach in several ways, and not only by options of a command.
     private static let below = [
-        "Pixels/Mosaic", "Pixels/Raster", "Pixels/Engine", "Pixels/Blobs", "Geodata/Scenes", "Geodata/Vectors", "Geodata/Archives",
+        "Pixels/Mosaic", "Pixels/Raster", "Pixels/Engine", "Pixels/Blobs", "Geodata/Scenes",
+        "Geodata/Vectors", "Geodata/Archives",
         "Geodata/ObjectStorage", "Node/NodeRuntime",
     ]
 

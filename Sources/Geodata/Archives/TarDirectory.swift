@@ -1,5 +1,5 @@
 import CGDAL
-import Raster
+public import Raster
 
 /// The headers in a tar (POSIX.1-2017, pax, "ustar Interchange Format"). GDAL leaves out, without a word,
 /// what lies behind the end of a file that was downloaded in part: a scene would lose bands.

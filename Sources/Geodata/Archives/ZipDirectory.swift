@@ -1,5 +1,5 @@
 import CGDAL
-import Raster
+public import Raster
 
 /// The directory at the end of a zip (PKWARE's APPNOTE.TXT, 4.3). GDAL leaves out, without a word, what it
 /// cannot read there: a scene would lose a band, or its classification and with it the masks of its clouds.

@@ -1,6 +1,6 @@
 public import Mosaic
 public import Raster
-import Vectors
+public import Vectors
 
 /// On whose disks the files lie that a request names by path. A node that plans a job for others needs it:
 /// the same path is another file, or none, on another machine.

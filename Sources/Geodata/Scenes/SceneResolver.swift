@@ -43,7 +43,8 @@ public struct SceneResolver: Sendable {
     }
 
     /// The same with the warnings that are about none of them.
-    public func resolved(checkingRadiometry: Bool = false) throws -> (scenes: [Scene], warnings: [JobWarning]) {
+    public func resolved(checkingRadiometry: Bool = false) throws -> (scenes: [Scene], warnings: [JobWarning])
+    {
         var lost = LostScenes()
         let foundDrafts =
             try FoundDrafts.drafts(of: request, SceneFiles(on: nil, ledger))

@@ -24,8 +24,7 @@ struct Catalogue: Sendable {
     ///
     /// - Parameter maxPages: of each search.
     /// - Throws: `ServiceError`, `SceneError` for an answer that is none, `CancellationError`.
-    func scenes(_ searches: [ItemSearch], reader: ItemReader, maxPages: Int = .max) async throws -> Findings
-    {
+    func scenes(_ searches: [ItemSearch], reader: ItemReader, maxPages: Int = .max) async throws -> Findings {
         try await withThrowingTaskGroup(of: (Int, ItemPage.Contents).self) { group in
             var findings = Findings()
             var count = 0

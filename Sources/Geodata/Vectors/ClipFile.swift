@@ -1,6 +1,6 @@
 import CGDAL
 public import Mosaic
-import Raster
+public import Raster
 
 extension Clip {
     /// Beyond it, polygons far from the scenes stay behind.

@@ -1,6 +1,6 @@
 import CGDAL
 public import Mosaic
-import Raster
+public import Raster
 
 /// The fields of a file, in its own system: what tables have rows for. Used by one thread.
 ///

@@ -42,7 +42,8 @@ public struct JobReport: Codable, Equatable, Sendable {
     public var secondsLeft: [Double]?
 
     package init(
-        jobID: String, status: String, title: String, message: String? = nil, state: String, phase: String, run: Int,
+        jobID: String, status: String, title: String, message: String? = nil, state: String, phase: String,
+        run: Int,
         coordinator: String, keepers: [String], holders: [String]
     ) {
         self.jobID = jobID

@@ -1,4 +1,4 @@
-import API
+public import API
 public import Foundation
 
 // What users ask of the cluster, one call each.
@@ -79,7 +79,7 @@ extension ClusterClient {
             as ClientError
         {
             guard case .refused(404, _) = error else { throw error }
-            return SheetsReport(sheets: [])
+            return SheetsReport(sheets: [], bounds: nil)
         }
     }
 

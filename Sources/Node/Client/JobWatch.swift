@@ -1,4 +1,4 @@
-import API
+public import API
 import Foundation
 import HTTP
 
@@ -74,7 +74,8 @@ public struct JobWatch: Sendable {
 
     /// Reads one stream until it ends, or looks once where there is none.
     private func follow(
-        _ last: inout JobReport, _ events: inout ServerSentEvents, _ hasWarned: inout Bool, _ report: (News) -> Void
+        _ last: inout JobReport, _ events: inout ServerSentEvents, _ hasWarned: inout Bool,
+        _ report: (News) -> Void
     ) async throws {
         var call = ClusterClient.Call("/jobs/\(job)/events")
         if let id = events.lastID { call.fields["Last-Event-ID"] = id }

@@ -1,4 +1,4 @@
-import API
+public import API
 import Foundation
 
 /// Sees to it that a finished job's mosaic is on a live node before it is fetched. When all that had a copy

@@ -20,7 +20,9 @@ extension WebServer {
         }
         router.get("basemap/coast-fine.bin") { _, _ in
             let bytes = try await Self.installed {
-                try await self.fineCoast.value { try await self.node.questions.blocking { try Coastline(path: Coastline.finePath).bytes } }
+                try await self.fineCoast.value {
+                    try await self.node.questions.blocking { try Coastline(path: Coastline.finePath).bytes }
+                }
             }
             return Self.lasting(bytes)
         }
@@ -47,7 +49,9 @@ extension WebServer {
     }
 
     private func coastline() async throws -> WorldCoast {
-        try await coast.value { WorldCoast(try await self.node.questions.blocking { try Coastline(path: Coastline.usualPath) }) }
+        try await coast.value {
+            WorldCoast(try await self.node.questions.blocking { try Coastline(path: Coastline.usualPath) })
+        }
     }
 
     /// What is not installed is not there.

@@ -49,7 +49,8 @@ extension WebServer {
             }
         }
         guard let box,
-            let found = try await reaching({ try await node.pixels.histogram(in: box, index: index, of: job) })
+            let found = try await reaching({ try await node.pixels.histogram(in: box, index: index, of: job) }
+            )
         else { throw Self.lackOfPixels(job) }
         return try Self.json(found)
     }

@@ -26,8 +26,10 @@ extension JobReport {
             case .complete, .partial: "successful"
             }
         self.init(
-            jobID: "\(job.id)", status: status, title: job.title, message: job.reason.isEmpty ? nil : job.reason,
-            state: job.state.rawValue, phase: "\(job.phase)", run: Int(job.run), coordinator: "\(job.coordinator)",
+            jobID: "\(job.id)", status: status, title: job.title,
+            message: job.reason.isEmpty ? nil : job.reason,
+            state: job.state.rawValue, phase: "\(job.phase)", run: Int(job.run),
+            coordinator: "\(job.coordinator)",
             keepers: job.keepers.map { "\($0)" }, holders: job.holders.map { "\($0)" })
         self.copy = copy.map { CopyReport(state: $0.state.rawValue, address: $0.address, reason: $0.reason) }
         self.size = size

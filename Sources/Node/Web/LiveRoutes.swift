@@ -69,7 +69,9 @@ extension WebServer {
         }
         router.post("processes/mosaic/estimate") { request, _ in
             let inputs = try await self.inputs(request)
-            do { return try Self.json(try await self.node.previews.estimate(inputs)) } catch let problem as Problem {
+            do { return try Self.json(try await self.node.previews.estimate(inputs)) } catch let problem
+                as Problem
+            {
                 throw problem
             } catch {
                 throw Problem(.badRequest, "\(error)")
@@ -117,7 +119,10 @@ extension WebServer {
         if let tag, request.headers[.ifNoneMatch] == tag {
             return Response(status: .notModified, headers: [.eTag: tag, .cacheControl: Self.aDay])
         }
-        guard let bytes = try await reaching({ try await node.pixels.tile(tile, index: index, colours, of: job) })
+        guard
+            let bytes = try await reaching({
+                try await node.pixels.tile(tile, index: index, colours, of: job)
+            })
         else { throw Self.lackOfPixels(job) }
         var headers: HTTPFields = [.contentType: "image/png"]
         headers[.cacheControl] = tag == nil ? "no-store" : Self.aDay

@@ -29,7 +29,8 @@ extension WebServer {
         router.post("search/quicklook") { request, _ in
             let body = Data(try await self.collect(request))
             let look = try await Self.asking {
-                try await self.node.previews.quickLook(of: try JSONDecoder().decode(SceneName.self, from: body))
+                try await self.node.previews.quickLook(
+                    of: try JSONDecoder().decode(SceneName.self, from: body))
             }
             return Response(
                 status: .ok, headers: [.contentType: look.type, .cacheControl: "private, max-age=86400"],

@@ -12,7 +12,8 @@ extension WebServer {
             let job = try await self.job(context)
             let sheets = try await self.reaching { try await self.node.sheets(of: job) }.map { sheet in
                 SheetReport(
-                    jobID: "\(sheet.job.id)", column: sheet.column, row: sheet.row, state: sheet.job.state.rawValue,
+                    jobID: "\(sheet.job.id)", column: sheet.column, row: sheet.row,
+                    state: sheet.job.state.rawValue,
                     message: sheet.job.reason.isEmpty ? nil : sheet.job.reason)
             }
             // Files can be fetched whose plan was lost.

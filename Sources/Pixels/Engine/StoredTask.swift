@@ -48,7 +48,9 @@ extension StoredTask {
         guard pread(file, buffer.baseAddress!, wanted, off_t(BlobStore.Entry.headBytes)) == wanted else {
             return nil
         }
-        guard let blob = try? Blob(parsing: UnsafeRawBufferPointer(buffer), byteCount: entry.length) else { return nil }
+        guard let blob = try? Blob(parsing: UnsafeRawBufferPointer(buffer), byteCount: entry.length) else {
+            return nil
+        }
         return blob
     }
 }

@@ -54,6 +54,7 @@ extension MosaicPlan {
 
     /// The warnings of the job and of each scene, as the summary and `provenance.json` list them.
     public var warningsByScene: [String] {
-        (jobWarnings ?? []).map(\.text) + scenes.flatMap { scene in scene.warnings.map { "\(scene.id): \($0)" } }
+        (jobWarnings ?? []).map(\.text)
+            + scenes.flatMap { scene in scene.warnings.map { "\(scene.id): \($0)" } }
     }
 }

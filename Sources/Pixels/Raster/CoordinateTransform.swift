@@ -1,4 +1,4 @@
-import CGDAL
+package import CGDAL
 public import Mosaic
 
 /// Turns coordinates of one system into those of another, x before y. Used by one thread.
@@ -7,7 +7,7 @@ public final class CoordinateTransform {
     public let target: CRS
     /// Whether it leads to longitudes and latitudes.
     public let isTargetGeographic: Bool
-    let handle: OGRCoordinateTransformationH
+    package let handle: OGRCoordinateTransformationH
 
     /// - Throws: `RasterError` when PROJ knows no way between the two.
     public init(from source: CRS, to target: CRS) throws {

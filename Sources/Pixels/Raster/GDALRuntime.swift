@@ -43,7 +43,8 @@ public enum GDALRuntime {
     }
 
     /// The same with several options.
-    package static func with<T>(_ options: [String: String].SubSequence, _ body: () throws -> T) rethrows -> T {
+    package static func with<T>(_ options: [String: String].SubSequence, _ body: () throws -> T) rethrows -> T
+    {
         guard let (key, value) = options.first else { return try body() }
         return try with(key, value) { try with(options.dropFirst(), body) }
     }

@@ -108,7 +108,8 @@ extension ClientOptions {
         let text = job.id
         let answer = try run { client in
             let (job, bytes) = try await change(client, try await client.jobID(from: text))
-            return json ? try JSONText.indented(bytes) : JobListing.text(job, await NodeNames(askedOf: client))
+            return json
+                ? try JSONText.indented(bytes) : JobListing.text(job, await NodeNames(askedOf: client))
         }
         try Terminal.print(answer)
     }

@@ -125,7 +125,9 @@ final class WatchPrinter: Sendable {
     static func bar(
         _ news: JobWatch.News, _ names: NodeNames = NodeNames(), columns: Int, colour: Bool
     ) -> String? {
-        guard case .stands(let job) = news, let progress = job.tasksPercent, job.ending == nil else { return nil }
+        guard case .stands(let job) = news, let progress = job.tasksPercent, job.ending == nil else {
+            return nil
+        }
         let words = line(news, names)
         let room = min(30, columns - words.count - 3)
         guard room >= 5 else { return String(words.prefix(max(0, columns - 1))) }

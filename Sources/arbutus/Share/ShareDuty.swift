@@ -4,6 +4,7 @@ import Foundation
 import Logging
 import Mosaic
 import NodeRuntime
+import ObjectStorage
 import Raster
 import Services
 

@@ -26,7 +26,8 @@ import Testing
     @Test func theFirstHolderCopies() {
         #expect(CopyTracker.turn(of: a, among: [a, b], told: [b: standing(.waiting)]) == .copy)
         #expect(
-            CopyTracker.turn(of: b, among: [a, b], told: [a: standing(.waiting)]) == .leave(standing(.waiting)))
+            CopyTracker.turn(of: b, among: [a, b], told: [a: standing(.waiting)])
+                == .leave(standing(.waiting)))
         #expect(CopyTracker.turn(of: c, among: [a, b], told: [:]) == .wait)
     }
 

@@ -24,7 +24,9 @@ import Testing
     }
 
     private func waitForCopy(of job: JobView, _ node: ClusterNode) async throws -> CopyStanding {
-        try await eventually("the copy is whole", within: 60) { await node.copies.standing(of: job)?.state == .copied }
+        try await eventually("the copy is whole", within: 60) {
+            await node.copies.standing(of: job)?.state == .copied
+        }
         return try #require(await node.copies.standing(of: job))
     }
 
@@ -94,7 +96,9 @@ import Testing
         ] {
             await #expect(throws: RuntimeError.self) { try await node.copies.link(to: wrong) }
         }
-        await #expect(throws: RuntimeError.self) { try await other.copies.link(to: copy.address + "/ndvi.tif") }
+        await #expect(throws: RuntimeError.self) {
+            try await other.copies.link(to: copy.address + "/ndvi.tif")
+        }
         await group.stop()
     }
 }

@@ -77,7 +77,8 @@ struct RadiometryGuard: Sendable {
     ///   - isThorough: also ask servers for bands that the job does not read.
     ///   - asksForAdded: whether it matters that the 1000 are there.
     private func finding(
-        _ scene: inout Scene, by witnesses: [String: ReferenceBand], isThorough: Bool, asksForAdded: Bool = false
+        _ scene: inout Scene, by witnesses: [String: ReferenceBand], isThorough: Bool,
+        asksForAdded: Bool = false
     ) -> OffsetEvidence.Finding {
         let near = witnesses.filter(\.value.isNear)
         let hasNear = near.keys.contains { OffsetEvidence.visible[$0] != nil }
@@ -103,7 +104,8 @@ struct RadiometryGuard: Sendable {
     }
 
     private func add(
-        _ bands: [String: ReferenceBand], _ side: Int, _ samples: inout [String: BandSample], _ scene: inout Scene
+        _ bands: [String: ReferenceBand], _ side: Int, _ samples: inout [String: BandSample],
+        _ scene: inout Scene
     ) {
         for (name, band) in bands.sorted(by: { $0.key < $1.key }) where samples[name] == nil {
             do {

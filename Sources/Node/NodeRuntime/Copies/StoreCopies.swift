@@ -3,8 +3,8 @@ import Engine
 import Foundation
 import Journals
 import Logging
-import ObjectStorage
-public import Raster
+public import ObjectStorage
+import Raster
 import Synchronization
 import Threads
 

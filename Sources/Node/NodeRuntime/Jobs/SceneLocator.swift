@@ -6,6 +6,7 @@ import Mosaic
 import Raster
 import Scenes
 import Transport
+import Vectors
 import Wire
 
 /// Finds out on whose disk a job's scene files lie, and how this node reads them: from its own disk where it

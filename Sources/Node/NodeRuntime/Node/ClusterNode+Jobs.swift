@@ -34,7 +34,9 @@ extension ClusterNode: JobService {
     private func checkShared(_ request: MosaicRequest) async throws {
         let files = try SceneOwners.paths(of: request).map(\.file)
         guard !files.isEmpty else { return }
-        try await questions.blocking { [shell] in for file in files { try shell.parts.scenes.checkShared(file) } }
+        try await questions.blocking { [shell] in
+            for file in files { try shell.parts.scenes.checkShared(file) }
+        }
     }
 
     /// - Returns: on how many disks the job's record is.

@@ -7,7 +7,9 @@ extension ClusterNode {
     }
 
     /// The cluster's keys.
-    public var keys: ClusterKeys { ClusterKeys(loop: loop, waiters: waiters, requests: keyRequests, logger: logger) }
+    public var keys: ClusterKeys {
+        ClusterKeys(loop: loop, waiters: waiters, requests: keyRequests, logger: logger)
+    }
 
     /// The copies of outputs in object storage.
     public var copies: StorageCopies { StorageCopies(id: id, own: answers.copies, questions: questions) }

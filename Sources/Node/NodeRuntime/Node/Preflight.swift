@@ -1,5 +1,6 @@
 public import Cluster
 import Foundation
+import ObjectStorage
 import Raster
 import Transport
 

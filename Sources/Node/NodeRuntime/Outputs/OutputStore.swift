@@ -86,7 +86,8 @@ struct OutputStore {
     /// The manifest of these outputs, when it and all of its files are here.
     func manifest(_ digest: ContentHash) -> OutputManifest? {
         guard let bytes = manifestBytes(digest),
-            let manifest = try? JSONDecoder().decode(OutputManifest.self, from: bytes), manifest.isSound, manifest.digest == digest
+            let manifest = try? JSONDecoder().decode(OutputManifest.self, from: bytes), manifest.isSound,
+            manifest.digest == digest
         else { return nil }
         let areHere = manifest.files.allSatisfy { file in
             guard let hash = ContentHash(hexadecimal: file.digest) else { return false }

@@ -43,7 +43,9 @@ public struct PixelQueries: Sendable {
     /// - Throws: a sentence when the pixels cannot be read.
     public func histogram(in box: MapBox, index: Int, of job: JobView) async throws -> ValueHistogram? {
         let nodes = [node.id] + (job.outputs == nil ? [job.coordinator] : job.holders)
-        guard let bytes = try await node.questions.ask(.values(job.id, index: index, box), of: nodes) else { return nil }
+        guard let bytes = try await node.questions.ask(.values(job.id, index: index, box), of: nodes) else {
+            return nil
+        }
         do { return try JSONDecoder().decode(ValueHistogram.self, from: Data(bytes)) } catch {
             throw RuntimeError("the node with the pixels is older than this one; update it")
         }
@@ -120,7 +122,8 @@ public struct PixelQueries: Sendable {
 
     /// The sheets under a map tile; nil when the job's own pixels are fine enough for it.
     private func sheets(under tile: MapTileName, of job: JobView) async throws -> [JobView]? {
-        guard job.header.sheet == nil, let cells = try await node.grid(of: job)?.sheets?.sheets(under: tile) else {
+        guard job.header.sheet == nil, let cells = try await node.grid(of: job)?.sheets?.sheets(under: tile)
+        else {
             return nil
         }
         let found = try await node.sheets(of: job).filter { cells.contains($0.cell) && $0.job.outputs != nil }
@@ -136,7 +139,8 @@ public struct PixelQueries: Sendable {
         var pictures: [[UInt8]] = []
         for sheet in sheets {
             // A sheet lacks the periods in which it has no scene.
-            guard let own = try await node.grid(of: sheet)?.indices.firstIndex(where: { $0.name == name }) else {
+            guard let own = try await node.grid(of: sheet)?.indices.firstIndex(where: { $0.name == name })
+            else {
                 continue
             }
             guard let picture = try await self.tile(tile, index: own, colours, of: sheet) else { return nil }

@@ -4,8 +4,8 @@ import Foundation
 import Logging
 import Wire
 
-/// `verify`: some tasks of a finished job are rendered again on other nodes than those that made them, and the
-/// digests are compared with those in the published `provenance.json`.
+/// `verify`: some tasks of a finished job are rendered again on other nodes than those that made them, and
+/// the digests are compared with those in the published `provenance.json`.
 public struct TaskVerifier: Sendable {
     let node: ClusterNode
 
@@ -151,7 +151,9 @@ public struct TaskVerifier: Sendable {
 
     /// Has the plan in this node's journal, from where the checkers take it.
     private func knowPlan(_ plan: Digest, of header: JobHeader) async throws {
-        let nodes = ([header.term.node] + header.reign.keepers + header.outputHolders).filter { $0 != node.id }
+        let nodes = ([header.term.node] + header.reign.keepers + header.outputHolders).filter {
+            $0 != node.id
+        }
         try await onOperations { _ = try node.shell.contents.plan(plan, of: header.id, from: nodes) }
     }
 

@@ -35,7 +35,8 @@ extension WebServer {
             let origin = Self.origin(request)
             switch try await self.collection(context, origin) {
             case .mosaics: return try Self.json(StacDocument.collection(origin, try await self.items(origin)))
-            case .scenes: return try Self.json(StacScenes(try await self.node.previews.scenes(), origin).document)
+            case .scenes:
+                return try Self.json(StacScenes(try await self.node.previews.scenes(), origin).document)
             case .series(let series): return try Self.json(series.document(origin))
             }
         }

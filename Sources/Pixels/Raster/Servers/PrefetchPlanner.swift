@@ -72,7 +72,8 @@ final class PrefetchPlanner {
 
     /// - Parameter found: what a block of the job grid reads of a scene. The block's own reading meets all
     ///   trouble again, marks its pixels and says why.
-    private func parts(of step: ReadStep, _ found: (Int, PixelWindow) throws -> [ServerRange]) -> [ServerRange]
+    private func parts(of step: ReadStep, _ found: (Int, PixelWindow) throws -> [ServerRange])
+        -> [ServerRange]
     {
         defer { _ = observer.reader.takeReads() }
         var known: Set<ServerRange> = []

@@ -7,7 +7,9 @@ import Mosaic
 extension SceneFence {
     /// Endings of the files that GDAL reads beside a raster, and beside a vector file.
     static let besideRasters = [".aux.xml", ".aux", ".msk", ".ovr", ".hdr", ".prj", ".tfw", ".j2w", ".wld"]
-    package static let besideVectors = [".shp", ".shx", ".dbf", ".prj", ".cpg", ".qix", ".sbn", "-wal", "-journal"]
+    package static let besideVectors = [
+        ".shp", ".shx", ".dbf", ".prj", ".cpg", ".qix", ".sbn", "-wal", "-journal",
+    ]
 
     /// - Throws: `RasterError` when the file, or one beside it with one of these endings, lies outside.
     package func check(_ path: String, beside endings: [String]) throws {

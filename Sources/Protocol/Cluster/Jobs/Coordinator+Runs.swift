@@ -23,7 +23,9 @@ extension Coordinator {
         switch header.state.manifest {
         case .partial:
             let old = record.able(view).isEmpty ? nil : header.reign.plan
-            let former = old.map { InheritedState.FormerPlan(digest: $0, fingerprint: header.reign.fingerprint) }
+            let former = old.map {
+                InheritedState.FormerPlan(digest: $0, fingerprint: header.reign.fingerprint)
+            }
             return (.accepted, startRun(keepingPlan: false, former: former, view, now: now))
         case .complete, .cancelled, .running:
             return (.accepted, startRun(keepingPlan: true, view, now: now))

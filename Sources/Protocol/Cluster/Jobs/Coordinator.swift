@@ -242,10 +242,13 @@ public struct Coordinator: Sendable {
     // MARK: Planning
 
     /// Once the record is safe: pin the engine and plan, or go on with an inherited plan.
-    private mutating func beginPlanning(_ inherited: InheritedState, _ view: PeerView, now: Instant) -> [JobAction] {
+    private mutating func beginPlanning(_ inherited: InheritedState, _ view: PeerView, now: Instant)
+        -> [JobAction]
+    {
         guard record.keepers.copies > 0 || inherited.isInherited else { return [] }
         if header.reign.plan != nil {
-            return inherited.results == nil ? waitForPlan(inherited, now: now) : resumeWork(inherited, now: now)
+            return inherited.results == nil
+                ? waitForPlan(inherited, now: now) : resumeWork(inherited, now: now)
         }
         guard hasTurn else { return [] }
         let pinned = header.reign.fingerprint ?? view.commonestFingerprint

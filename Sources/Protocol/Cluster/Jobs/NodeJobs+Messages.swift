@@ -39,7 +39,8 @@ extension NodeJobs {
     }
 
     /// A message of the header exchange.
-    public mutating func received(_ exchange: JobTableMessage, from peer: NodeID, now: Instant) -> [JobAction] {
+    public mutating func received(_ exchange: JobTableMessage, from peer: NodeID, now: Instant) -> [JobAction]
+    {
         map(book.received(exchange, from: peer, now: now), now)
     }
 

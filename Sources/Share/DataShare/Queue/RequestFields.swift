@@ -17,7 +17,9 @@ extension RequestRules {
         let object = whole as? [String: Any] ?? [:]
         let features = object["features"] as? [[String: Any]] ?? [object]
         guard let area = area(of: polygons(of: whole)),
-            let text = try? JSONSerialization.data(withJSONObject: ["type": "FeatureCollection", "features": features.map(feature)], options: .sortedKeys)
+            let text = try? JSONSerialization.data(
+                withJSONObject: ["type": "FeatureCollection", "features": features.map(feature)],
+                options: .sortedKeys)
         else {
             throw RequestError(
                 "`fields` has no polygons; use GeoJSON in longitude and latitude")

@@ -37,7 +37,9 @@ public struct RequestRules: Sendable {
     }
 
     private static func fields(_ text: String) throws(RequestError) -> [String: Any] {
-        guard let object = try? JSONSerialization.jsonObject(with: Data(text.utf8)), let fields = object as? [String: Any] else {
+        guard let object = try? JSONSerialization.jsonObject(with: Data(text.utf8)),
+            let fields = object as? [String: Any]
+        else {
             throw RequestError(#"the request is not a JSON object; use {"indices": ["ndvi"], …}"#)
         }
         return fields
@@ -105,7 +107,8 @@ public struct RequestRules: Sendable {
     private static func clip(_ geometry: Any) throws(RequestError) -> (text: String, area: Area) {
         let polygons = polygons(of: geometry)
         guard let area = area(of: polygons),
-            let text = try? JSONSerialization.data(withJSONObject: ["type": "MultiPolygon", "coordinates": polygons], options: .sortedKeys)
+            let text = try? JSONSerialization.data(
+                withJSONObject: ["type": "MultiPolygon", "coordinates": polygons], options: .sortedKeys)
         else {
             throw RequestError("`clip` is not a polygon; use a GeoJSON geometry in longitude and latitude")
         }
