@@ -69,7 +69,7 @@ let package = Package(
             name: "Web",
             dependencies: [
                 "NodeRuntime", "Cluster", "Wire", "Mosaic", "Raster", "Scenes", "Sodium", "Blobs",
-                "Transport", "Gazetteer", "API",
+                "Transport", "Gazetteer", "API", "Engine",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -131,7 +131,7 @@ let package = Package(
             name: "NodeRuntimeTests",
             dependencies: [
                 "NodeRuntime", "Cluster", "Transport", "Wire", "Engine", "Mosaic", "Raster", "Blobs",
-                "Journals", "Scenes", "Sample", "CGDAL", "Entries", "ShareNode",
+                "Journals", "Scenes", "Sample", "CGDAL", "Entries", "ShareNode", "ObjectStorage",
                 .product(name: "GRDB", package: "GRDB.swift"),
                 .product(name: "Logging", package: "swift-log"),
             ]),
@@ -147,7 +147,8 @@ let package = Package(
             name: "WebTests",
             dependencies: [
                 "Web", "arbutus", "NodeRuntime", "Cluster", "Engine", "Mosaic", "Raster", "Sample",
-                "Services", "Transport", "ShareNode", "ShareWeb", "Entries", "Fuzzing",
+                "Services", "Transport", "ShareNode", "ShareWeb", "Entries", "Fuzzing", "API",
+                "ObjectStorage", "Vectors",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOEmbedded", package: "swift-nio"),
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
@@ -158,7 +159,7 @@ let package = Package(
             name: "ClientTests",
             dependencies: [
                 "Client", "arbutus", "Web", "NodeRuntime", "Cluster", "Engine", "Sample", "Mosaic",
-                "ShareNode", "ShareWeb",
+                "API", "ShareNode", "ShareWeb",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
@@ -169,8 +170,11 @@ let package = Package(
             name: "PythonTests", dependencies: ["arbutus"],
             exclude: ["cluster.py", "module.py", "notebooks.py"]),
         .testTarget(
-            name: "EngineTests", dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData"]),
-        .testTarget(name: "ScenesTests", dependencies: ["Mosaic", "Raster", "Scenes", "Archives", "CGDAL", "RealData"]),
+            name: "EngineTests",
+            dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData"]),
+        .testTarget(
+            name: "ScenesTests",
+            dependencies: ["Mosaic", "Raster", "Scenes", "Archives", "CGDAL", "RealData"]),
         .testTarget(name: "ServicesTests", dependencies: ["Services", "HTTP", "Mosaic", "Scenes"]),
         .testTarget(
             name: "DataShareTests",

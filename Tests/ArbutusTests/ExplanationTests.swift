@@ -33,7 +33,8 @@ import Testing
     }
 
     @Test func aMaskedSceneGivesWayToTheNext() throws {
-        let found = try explain("--at", "22.152", "45.205", "--mask", "4", "--select", "count", "--range", "0,2")
+        let found = try explain(
+            "--at", "22.152", "45.205", "--mask", "4", "--select", "count", "--range", "0,2")
         #expect(found.scenes.map { $0.finding.verdicts[0].reason } == ["masked", "masked"])
         #expect(found.decision[0].value == nil)
         #expect(found.text.hasSuffix("ndvi: no value: masked by the scene classification (--mask)"))
@@ -55,7 +56,8 @@ import Testing
             toFile: path, atomically: true, encoding: .utf8)
         for mask in ["3", "4"] {
             let found = try explain(
-                "--at", "22.152", "45.205", "--mask", mask, "--clip", path, "--bbox", "22.148,45.201,22.156,45.208")
+                "--at", "22.152", "45.205", "--mask", mask, "--clip", path, "--bbox",
+                "22.148,45.201,22.156,45.208")
             #expect(found.text.hasSuffix("ndvi: excluded by --clip"))
         }
     }

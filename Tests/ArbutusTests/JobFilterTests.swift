@@ -9,10 +9,11 @@ import Testing
 /// Which jobs `arbutus jobs` lists.
 @Suite struct JobFilterTests {
     private func job(_ id: String, _ state: String, _ title: String, created: String?) -> JobReport {
-        JobReport(
+        var job = JobReport(
             jobID: id, status: "running", title: title, state: state, phase: "running", run: 1,
-            coordinator: "a",
-            keepers: [], holders: [], created: created)
+            coordinator: "a", keepers: [], holders: [])
+        job.created = created
+        return job
     }
 
     private func listed(_ words: [String]) throws -> [String] {

@@ -5,7 +5,8 @@ import Testing
     @Test func theReferenceIsWhatTheProgramSays() throws {
         let products = URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent()
         let process = Process()
-        process.executableURL = URL(filePath: #filePath).deletingLastPathComponent()
+        process.executableURL =
+            URL(filePath: #filePath).deletingLastPathComponent()
             .appending(path: "../../scripts/generate-options").standardizedFileURL
         process.arguments = [products.appending(path: "arbutus").path, "--check"]
         try process.run()

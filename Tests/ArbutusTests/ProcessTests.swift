@@ -46,7 +46,8 @@ struct ProcessTests {
         let folder = FileManager.default.temporaryDirectory.path + "/arbutus-\(UUID().uuidString)"
         defer { Program.remove(folder) }
         let words = [
-            "run", try RealData.forest("20160805"), "--out", folder + "/out", "--store", folder + "/store", "--json",
+            "run", try RealData.forest("20160805"), "--out", folder + "/out", "--store", folder + "/store",
+            "--json",
         ]
         for reused in [false, true] {
             // A soft limit is no reason to fail: the program raises it.
@@ -65,13 +66,17 @@ struct ProcessTests {
         let folder = FileManager.default.temporaryDirectory.path + "/arbutus-\(UUID().uuidString)"
         defer { Program.remove(folder) }
         let scenes = try [RealData.path(RealData.winter), RealData.forest("20160805")]
-        let options = ["--datetime", "2017", "--out", folder + "/out", "--store", folder + "/store", "--json-lines"]
+        let options = [
+            "--datetime", "2017", "--out", folder + "/out", "--store", folder + "/store", "--json-lines",
+        ]
         let ending = try Program.run(["run"] + scenes + options)
         #expect(ending.code == 0 && ending.words.isEmpty)
         let events = try ending.output.split(separator: "\n").map { line in
             try #require(try JSONSerialization.jsonObject(with: Data(line.utf8)) as? [String: Any])
         }
-        func scenesOf(_ code: String) -> [String]? { events.first { $0["code"] as? String == code }?["scenes"] as? [String] }
+        func scenesOf(_ code: String) -> [String]? {
+            events.first { $0["code"] as? String == code }?["scenes"] as? [String]
+        }
         #expect(scenesOf("scenes_left_out") == [] && scenesOf("scene") == [RealData.winter])
         #expect(events.contains { $0["event"] as? String == "progress" && $0["percent"] is Int })
         #expect(events.last?["event"] as? String == "summary" && events.last?["state"] as? String == "done")

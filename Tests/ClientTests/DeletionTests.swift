@@ -1,10 +1,10 @@
-import API
 import ArgumentParser
 import Engine
 import Foundation
 import NodeRuntime
 import Testing
 
+@testable import API
 @testable import Client
 @testable import arbutus
 

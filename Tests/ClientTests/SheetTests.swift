@@ -1,3 +1,4 @@
+import API
 import Foundation
 import NodeRuntime
 import Testing

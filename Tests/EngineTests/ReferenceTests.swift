@@ -51,13 +51,17 @@ import Testing
         try expect(trial, equals: "winter \(name)")
     }
 
-    @Test(arguments: [SelectionRule.first, .last, .min, .max]) func aMosaicOfTwoTiles(rule: SelectionRule) throws {
+    @Test(arguments: [SelectionRule.first, .last, .min, .max]) func aMosaicOfTwoTiles(rule: SelectionRule)
+        throws
+    {
         let trial = try trial(["west", "east"].map { try RealData.path("tiles/\($0)") })
         trial.request.select = rule
         try expect(trial, equals: "tiles \(rule.rawValue)")
     }
 
-    @Test(arguments: [SelectionRule.median, .mean, .min, .max]) func aForestOn140CloudyDates(rule: SelectionRule) throws {
+    @Test(arguments: [SelectionRule.median, .mean, .min, .max]) func aForestOn140CloudyDates(
+        rule: SelectionRule
+    ) throws {
         let trial = try trial(RealData.paths(in: "forest"), isMasked: true)
         trial.request.select = rule
         try expect(trial, equals: "forest \(rule.rawValue)")

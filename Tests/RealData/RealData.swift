@@ -20,7 +20,9 @@ public enum RealData {
 
     /// The paths of all that a folder holds, by name.
     public static func paths(in name: String) throws -> [String] {
-        try FileManager.default.contentsOfDirectory(atPath: path(name)).sorted().map { try path("\(name)/\($0)") }
+        try FileManager.default.contentsOfDirectory(atPath: path(name)).sorted().map {
+            try path("\(name)/\($0)")
+        }
     }
 
     /// The forest on a day, `20160805`.

@@ -21,7 +21,9 @@ import Testing
         var request = MosaicRequest()
         request.scenes = try RealData.paths(in: "forest").reversed()
         let scenes = try SceneResolver(request: request, needed: ["red", "nir"]).resolve()
-        #expect(scenes.count == 140 && scenes.map(\.id) == request.scenes.map { URL(filePath: $0).lastPathComponent })
+        #expect(
+            scenes.count == 140
+                && scenes.map(\.id) == request.scenes.map { URL(filePath: $0).lastPathComponent })
     }
 
     /// Metadata that say −1000 of pixels which have it already is what the guard exists for.

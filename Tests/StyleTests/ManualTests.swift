@@ -8,13 +8,16 @@ import Testing
 
     private func files(below folder: String, ending: String) throws -> [URL] {
         let folder = Self.root.appending(path: folder)
-        return try FileManager.default.subpathsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(ending) }
-            .map { folder.appending(path: $0) }
+        return try FileManager.default.subpathsOfDirectory(atPath: folder.path).filter {
+            $0.hasSuffix(ending)
+        }
+        .map { folder.appending(path: $0) }
     }
 
     /// The anchors that code hosts give to the headings of a page.
     private func anchors(of page: URL) throws -> [String] {
-        try String(contentsOf: page, encoding: .utf8).split(separator: "\n").filter { $0.hasPrefix("#") }.map { line in
+        try String(contentsOf: page, encoding: .utf8).split(separator: "\n").filter { $0.hasPrefix("#") }.map
+        { line in
             let words = line.drop { "# ".contains($0) }.lowercased()
             return words.filter { $0.isLetter || $0.isNumber || " -_".contains($0) }.replacing(" ", with: "-")
         }
@@ -28,10 +31,14 @@ import Testing
             for rest in text.components(separatedBy: "](").dropFirst() where !rest.hasPrefix("http") {
                 let link = rest.prefix { $0 != ")" }
                 let parts = link.split(separator: "#", omittingEmptySubsequences: false)
-                let target = parts[0].isEmpty ? page : page.deletingLastPathComponent().appending(path: parts[0]).standardizedFileURL
+                let target =
+                    parts[0].isEmpty
+                    ? page : page.deletingLastPathComponent().appending(path: parts[0]).standardizedFileURL
                 linked.insert(target.path)
                 let isThere = FileManager.default.fileExists(atPath: target.path)
-                #expect(try isThere && (parts.count == 1 || anchors(of: target).contains(String(parts[1]))), "\(page.path): \(link)")
+                #expect(
+                    try isThere && (parts.count == 1 || anchors(of: target).contains(String(parts[1]))),
+                    "\(page.path): \(link)")
             }
         }
         #expect(manual.map(\.path).filter { !linked.contains($0) } == [])
@@ -45,7 +52,9 @@ import Testing
             while let end = text[start...].range(of: Data(".md".utf8)) {
                 let letters = text[..<end.lowerBound].reversed().prefix { isalnum(Int32($0)) != 0 }.reversed()
                 let name = String(decoding: letters, as: UTF8.self) + ".md"
-                #expect(name.first?.isUppercase != true || pages.contains(name), "\(file.lastPathComponent): \(name)")
+                #expect(
+                    name.first?.isUppercase != true || pages.contains(name),
+                    "\(file.lastPathComponent): \(name)")
                 start = end.upperBound
             }
         }
