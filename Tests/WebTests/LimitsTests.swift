@@ -34,10 +34,6 @@ import Testing
 
     private func text(_ count: Int, _ part: String = "x") -> String { String(repeating: part, count: count) }
 
-    private func list(_ count: Int, _ value: (Int) -> String) -> String {
-        "[" + (0..<count).map(value).joined(separator: ",") + "]"
-    }
-
     private func refusal(_ work: () throws -> Any) -> String {
         do { return "taken as \(type(of: try work()))" } catch { return "\(error)" }
     }
@@ -63,6 +59,12 @@ import Testing
             "request of a job": { try await announce(job, $0) },
             "values in it": { try await post(job, "[" + text($0 - 2, "1,") + "1]") },
             "depth of it": { try await post(job, text($0, "[") + text($0, "]")) },
+            "values in a clip in it": {
+                try await post(job, #"{"inputs":{"clip":{"a":["# + text($0 - 4, "1,") + "1]}}}")
+            },
+            "values in any list in it": {
+                try await post(job, #"{"inputs":{"mask":["# + text($0 - 1, "1,") + "1]}}")
+            },
             "STAC search, or entry": { try await announce(search, $0) },
             "values in these": { try await post(search, "[" + text($0 - 2, "1,") + "1]") },
             "depth of these": { try await post(search, text($0, "[") + text($0, "]")) },

@@ -41,10 +41,7 @@ extension WebServer {
     /// The request in a body: `{"inputs": {…}}`.
     func inputs(_ request: Request) async throws -> MosaicRequest {
         struct Body: Decodable { let inputs: MosaicRequest }
-        let body = Data(try await collect(request, within: .job))
-        do { return try JSONDecoder().decode(Body.self, from: body).inputs } catch {
-            throw Problem(.badRequest, "invalid request body: \(JSONFlaw.sentence(error))")
-        }
+        return try await jobBody(Body.self, of: request).inputs
     }
 
     /// Runs what asks services: the request is wrong, or the service fails.

@@ -140,13 +140,7 @@ public struct WebServer: Sendable {
     }
 
     private func execute(_ request: Request) async throws -> Response {
-        let body = Data(try await collect(request, within: .job))
-        let execution: Execution
-        do {
-            execution = try JSONDecoder().decode(Execution.self, from: body)
-        } catch {
-            throw Problem(.badRequest, "invalid request body: \(JSONFlaw.sentence(error))")
-        }
+        let execution = try await jobBody(Execution.self, of: request)
         let id = try execution.jobID.map { text in
             guard let id = JobID(text) else {
                 throw Problem(.badRequest, "`jobID` is \(text), but must have 32 hexadecimal digits")

@@ -30,11 +30,6 @@ struct WrittenClip: Decodable {
             if value.decodeNil() {
                 self = .none
             } else if var list = try? decoder.unkeyedContainer() {
-                guard list.count ?? 0 <= Self.maxMembers else {
-                    throw RequestError(
-                        "the clip has a list of more than \(Self.maxMembers) values; simplify it, or give "
-                            + "the path of a file")
-                }
                 var parts: [Part] = []
                 if let corner = list.count ?? 0 <= 4 ? (try? value.decode([Double].self)) : nil {
                     parts = corner.map(Part.number)
@@ -42,19 +37,16 @@ struct WrittenClip: Decodable {
                     while !list.isAtEnd { parts.append(try list.decode(Part.self)) }
                 }
                 self = .list(parts)
+            } else if (try? decoder.container(keyedBy: MosaicRequest.CodingKeys.self)) != nil {
+                self = .object(try value.decode([String: Part].self))
             } else if let number = try? value.decode(Double.self) {
                 self = .number(number)
             } else if let flag = try? value.decode(Bool.self) {
                 self = .flag(flag)
-            } else if let string = try? value.decode(String.self) {
-                self = .string(string)
             } else {
-                self = .object(try value.decode([String: Part].self))
+                self = .string(try value.decode(String.self))
             }
         }
-
-        /// More do not fit into a clip's 4 MiB.
-        private static let maxMembers = 420_000
 
         /// Equal values give equal text.
         var text: String {
