@@ -68,6 +68,18 @@ import Testing
         #expect(try red("found.json") == "/vsicurl/https://127.0.0.1:9/B04.tif")
     }
 
+    @Test func relativeAddressesInAListCountFromTheSelfLink() throws {
+        try TinyRaster.band(10).write(try folder.place("a/B04.tif"))
+        let item = """
+            {"type": "Feature", "id": "a", "assets": {"red": {"href": "./B04.tif"}},
+             "links": [{"rel": "self", "href": "\(folder.path)/a/item.json"}]}
+            """
+        try folder.write("{\"type\": \"FeatureCollection\", \"features\": [\(item)]}", to: "list.json")
+        #expect(
+            try resolve("\(folder.path)/list.json")[0].bands["red"]?.file.address
+                == "\(folder.path)/a/B04.tif")
+    }
+
     /// Earth Search v0 (`sentinel-s2-l2a-cogs`) has names of its own.
     @Test func oldItemsTellTheirOffsetToo() throws {
         func item(_ applied: Bool) throws -> StacItem {

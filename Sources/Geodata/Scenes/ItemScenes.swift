@@ -18,13 +18,34 @@ enum ItemScenes {
                     "cannot read scene \(address.onOneLine): its list of items is empty; give another file")
             }
             let names = try Self.names(in: folder, files)
-            return try features.map {
-                try draft(
-                    StacItem($0, called: path), in: folder, files: files, called: address,
-                    isAlone: features.count == 1, beside: names)
+            return try features.map { feature in
+                let item = try StacItem(feature, called: path)
+                let own = ownFolder(of: feature, item, listedIn: folder, files)
+                return try draft(
+                    item, in: own ?? folder, files: files, called: address,
+                    isAlone: own != nil || features.count == 1, beside: own == nil ? names : nil)
             }
         }
         return [try draft(StacItem(json, called: path), in: folder, files: files, called: address)]
+    }
+
+    /// The folder of an item's self link, where its files are and not beside the list that holds it: relative
+    /// addresses count from that link, and pystac saves lists so.
+    private static func ownFolder(
+        of feature: Json, _ item: StacItem, listedIn folder: String, _ files: SceneFiles
+    ) -> String? {
+        let link = feature["links"]?.array?.first { $0["rel"]?.string == "self" }?["href"]?.string
+        guard let link, link.hasPrefix("/"), SourceAddress.isLocal(folder),
+            let href = item.places.min(by: { $0.key < $1.key })?.value.first?.href
+        else { return nil }
+        func isFound(in place: String) -> Bool {
+            (try? SourceAddress.resolve(href, in: place)).map {
+                SourceAddress.isLocal($0) && files.isFile($0)
+            }
+                ?? false
+        }
+        let own = SourceAddress.folder(of: link)
+        return !isFound(in: folder) && isFound(in: own) ? own : nil
     }
 
     /// Whether a JSON file is meant to hold scenes, and is no outline, catalogue or mosaic of ours. One that
