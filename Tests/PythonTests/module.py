@@ -17,6 +17,7 @@ import geopandas
 import numpy as np
 import odc.stac
 import pandas
+import pystac
 import pystac_client
 import rasterio
 from cluster import Cluster, install, until
@@ -68,6 +69,45 @@ class ThisMachine(unittest.TestCase):
         np.testing.assert_array_equal(data.ndwi[1].values, own)
         with rasterio.open(mosaic.files["ndvi_2024-07-10"]) as file:
             self.assertEqual((data.x[0], data.y[0]), file.xy(0, 0))
+
+    def test_a_result_keeps_its_pixels_when_its_folder_gets_others(self):
+        first = ab.run(SCENES, select="min", out=WORK / "twice")
+        low, before = first.to_xarray(), pixels(first.files["ndvi"])
+        second = ab.run(SCENES, select="max", out=WORK / "twice")
+        self.assertEqual(second.files["ndvi"], f"{WORK}/twice/ndvi.tif")
+        for values in (low.ndvi[0], first.to_xarray().ndvi[0], pixels(first.files["ndvi"])):
+            np.testing.assert_array_equal(values, before)
+        span = (second.to_xarray().ndvi - low.ndvi)[0]
+        np.testing.assert_array_equal(span, pixels(WORK / "twice/ndvi.tif") - before)
+        self.assertGreater(np.nanmax(span), 0)
+
+    def test_outputs_come_in_their_order_and_true_colour_as_reflectance(self):
+        options = {"datetime": np.datetime64("2024-07"), "mask": {3, 8, 9}, "crs": 32633, "threads": 1}
+        mosaic = ab.run(SCENES, index=["truecolor", "red"], each="date", out=WORK / "colour", **options)
+        data = mosaic.to_xarray()
+        self.assertEqual(list(data), ["truecolor_red", "green", "blue", "red"])
+        self.assertEqual(list(data.period.values), ["2024-07-10", "2024-07-20", "2024-07-30"])
+        self.assertTrue(data.green.isnull().any())
+        both = (data.truecolor_red - data.red).compute()
+        self.assertLess(float(abs(both).max()), 2e-4)
+        self.assertEqual(set(mosaic.table(parcels())["index"]), {"red"})
+
+    def test_scenes_may_be_items(self):
+        items = [pystac.Item.from_file(path) for path in sorted(WORK.glob("scenes/*33TWM*/S2*.json"))]
+        found = [
+            ab.run(scenes, select="max", datetime=("2024-07-15", None), out=WORK / "items").to_xarray().ndvi
+            for scenes in (items, pystac.ItemCollection(items), SCENES)
+        ]
+        np.testing.assert_array_equal(found[0], found[2])
+        np.testing.assert_array_equal(found[1], found[2])
+
+    def test_a_frame_keeps_its_edges_and_its_ids_whatever_its_columns(self):
+        frame = parcels().to_crs(32633).assign(id=[101.0, 102.0], crops=[np.arange(2)] * 2, ratio=np.inf)
+        table = ab.run(SCENES, fields=frame, field_id="id", out=WORK / "ids").table()
+        self.assertEqual(list(table.field), list(frame["id"].astype(str)))
+        self.assertEqual(ab.run(SCENES, clip=frame[:1], out=WORK / "own").to_xarray().ndvi.shape, (1, 10, 10))
+        with self.assertRaisesRegex(ab.ArbutusError, "GeoSeries"):
+            ab.run(SCENES, clip=frame.geometry[0], out=WORK / "own")
 
     def test_a_notebook_shows_pictures_and_a_table(self):
         mosaic = ab.run(SCENES, out=WORK / "shown", title="a <b> title")
@@ -205,6 +245,12 @@ class OnACluster(unittest.TestCase):
         self.assertEqual(data.sizes["time"], 2)
         np.testing.assert_array_equal(data.ndvi.values, mosaic.to_xarray().ndvi[1:].values)
         self.assertEqual(mosaic._repr_html_().count("<img"), 3)
+
+    def test_a_job_warns_as_a_run_does(self):
+        with self.assertWarnsRegex(UserWarning, "^left out 2 of 3 scenes"):
+            ab.run(SCENES, datetime="2024-07-10", out=WORK / "warned")
+        with self.assertWarnsRegex(UserWarning, "^left out 2 of 3 scenes"):
+            self.lab.submit(SCENES, datetime="2024-07-10").wait()
 
     def test_a_pixel_over_time_has_reasons(self):
         job = self.lab.submit(SCENES, index=["ndvi", "ndwi"])

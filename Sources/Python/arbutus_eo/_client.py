@@ -89,6 +89,11 @@ class Client:
             ArbutusError: The request is wrong, or no node takes it; the message says why.
         """
         request = fields(scenes, {"index": index, **options})
+        if not all(isinstance(scene, str) for scene in request["scenes"]):
+            raise ArbutusError(
+                "nodes take no STAC items; let them search with stac=, or save the items as JSON below their "
+                "scene roots (pystac.ItemCollection(items).save_object) and give that path"
+            )
         # Paths from the root are those of nodes, which may not be this machine.
         request["scenes"] = [
             path if path.startswith("/") or "://" in path else os.path.abspath(path)
@@ -198,6 +203,11 @@ class _JobMosaic(Mosaic):
     @property
     def _place(self) -> str:  # type: ignore[override]
         return self.job.client.nodes[0] + self._folder.rstrip("/")
+
+    def _path(self, name: str) -> str:
+        return f"{self._place}/{name}"
+
+    _lasting_path = _path
 
     def _read(self, name: str) -> bytes:
         return self.job.client.read(self._folder + urllib.parse.quote(name))

@@ -10,7 +10,7 @@ import warnings
 from contextlib import suppress
 from pathlib import Path
 from subprocess import PIPE, Popen
-from tempfile import TemporaryFile
+from tempfile import TemporaryDirectory, TemporaryFile
 from typing import TYPE_CHECKING, Any
 
 from ._errors import ArbutusError
@@ -48,15 +48,26 @@ def run(
     index: Names | None = None,
     out: str | os.PathLike[str] = "mosaic",
     progress: bool = True,
+    threads: int | None = None,
+    memory: str | None = None,
+    store: str | os.PathLike[str] | None = None,
+    config: str | os.PathLike[str] | None = None,
+    verify_inputs: bool = False,
     **options: Unpack[Options],
 ) -> Mosaic:
     """Creates a mosaic on this machine. Call it again with the same options to resume after an interruption.
 
     Args:
-        scenes: SAFE folders or zips, folders of bands, or rasters; also a pattern such as `"scenes/*"`.
+        scenes: SAFE folders or zips, folders of bands, or rasters; also a pattern such as `"scenes/*"`,
+            or STAC items: those of pystac, their dictionaries, a collection or a search.
         index: One or several built-in indices (default: `"ndvi"`).
-        out: Output folder.
+        out: Output folder. It holds the newest run; an earlier `Mosaic` keeps its own pixels.
         progress: Show a progress bar.
+        threads: Number of threads (default: all cores).
+        memory: Memory limit, such as `"8GB"` or `"60%"`.
+        store: Folder of finished tasks.
+        config: Settings file with further catalogues.
+        verify_inputs: First compare the files of SAFE products with their checksums.
         options: Those of `arbutus run`, with `_` for `-`: `stac="earth-search"`, `bbox=(w, s, e, n)`,
             `clip=` a file, GeoJSON, or an object of shapely or geopandas, `datetime="2024-07"`,
             `max_cloud=20`, `each="month"`, `select="median"`, `expression="sr=nir/red"`, …
@@ -65,8 +76,18 @@ def run(
     Raises:
         ArbutusError: The program failed; the message says why and what to do.
     """
-    request = dumps(fields(scenes, {"index": index, **options}))
-    call("run", "--request", "-", "--out", os.path.expanduser(out), text=request, progress=progress)
+    request = fields(scenes, {"index": index, **options})
+    given = {"out": os.fspath(out), "threads": threads, "memory": memory, "store": store, "config": config}
+    words = [
+        f"--{name}={os.path.expanduser(str(value))}" for name, value in given.items() if value is not None
+    ]
+    words += ["--verify-inputs"] if verify_inputs else []
+    with TemporaryDirectory(prefix="arbutus-") as folder:
+        for number, scene in enumerate(request["scenes"]):
+            if not isinstance(scene, str):
+                request["scenes"][number] = f"{folder}/item-{number}.json"
+                Path(request["scenes"][number]).write_text(dumps(scene), encoding="utf-8")
+        call("run", "--request", "-", *words, text=dumps(request), progress=progress)
     return Mosaic(out)
 
 

@@ -6,14 +6,17 @@ import re
 import subprocess
 from base64 import b64encode
 from collections import defaultdict
+from contextlib import suppress
 from html import escape
 from io import BytesIO
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
+from ._arrays import dataset
 from ._errors import ArbutusError
-from ._request import outlines
+from ._kept import KeptFiles
+from ._shapes import outlines
 
 if TYPE_CHECKING:
     import pandas
@@ -30,19 +33,31 @@ class Mosaic:
     def __init__(self, folder: str | os.PathLike[str]) -> None:
         self._place = str(Path(folder).expanduser().absolute())
         try:
-            self.item: dict[str, Any] = json.loads(self._read("mosaic.json"))
+            self.item: dict[str, Any] = json.loads(Path(self._place, "mosaic.json").read_bytes())
         except FileNotFoundError:
             raise ArbutusError(f"there is no mosaic in {self._place}: it has no mosaic.json") from None
+        folder = Path(self._place)
+        sheets = [str(path.relative_to(folder)) for path in folder.glob("sheets/*/*.tif")]
+        names = {"mosaic.json", "provenance.json", *map(_name, self.item["assets"].values()), *sheets}
+        self._kept = KeptFiles(folder, names)
 
     # How its files are reached; those of a job lie on nodes.
 
     def _read(self, name: str) -> bytes:
-        return Path(self._place, name).read_bytes()
+        return (self._kept.folder / name).read_bytes()
+
+    def _path(self, name: str) -> str:
+        return str(self._kept.path(name))
+
+    def _lasting_path(self, name: str) -> str:
+        """For arrays, which read later."""
+        self._kept.outlive()
+        return str(self._kept.folder / name)
 
     def _small(self, name: str, side: int) -> bytes:
         from ._local import program
 
-        command = [program(), "thumbnail", f"{self._place}/{name}", "--side", str(side)]
+        command = [program(), "thumbnail", str(self._kept.folder / name), "--side", str(side)]
         return subprocess.run(command, capture_output=True, check=True).stdout
 
     def _options(self) -> dict[str, str]:
@@ -52,38 +67,31 @@ class Mosaic:
     @property
     def files(self) -> dict[str, str]:
         """The path or address of each file, by its name in the item: `files["ndvi"]` is the GeoTIFF."""
-        return {key: f"{self._place}/{_name(asset)}" for key, asset in self.item["assets"].items()}
+        return {key: self._path(_name(asset)) for key, asset in self.item["assets"].items()}
 
     def to_xarray(self, chunks: int = 2048) -> xarray.Dataset:
         """Opens the mosaic as a dataset with a variable for each index over time, y and x.
 
         It has the coordinate system, and NaN where there is no value. Pixels are read when needed, in
-        chunks of this width and height. A mosaic of several scenes has the time of the first. Needs
+        chunks of this width and height. A mosaic of several scenes has the time of the first; a series also
+        has the coordinate `period`. True colour is `red`, `green` and `blue` as reflectance. Needs
         `pip install 'arbutus_eo[xarray]'`.
         """
         try:
-            import odc.stac
-            import pystac
+            import odc.stac  # noqa: F401
             import rasterio
         except ImportError as error:
             raise ImportError(f"{error.name} is missing: pip install 'arbutus_eo[xarray]'") from None
-        options, files = self._options(), self.files
-        steps: dict[str, dict[str, Any]] = {}
-        facts = self.item["properties"]
-        for key, asset in self._files("image").items():
-            # With a mosaic for each date, the files have times of their own.
-            known = {**facts, "datetime": None, **asset}
-            time = known["datetime"] or known["start_datetime"]
-            steps.setdefault(time, {})[asset["bands"][0]["name"]] = asset | {"href": files[key]}
-        if not steps:
+        options, rasters = self._options(), self._files("image")
+        if not rasters:
             raise ArbutusError("there are no pixels to open: no place has a value, or the job made tables")
-        items = []
-        for time, assets in sorted(steps.items()):
-            own = {"id": time, "assets": assets, "properties": facts | {"datetime": time}}
-            items.append(pystac.Item.from_dict(self.item | own))
+        rasters = {key: asset | {"href": self._lasting_path(_name(asset))} for key, asset in rasters.items()}
+        order: list[str] = []
+        with suppress(OSError, ArbutusError):  # without it, by name
+            request = json.loads(self._read("provenance.json"))["request"]
+            order = [*request.get("indices", ()), *(own["name"] for own in request.get("expressions", ()))]
         with rasterio.Env(**options):
-            data: xarray.Dataset = odc.stac.load(items, chunks={"x": chunks, "y": chunks})
-        return data
+            return dataset(self.item, rasters, order, chunks)
 
     def table(self, fields: Any = None, field_id: str | None = None) -> pandas.DataFrame:
         """Returns a row for each index, date and field, with the columns of the manual's page on tables.
@@ -98,12 +106,13 @@ class Mosaic:
 
         if fields is not None:
             with TemporaryDirectory(prefix="arbutus-") as folder:
-                path, place = outlines(fields), Path(self._place)
+                path, place = outlines(fields), Path(folder)
                 if path.startswith("{"):
                     Path(folder, "fields").write_text(path, encoding="utf-8")
                     path = f"{folder}/fields"
-                if not place.is_dir():  # its files lie on nodes
-                    place = Path(folder)
+                if hasattr(self, "_kept"):
+                    place = self._kept.folder
+                else:  # its files lie on nodes
                     self._copy_rasters(place)
                 column = [] if field_id is None else [f"--field-id={field_id}"]
                 call("table", str(place), "--fields", path, *column, "--out", f"{folder}/table")

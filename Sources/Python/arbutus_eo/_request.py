@@ -5,13 +5,16 @@ from __future__ import annotations
 import glob
 import json
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Set
+from datetime import datetime, time, timezone
 from typing import Any, TypedDict, Union
 
 from ._errors import ArbutusError
+from ._items import scenes_in
+from ._shapes import outlines
 
 Path = Union[str, "os.PathLike[str]"]
-Scenes = Union[Path, Iterable[Path]]
+Scenes = Any  # paths, addresses and STAC items: one, or any iterable
 Names = Union[str, Iterable[str]]
 
 
@@ -24,13 +27,13 @@ class Options(TypedDict, total=False):
     stac: Names
     collection: Names
     limit: int
-    datetime: str
+    datetime: Any
     max_cloud: float
     bbox: str | Iterable[float]
     clip: Any
     fields: Any
     field_id: str
-    crs: str
+    crs: Any
     resolution: float
     select: str
     each: str
@@ -52,9 +55,15 @@ class Options(TypedDict, total=False):
 
 
 def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
-    """The request as `arbutus run --print-request-schema` describes it. Who reads it, checks it."""
+    """The request as `arbutus run --print-request-schema` describes it. Who reads it, checks it.
+
+    STAC items stay among the scenes as dictionaries.
+    """
     request = {name: value for name, value in options.items() if value is not None}
-    request["scenes"] = [path for scene in _list(scenes) for path in _found(os.fspath(scene))]
+    given = scenes_in(scenes)
+    request["scenes"] = [
+        one for scene in given for one in (_found(scene) if isinstance(scene, str) else [scene])
+    ]
     if "index" in request:
         request["indices"] = [part for name in _list(request.pop("index")) for part in name.split(",")]
     if "expression" in request:
@@ -68,25 +77,58 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
             search["stac"], *others = _list(search["stac"])
             search |= {"also": others} if others else {}
         request["search"] = search
-    for name, read in {"clip": _area, "fields": outlines, "bbox": _numbers}.items():
+    for name, read in {"bbox": _numbers, "datetime": _dates, "crs": _system}.items():
         if name in request:
             request[name] = read(request[name])
+    for name in {"clip", "fields"} & set(request):
+        request[name] = outlines(request[name], name)
     return request
 
 
 def dumps(value: Any) -> str:
-    """JSON, also of numpy's numbers and a frame's dates."""
-    return json.dumps(value, default=lambda other: other.item() if hasattr(other, "item") else str(other))
+    """JSON, also of numpy's numbers and of any iterable."""
+
+    def plain(other: Any) -> Any:
+        if hasattr(other, "tolist"):
+            return other.tolist()
+        if isinstance(other, Mapping):
+            return dict(other)
+        return (
+            sorted(other)
+            if isinstance(other, Set)
+            else list(other)
+            if isinstance(other, Iterable)
+            else str(other)
+        )
+
+    return json.dumps(value, default=plain)
 
 
-def outlines(fields: Any) -> str:
-    """The path of a file of fields, or their GeoJSON as text."""
-    is_frame = hasattr(fields, "iterfeatures")
-    shape = _area(fields.reset_index() if is_frame and fields.index.name not in [None, *fields] else fields)
-    for feature in shape["features"] if is_frame else ():  # a row's number is a name if no column has any
-        feature["properties"].setdefault("index", feature.pop("id"))
-        del feature["bbox"]  # a quarter of the text
-    return shape.strip() if isinstance(shape, str) else dumps(shape)
+def _dates(value: Any) -> str:
+    """A year, a date, a period, or a pair of these, of which one may be None."""
+    if isinstance(value, Iterable) and not isinstance(value, str):
+        ends = list(value)
+        if len(ends) != 2:
+            raise ArbutusError(
+                f"datetime has {len(ends)} values; give one date or period, or the first and the last"
+            )
+        return "/".join(".." if end is None else _dates(end) for end in ends)
+    if hasattr(value, "start_time"):  # a period of pandas, which may be a quarter or a week
+        return f"{value.start_time:%Y-%m-%d}/{value.end_time:%Y-%m-%d}"
+    if hasattr(value, "astype") and "T" in str(value):  # a moment of numpy
+        value = value.astype("datetime64[s]").item()
+    if not isinstance(value, datetime):
+        return str(value)
+    moment = value.astimezone(timezone.utc) if value.tzinfo else value
+    is_day = value.tzinfo is None and moment.time() == time()
+    return moment.strftime("%Y-%m-%d" if is_day else "%Y-%m-%dT%H:%M:%SZ")
+
+
+def _system(crs: Any) -> str:
+    """An EPSG code, or an object of pyproj, rasterio or odc-geo."""
+    if hasattr(crs, "to_epsg"):
+        crs = crs.to_epsg() or crs.to_wkt()
+    return f"EPSG:{crs}" if str(crs).isdigit() else str(crs)
 
 
 def _list(value: Any) -> list[Any]:
@@ -112,11 +154,3 @@ def _expressions(value: Names | Mapping[str, str]) -> list[dict[str, str]]:
     """`"osavi=1.16*(nir-red)/(nir+red+0.16)"`, several of these, or names with their formulas."""
     pairs = value.items() if isinstance(value, Mapping) else (text.split("=", 1) for text in _list(value))
     return [dict(zip(("name", "formula"), pair)) for pair in pairs]
-
-
-def _area(clip: Any) -> Any:
-    """The path of a file, or the GeoJSON of a dictionary or an object of shapely or geopandas."""
-    if hasattr(clip, "to_crs") and clip.crs is not None:  # geopandas: GeoJSON is in degrees
-        clip = clip.to_crs(4326)
-    shape = getattr(clip, "__geo_interface__", clip)
-    return os.path.expanduser(os.fspath(shape)) if isinstance(shape, (str, os.PathLike)) else shape

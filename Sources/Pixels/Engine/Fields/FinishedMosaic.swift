@@ -30,8 +30,9 @@ public struct FinishedMosaic {
         }
         func path(_ href: String) -> String { "\(folder)/\(href.split(separator: "/").last ?? "")" }
         let days = item.properties.days
+        // True colour is a picture, and no value.
         rasters =
-            item.properties.mosaics?.map {
+            item.properties.mosaics?.filter { $0.index != SpectralIndex.trueColour }.map {
                 IndexRaster(index: $0.index, period: $0.period, path: $0.href.map(path))
             }
             ?? item.assets.values.filter { $0.roles == ["data"] && $0.isRaster }.compactMap {

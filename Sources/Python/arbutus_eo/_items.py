@@ -1,0 +1,44 @@
+"""STAC items among the scenes of a request."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Mapping
+from typing import Any
+from urllib.parse import urljoin
+
+from ._errors import ArbutusError
+
+
+def scenes_in(value: Any) -> Iterator[str | dict[str, Any]]:
+    """Paths, and items as dictionaries whose assets have whole addresses."""
+    if isinstance(value, (str, os.PathLike)):
+        yield os.fspath(value)
+    elif hasattr(value, "items_as_dicts"):  # a search of pystac-client
+        yield from scenes_in(value.items_as_dicts())
+    elif hasattr(value, "get_items"):  # a catalogue or collection of pystac
+        yield from scenes_in(value.get_items(recursive=True))
+    elif hasattr(value, "assets"):
+        yield from scenes_in(value.to_dict(transform_hrefs=False))
+    elif isinstance(value, Mapping) and "assets" in value:
+        own = next((link["href"] for link in value.get("links", ()) if link["rel"] == "self"), "")
+        base = own if "://" in own else os.path.abspath(own or "item.json")
+        assets = {
+            key: {**asset, "href": _whole(asset["href"], base)} for key, asset in value["assets"].items()
+        }
+        yield {**value, "assets": assets}
+    elif isinstance(value, Mapping) and "features" in value:
+        yield from scenes_in(value["features"])
+    elif hasattr(value, "__iter__") and not isinstance(value, (Mapping, bytes)):
+        for part in value:
+            yield from scenes_in(part)
+    else:
+        raise ArbutusError(f"scenes are paths, addresses or STAC items, and not this {type(value).__name__}")
+
+
+def _whole(href: str, base: str) -> str:
+    if "://" in href or (href.startswith("/") and "://" not in base):
+        return href
+    if base.startswith(("http://", "https://")):
+        return urljoin(base, href)
+    return f"{base.rpartition('/')[0]}/{href.removeprefix('./')}"

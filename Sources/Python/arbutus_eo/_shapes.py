@@ -1,0 +1,90 @@
+"""Clips and fields, from the objects of geopandas, shapely and odc-geo to GeoJSON in their own system."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterable, Iterator, Mapping
+from numbers import Real
+from typing import Any
+
+from ._errors import ArbutusError
+
+
+def outlines(value: Any, option: str = "fields") -> str:
+    """The path of a file, or GeoJSON as text. Coordinates stay as they are, so that straight edges do."""
+    if isinstance(value, (str, os.PathLike)):
+        return os.path.expanduser(os.fspath(value).strip())
+    if not hasattr(value, "__geo_interface__") and hasattr(value, "geometry"):  # a row of a frame
+        value = value.geometry
+    shape = (
+        _frame(value, option)
+        if hasattr(value, "to_crs") and hasattr(value, "index")
+        else _plain(value, option)
+    )
+    crs = getattr(value, "crs", None)
+    if crs is not None and (code := crs.to_epsg()) != 4326:
+        name = f"urn:ogc:def:crs:EPSG::{code}" if code else crs.to_wkt()
+        shape = {**shape, "crs": {"type": "name", "properties": {"name": name}}}
+    elif "crs" not in shape and any(abs(x) > 540 or abs(y) > 90.001 for x, y in _first_corners(shape)):
+        raise ArbutusError(
+            f"{option} is not in longitude and latitude, and names no coordinate system; give one, as in "
+            "geopandas.GeoSeries(shapes, crs=32633)"
+        )
+    return json.dumps(shape, default=lambda other: other.tolist() if hasattr(other, "tolist") else str(other))
+
+
+def _collection(features: list[dict[str, Any]]) -> dict[str, Any]:
+    return {"type": "FeatureCollection", "features": features}
+
+
+def _feature(geometry: Any, properties: dict[str, Any]) -> dict[str, Any]:
+    shape = None if getattr(geometry, "is_empty", False) else getattr(geometry, "__geo_interface__", geometry)
+    return {"type": "Feature", "properties": properties, "geometry": shape}
+
+
+def _plain(value: Any, option: str) -> dict[str, Any]:
+    shape = getattr(value, "__geo_interface__", value)
+    if isinstance(shape, Mapping):
+        return dict(shape)
+    parts: list[Any] = (
+        [getattr(part, "__geo_interface__", part) for part in shape] if isinstance(shape, Iterable) else []
+    )
+    if not parts or not all(isinstance(part, Mapping) for part in parts):
+        remedy = "; for a rectangle, use bbox" if option == "clip" else ""
+        raise ArbutusError(
+            f"{option} takes a path, GeoJSON, polygons of shapely or a frame of geopandas, and not this "
+            f"{type(value).__name__}{remedy}"
+        )
+    return _collection([dict(part) if "geometry" in part else _feature(part, {}) for part in parts])
+
+
+def _frame(frame: Any, option: str) -> dict[str, Any]:
+    """Of the columns only those travel that can name a field, as the text that `astype(str)` gives."""
+    import pandas
+
+    names: dict[str, list[str | None]] = {}
+    if option == "fields":
+        columns = list(frame.items()) if hasattr(frame, "columns") else []
+        if frame.index.name not in [None, *(name for name, _ in columns)]:
+            columns.insert(0, (frame.index.name, frame.index.to_series()))
+        for name, column in columns:
+            if column.dtype.name != "geometry" and column.map(pandas.api.types.is_scalar).astype(bool).all():
+                pairs = zip(column.astype(str), column.isna())
+                names[str(name)] = [None if is_missing else text for text, is_missing in pairs]
+        names.setdefault("index", [str(number) for number in frame.index])  # where no column tells them apart
+    rows = enumerate(frame.geometry)
+    return _collection([_feature(shape, {name: names[name][row] for name in names}) for row, shape in rows])
+
+
+def _first_corners(shape: Any) -> Iterator[tuple[float, float]]:
+    """One corner of each geometry. What is broken, the program names."""
+    if not isinstance(shape, Mapping):
+        return
+    for part in [shape.get("geometry"), *(shape.get("features") or ()), *(shape.get("geometries") or ())]:
+        yield from _first_corners(part)
+    corner = shape.get("coordinates")
+    while isinstance(corner, (list, tuple)) and corner and isinstance(corner[0], (list, tuple)):
+        corner = corner[0]
+    if isinstance(corner, (list, tuple)) and len(corner) > 1 and all(isinstance(n, Real) for n in corner):
+        yield corner[0], corner[1]
