@@ -53,7 +53,7 @@ def build_wheel(
 
 
 def _write(target: Path, tag: str, files: dict[str, bytes], modes: dict[str, int], entries: str) -> str:
-    program = (HERE.parent / "Mosaic/Version.swift").read_text(encoding="utf-8")
+    program = (HERE.parent / "Pixels/Mosaic/Version.swift").read_text(encoding="utf-8")
     version = re.findall(r'let string = "(.+)"', program)[0]
     info = f"{MODULE}-{version}.dist-info"
     pure = str(tag.endswith("any")).lower()
