@@ -306,7 +306,7 @@ import Testing
         var understood = 0
         for path in try RealData.paths(in: "stac") {
             let name = path.split(separator: "/").last ?? ""
-            guard ["S2", "LC08", "LE07", "site"].contains(where: name.hasPrefix) else { continue }
+            guard ["S2", "LC08_L2SP", "LE07", "site"].contains(where: name.hasPrefix) else { continue }
             let json = try Json(parsing: VirtualFile.read(path, limit: Json.sizeLimit), called: path)
             for feature in json["features"]?.array ?? [json] {
                 let item = try StacItem(feature, called: path)
@@ -315,7 +315,14 @@ import Testing
                 #expect(item.about.sensor == .landsat || item.about.tile != nil, "\(item.about.id)")
             }
         }
-        #expect(understood == 29)
+        #expect(understood == 28)
+    }
+
+    /// A draft of STAC named assets after their files, and gave bands as numbers.
+    @Test func anItemWithoutNamesOfBandsIsRefused() throws {
+        let path = try RealData.path("stac/LC08_L2SR_081119_20200101_20200823_02_T2.json")
+        let refusal = sentence { try ItemScenes.drafts(file: path, called: path) }
+        #expect(refusal.contains("none of its assets has a known band name"))
     }
 
     @Test(arguments: [

@@ -88,7 +88,8 @@ import Testing
     }
 
     private func entry(_ key: String, _ value: String) -> String {
-        #"{"type":"Feature","geometry":{"type":"Point","coordinates":[15,47]},"properties":{"\#(key)":"\#(value)"}}"#
+        #"{"type":"Feature","geometry":{"type":"Point","coordinates":[15,47]},"#
+            + #""properties":{"\#(key)":"\#(value)"}}"#
     }
 
     private func inJobs() -> [String: Probe] {

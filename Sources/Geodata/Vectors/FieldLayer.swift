@@ -39,8 +39,8 @@ struct FieldLayer {
                     left = FieldLimit(rows: left.rows - 1, corners: left.corners - parts.corners)
                     guard left.rows >= 0, left.corners >= 0 else {
                         throw RasterError(
-                            "it has more than \(limit.rows) rows or \(limit.corners) corners, the most that a "
-                                + "node reads; split it, or use arbutus run")
+                            "it has more than \(limit.rows) rows or \(limit.corners) corners, the most that "
+                                + "a node reads; split it, or use arbutus run")
                     }
                     return parts
                 }

@@ -28,8 +28,10 @@ import Testing
             let isRelative = source.hasPrefix("/") || source.contains(":") ? 0 : 1
             return """
                 <VRTRasterBand dataType="Byte"><SimpleSource>
-                <SourceFilename relativeToVRT="\(isRelative)">\(source)</SourceFilename><SourceBand>1</SourceBand>
-                <SourceProperties RasterXSize="4" RasterYSize="4" DataType="Byte" BlockXSize="4" BlockYSize="4"/>
+                <SourceFilename relativeToVRT="\(isRelative)">\(source)</SourceFilename>
+                <SourceBand>1</SourceBand>
+                <SourceProperties RasterXSize="4" RasterYSize="4" DataType="Byte"
+                BlockXSize="4" BlockYSize="4"/>
                 </SimpleSource></VRTRasterBand>
                 """
         }
