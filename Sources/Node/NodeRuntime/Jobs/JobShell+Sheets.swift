@@ -34,7 +34,8 @@ extension JobShell {
     /// Makes and keeps the request of a sheet: the same bytes on every node.
     func prepare(_ sheet: SheetOrigin, as job: JobID, plan: Digest, from node: NodeID) {
         do {
-            let whole = try contents.plan(plan, of: sheet.whole, from: [node]).content
+            let others = parts.scenes.members().filter { $0 != node }
+            let whole = try contents.plan(plan, of: sheet.whole, from: [node] + others).content
             guard let cut = whole.cut, cut.sheets.contains(where: { $0.number == sheet.number }) else {
                 throw RuntimeError("its plan has no such sheet")
             }

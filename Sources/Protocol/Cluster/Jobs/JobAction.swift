@@ -38,8 +38,8 @@ public enum JobAction: Equatable, Sendable {
     /// Keep the request and the plan of an ended run, fetched from the first of these nodes that has them;
     /// where its outputs are here, with them, so that they outlive the journal. Then `contentsKept`, always.
     case keepContents(JobHeader, from: [NodeID])
-    /// Make the request of a sheet from the plan of its whole, which that node has; then `sheetPrepared`. No
-    /// answer when it fails: another node is asked.
+    /// Make the request of a sheet from the plan of its whole, which that node or another has; then
+    /// `sheetPrepared`. No answer when it fails: another node is asked.
     case prepareSheet(JobID, SheetOrigin, plan: Digest, from: NodeID)
     /// The drain is over: shut down with the farewell `left`. Unless it was forced, it `isWhole`.
     case drained(isWhole: Bool)

@@ -23,6 +23,14 @@ extension NodeJobs {
         return [.prepareSheet(id, sheet, plan: plan, from: peer)]
     }
 
+    /// A sheet's header can outlive every disk with its request, which follows from the plan of its whole.
+    func remakeRequest(ofSheet id: JobID) -> [JobAction] {
+        guard let header = coordinators[id]?.header, header.term.counter > 1, let sheet = header.sheet,
+            let whole = book[sheet.whole], whole.state.run == sheet.run, let plan = whole.reign.plan
+        else { return [] }
+        return [.prepareSheet(id, sheet, plan: plan, from: whole.term.node)]
+    }
+
     /// Looks after the wholes and the sheets that this node coordinates.
     ///
     /// - Parameter changed: jobs whose headers changed since the last time.

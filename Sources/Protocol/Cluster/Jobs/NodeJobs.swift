@@ -290,7 +290,8 @@ public struct NodeJobs: Sendable {
             switch action {
             case .changed(let header): result += map(book.update(header, now: now), now)
             case .pin(let id, let plan, let isPinned): result += pin(id, plan, isPinned)
-            case .send, .exchange, .rumour, .persist, .persistResults, .plan, .fetchPlan, .start, .stop,
+            case .plan: result += remakeRequest(ofSheet: id) + [action]
+            case .send, .exchange, .rumour, .persist, .persistResults, .fetchPlan, .start, .stop,
                 .pull, .discard, .assemble, .copyOutputs, .keepContents, .prepareSheet, .drained,
                 .acknowledged, .refused, .answered, .forget,
                 .erase, .conflict, .drop:

@@ -8,6 +8,9 @@ struct SheetDealer: Sendable {
     /// A node that has not begun a sheet after so long is passed over.
     static let timeout = Span.seconds(5)
 
+    /// A sheet that came to nothing after its coordinator died is handed out so often.
+    static let maxAttempts = 3
+
     /// How the sheets stand.
     struct Verdict {
         var tally: SheetTally
@@ -36,7 +39,8 @@ struct SheetDealer: Sendable {
         var chosen: [Int: JobHeader] = [:]
         for sheet in sheets {
             let fit = jobs[sheet.number, default: []].filter { Self.counts($0, sheet, whole.state.run, view) }
-            chosen[sheet.number] = fit.bestSheet(in: view)
+            let isLost = fit.count < Self.maxAttempts && fit.allSatisfy(Self.diedWithItsCoordinator)
+            chosen[sheet.number] = isLost ? nil : fit.bestSheet(in: view)
         }
         let ended = sheets.compactMap { chosen[$0.number] }.filter { !$0.isLive }
         var verdict = Verdict(tally: SheetTally(ended: ended.count, count: sheets.count))
@@ -76,6 +80,12 @@ struct SheetDealer: Sendable {
         case .partial: return origin.run >= run
         case .running, .cancelled: return false
         }
+    }
+
+    /// Its successor ended it without outputs: the plan may have been on the dead node's disk alone.
+    private static func diedWithItsCoordinator(_ job: JobHeader) -> Bool {
+        guard case .partial(_, nil) = job.state.manifest else { return false }
+        return job.term.counter > 1
     }
 
     /// Outputs go only for better ones.

@@ -25,7 +25,7 @@ extension World {
     /// Makes the request of a sheet, if the plan of its whole can be had.
     func prepare(_ sheet: SheetOrigin, as id: JobID, plan: Digest, from node: NodeID, _ machine: Machine) {
         work(machine, after: .milliseconds(20)) { world, machine in
-            let hasPlan = machine.work.has(plan) || world.holder(node, from: machine)?.work.has(plan) == true
+            let hasPlan = world.find(on: machine) { $0.has(plan) } != nil
             guard hasPlan, !machine.disk.isFull, !machine.work.isDeleted(sheet.whole) else { return }
             let request = Workload.request(Workload.number(of: plan), sheet: sheet.number, as: id)
             machine.work.requests.insert(request)

@@ -116,7 +116,7 @@ extension World {
     }
 
     /// The machine itself, or another that it reaches, whose disk has something.
-    private func find(on machine: Machine, _ has: (WorkDisk) -> Bool) -> Machine? {
+    func find(on machine: Machine, _ has: (WorkDisk) -> Bool) -> Machine? {
         if has(machine.work) { return machine }
         return machines.first {
             $0.isRunning && has($0.work) && network.carriesTCP(machine.index, $0.index)
