@@ -65,6 +65,14 @@ import Testing
         try expectKept(simulation, sheets: sheets, copies: 1)
     }
 
+    /// Between the moment at which a node takes a sheet and that at which its keepers have request and plan.
+    @Test(arguments: Array(stride(from: 3.12, to: 3.5, by: 0.02)))
+    func sheetsOutliveNodesThatHaveJustTakenThem(moment: Double) throws {
+        let simulation = run(nodes: 5, sheets: 6, for: 120, [3, 4].map { (moment, .replace($0)) })
+        #expect(simulation.world.checks.violation == nil)
+        #expect(try headers(simulation)[0].isComplete)
+    }
+
     @Test func theLastHoldersWaitUntilADrainIsCalledOff() throws {
         let simulation = run(nodes: 3, sheets: 0, (0..<3).map { (20, .drain($0, isReplaced: false)) })
         try expectKept(simulation, sheets: 0, copies: 2)
