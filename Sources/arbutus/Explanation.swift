@@ -19,12 +19,28 @@ struct Explanation: Codable {
     var scenes: [SceneAccount]
     /// For each index, or for each of `mosaics`.
     var decision: [PixelVerdict]
+    /// Of formulas over time: what the verdicts of `scenes` are about, in place of `indices`.
+    var inputs: [String]?
+    /// The statistics that expressions name; under `--each`, for each period.
+    var statistics: [Statistic]?
+    /// That of `--where`.
+    var condition: String?
     /// Whether `--clip` leaves the pixel out.
     var isClipped: Bool
+
+    /// A part of an expression.
+    struct Statistic: Codable {
+        /// As it is written.
+        var text: String
+        var period: String?
+        var verdict: PixelVerdict
+    }
 
     /// What one scene says.
     struct SceneAccount: Codable {
         var id: String
+        /// `2024-07-03`.
+        var date: String?
         var finding: SceneFinding
         var radiometry: [String: Radiometry]
         /// Why it has these offsets, each once.
@@ -52,20 +68,27 @@ struct Explanation: Codable {
         self.latitude = latitude
         (column, row, x, y) = (pixel.x, pixel.y, centre.x, centre.y)
         crs = plan.grid.crs.name
-        select = plan.rules.select
+        (select, condition) = (plan.rules.select, plan.rules.condition?.text)
         indices = plan.indices.map(\.name)
         mosaics = plan.periods.map { periods in
             periods.flatMap { period in plan.indices.map { $0.during(period).name } }
         }
-        scenes = try probe.findings(column: column, row: row).map { finding in
+        let observed = plan.observed(allInputs: true)
+        inputs = plan.isOverTime ? observed.indices.map(\.name) : nil
+        statistics = try plan.statistics.map { try Self.statistics(of: $0, at: pixel, from: sources) }
+        let ofScenes = plan.isOverTime ? try PixelProbe(plan: observed, sources: sources) : probe
+        scenes = try ofScenes.findings(column: column, row: row).map { finding in
             let scene = plan.scenes[finding.scene]
             let used = Set(plan.usedBands)
             return SceneAccount(
-                id: scene.id, finding: finding,
+                id: scene.id, date: scene.acquired.map(Timestamp.day), finding: finding,
                 radiometry: scene.bands.filter { used.contains($0.key) }.mapValues(\.radiometry),
                 offsets: scene.radiometries(of: plan.usedBands).map { radiometry, reason in
                     "offset \(Self.shown(radiometry.offset)): \(reason)"
                 })
+        }
+        if plan.isOverTime {
+            scenes.sort { ($0.date ?? "", $0.finding.scene) < ($1.date ?? "", $1.finding.scene) }
         }
         decision = (0..<plan.mosaicCount).flatMap {
             probe.verdicts(column: pixel.x, row: pixel.y, ofMosaic: $0)
@@ -75,6 +98,17 @@ struct Explanation: Codable {
         }
         isClipped =
             plan.rules.clip != nil && isCovered && decision.allSatisfy { $0.reason == "\(Reason.outside)" }
+    }
+
+    private static func statistics(
+        of plan: MosaicPlan, at pixel: PixelWindow, from sources: any SourceOpener
+    ) throws -> [Statistic] {
+        let probe = try PixelProbe(plan: plan, sources: sources)
+        return (0..<plan.mosaicCount).flatMap { mosaic in
+            zip(plan.indices, probe.verdicts(column: pixel.x, row: pixel.y, ofMosaic: mosaic)).map {
+                Statistic(text: $0.name, period: plan.periods?[mosaic].name, verdict: $1)
+            }
+        }
     }
 
     /// The explanation as tables and sentences.
@@ -88,8 +122,16 @@ struct Explanation: Codable {
             account.finding.failure.map { "\(account.id) cannot be read from this machine: \($0)" }.map(
                 Terminal.sentence)
         }
-        lines += scenes.flatMap { account in
-            account.offsets.map { "\(account.id): \(Terminal.sentence($0))" }
+        if inputs != nil, Set(scenes.map(\.offsets)).count == 1 {
+            lines += scenes[0].offsets.map { "all scenes: \(Terminal.sentence($0))" }
+        } else {
+            lines += scenes.flatMap { account in
+                account.offsets.map { "\(account.id): \(Terminal.sentence($0))" }
+            }
+        }
+        lines += (statistics ?? []).map { part in
+            Terminal.printable(part.text) + (part.period.map { " in \($0)" } ?? "")
+                + " = \(part.verdict.shown ?? "no value")"
         }
         lines += zip(mosaics ?? indices, decision).map { "\($0): \(sentence($1))" }
         return lines.joined(separator: "\n")
@@ -98,9 +140,10 @@ struct Explanation: Codable {
     private var sceneTable: String {
         let bands = Set(scenes.flatMap(\.radiometry.keys)).sorted()
         let numbers = bands.map { _ in Table.Side.right }
-        let values = indices.map { _ in Table.Side.right }
-        var table = Table([.left] + numbers + [.left] + values)
-        table.add(["scene"] + bands.map { "\($0) DN" } + ["SCL"] + indices)
+        let values = (inputs ?? indices).map { _ in Table.Side.right }
+        let heads = inputs == nil ? ["scene"] : ["date", "scene"]
+        var table = Table(heads.map { _ in Table.Side.left } + numbers + [.left] + values)
+        table.add(heads + bands.map { "\($0) DN" } + ["SCL"] + (inputs ?? indices))
         for account in scenes {
             let finding = account.finding
             let cells = bands.map { band in
@@ -110,7 +153,8 @@ struct Explanation: Codable {
                     + (offset == 0 ? "" : Self.shown(offset.magnitude))
             }
             let verdicts = finding.verdicts.map { $0.shown ?? $0.reason }
-            table.add([account.id] + cells + [finding.className ?? "–"] + verdicts)
+            let names: [String] = inputs == nil ? [account.id] : [account.date ?? "–", account.id]
+            table.add(names + cells + [finding.className ?? "–"] + verdicts)
         }
         return table.text
     }
@@ -118,8 +162,11 @@ struct Explanation: Codable {
     private func sentence(_ verdict: PixelVerdict) -> String {
         if isClipped { return "excluded by --clip" }
         guard let value = verdict.shown else {
+            let isHidden = condition != nil && verdict.reason == "\(Reason.masked)"
             return "no value: \(Self.words[verdict.reason] ?? verdict.reason)"
+                + (isHidden ? ", or by --where" : "")
         }
+        guard inputs == nil else { return value }
         let origin = verdict.scene.flatMap { number in scenes.first { $0.finding.scene == number }?.id }
         return "\(value), " + (origin.map { "from \(Terminal.printable($0)) " } ?? "") + "by --select "
             + select.rawValue

@@ -4,7 +4,9 @@ import Mosaic
 /// `offset=-1000`. Who gave options reads them as options: --clip, --offset -1000.
 enum OptionWords {
     /// Fields whose option has another name.
-    private static let others = ["scenes": "--scene", "indices": "--index", "expressions": "--expression"]
+    private static let others = [
+        "scenes": "--scene", "indices": "--index", "expressions": "--expression", "layers": "--layer",
+    ]
     /// What is no field of a request.
     private static let machine: Set = ["out", "store", "memory", "threads", "stac"]
 

@@ -14,6 +14,12 @@ struct PlanReport: Codable {
     var select: SelectionRule
     /// Under `--each`: the periods that get a mosaic, with the places of their scenes in `scenes`.
     var periods: [MosaicPeriod]?
+    /// Months, step and filling; nil without any.
+    var time: String?
+    /// The periods that expressions name; nil without any.
+    var brackets: [BracketCount]?
+    /// What each output holds, where formulas over time make them.
+    var outputs: [String]?
     var tasks: Int
     /// Those of them that the store has.
     var tasksFinished: Int
@@ -43,6 +49,9 @@ struct PlanReport: Codable {
         fields = plan.fields?.count
         select = plan.rules.select
         periods = plan.periods
+        time = plan.rules.time.flatMap { $0.sentence.isEmpty ? nil : $0.sentence }
+        brackets = plan.brackets.isEmpty ? nil : plan.brackets
+        outputs = plan.isOverTime ? plan.indices.map(Self.shown) : nil
         tasks = job.parts.reduce(0) { $0 + $1.plan.tasks.count }
         tasksFinished = finished.count
         taskEdge = plan.taskEdge
@@ -67,7 +76,12 @@ struct PlanReport: Codable {
         table.add("extent", Self.shown(grid.bounds))
         if let fields { table.add("fields", "\(fields), in one table per index") }
         table.add("indices", indices.joined(separator: ", "))
+        for output in outputs ?? [] { table.add("", Terminal.printable(output)) }
         table.add("selection", select.rawValue)
+        if let time { table.add("dates", time) }
+        for bracket in brackets ?? [] {
+            table.add("[\(bracket.period)]", "\(bracket.dates) date\(bracket.dates == 1 ? "" : "s")")
+        }
         if let periods { table.add(fields == nil ? "mosaics" : "periods", Self.shown(periods)) }
         table.add(
             "tasks",
@@ -83,6 +97,14 @@ struct PlanReport: Codable {
             (low == high ? "about \(low)" : "about \(low) to \(high)")
                 + (files.allSatisfy(PeerAddress.isOnDisk) ? "" : ", longer if servers are slow"))
         return table.text
+    }
+
+    /// `wet: share of observations, coloured from 0 to 1 (viridis)`.
+    private static func shown(_ index: SpectralIndex) -> String {
+        guard !index.isTrueColour else { return "\(index.name): reflectance" }
+        return
+            "\(index.name): \(index.kind?.unit.map { $0 + ", " } ?? "")coloured from "
+            + "\(shown(index.range.low)) to \(shown(index.range.high)) (\(index.colormap.rawValue))"
     }
 
     /// `3: 2024-06 (2 scenes), 2024-07 (1 scene), 2024-08 (4 scenes)`; the middle of a long list is left out.

@@ -149,6 +149,7 @@ extension MosaicRequest {
         }
         scenes = scenes.map(found)
         clip = clip.map(found)
+        (layers, like) = (layers?.mapValues(found), like.map(found))
     }
 }
 

@@ -60,7 +60,8 @@ struct RequestOptions: ParsableArguments {
     @Option(
         name: .customLong("expression"), parsing: .unconditionalSingleValue,
         help: ArgumentHelp(
-            "Custom index of band names, + - * / ^ ( ) min max abs sqrt; repeatable.",
+            "Custom output of bands, indices, + - * / ^, conditions and statistics over time, such as "
+                + "'wet = mean(ndwi > 0)' or 'd = median(nbr[2024-06]) - median(nbr[2024-09])'; repeatable.",
             valueName: "name=expr"))
     var expressions: [String] = []
 
@@ -80,6 +81,9 @@ struct RequestOptions: ParsableArguments {
 
     @OptionGroup(title: "Rules")
     var rules: RuleOptions
+
+    @OptionGroup(title: "Time")
+    var time: TimeOptions
 
     @OptionGroup(title: "Outputs")
     var outputs: OutputOptions
@@ -137,12 +141,18 @@ struct AreaOptions: ParsableArguments {
             "Pixel size in units of the coordinate system (default: that of the finest band).",
             valueName: "size"))
     var resolution: String?
+
+    @Option(
+        help: ArgumentHelp("Take coordinate system, pixels and extent from this raster.", valueName: "file"),
+        completion: .file())
+    var like: String?
 }
 
 struct RuleOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Rule for overlapping scenes (default: first). \(SelectionRule.help).",
+            "Rule for overlapping scenes (default: first), or several with commas: p10,median,p90,std. "
+                + "\(SelectionRule.help).",
             valueName: "rule"))
     var select: SelectionRule?
 
@@ -210,14 +220,14 @@ struct RuleOptions: ParsableArguments {
 struct OutputOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Colour map of the PNG (default: rdylgn; blues for ndsi; water for ndwi and ndmi).",
+            "Colour map of the PNG (default: what suits the output, such as rdylgn for ndvi).",
             valueName: "name"))
     var colormap: Colormap?
 
     @Option(
         parsing: .unconditional,
         help: ArgumentHelp(
-            "Value range of the colour map (default: -1,1; estimated from the scenes for --expression).",
+            "Value range of the colour map (default: -1,1 for indices, else what suits the output).",
             valueName: "lo,hi"))
     var range: String?
 
@@ -257,7 +267,9 @@ extension RequestOptions {
         if let size = area.resolution {
             request.resolution = try ArgumentText.number(size, option: "--resolution", unit: "CRS units")
         }
+        request.like = area.like ?? request.like
         table.apply(to: &request)
+        try time.apply(to: &request)
         try search.apply(to: &request)
         try rules.apply(to: &request)
         try outputs.apply(to: &request)

@@ -141,6 +141,8 @@ import Testing
         request.colormap = .grey
         request.range = ValueRange(low: 0, high: 1)
         request.averaging = .wavelet
+        (request.months, request.condition, request.step) = (try MonthSet("11-3"), "red > 0", .tenDays)
+        (request.fill, request.layers, request.like) = (.gauss(7.5), ["cover": "c.tif"], "l.tif")
         request.sheets = 1024
         request.sheet = SheetPart(plan: "0a", window: PixelWindow(x: 0, y: 0, width: 9, height: 9), side: 512)
         let written = try JSONSerialization.jsonObject(with: JSONEncoder().encode(request)) as? [String: Any]

@@ -163,9 +163,8 @@ import Testing
                 + "--expression NAME=EXPR"
         ),
         (
-            ["A", "--select", "count"],
-            "arbutus: --select count needs --range LO,HI, because a count of scenes has no "
-                + "default colour range"
+            ["A", "--layer", "cover.tif"],
+            "arbutus: --layer \"cover.tif\" has no name; write NAME=FILE, such as cover=cover.tif"
         ),
         (["A", "A"], "arbutus: scene \"A\" is given twice; remove one"),
         (

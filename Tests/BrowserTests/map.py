@@ -236,7 +236,6 @@ def ask_for_all(page, program, address, scenes):
     expect(page.locator("#problem-expressions")).to_be_empty()
     select = page.get_by_label("Where scenes overlap")
     select.select_option("count")
-    expect(page.locator("#problem-select")).to_contain_text("range")
     page.locator("input[name=range]").fill("0 to 10")
     page.locator("input[name=range]").blur()
     expect(page.locator("#problem-select")).to_be_empty()

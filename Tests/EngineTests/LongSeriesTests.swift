@@ -59,7 +59,7 @@ import Threads
             plan: job.plan, by: Peak(), cache: BlockCache(limit: 1 << 24), sources: job.sources,
             resources: RenderResources())
         let task = job.plan.tasks[0]
-        let picture = try BlockRenderer(context).render(task.window, scenes: task.scenes, rows: 0..<10)
+        let picture = try BlockRenderer(context).render(task.window, of: task, rows: 0..<10)
         defer { picture.giveBack() }
         #expect(picture.planes.map(\.depth) == [2])
         for pixel in 0..<300 {

@@ -190,7 +190,9 @@ extension Trial {
         trial.request.select = .count
         trial.request.range = nil
         trial.request.expressions = []
-        #expect(sentence { try trial.job() }.contains("`select=count` needs `range=LO,HI`"))
+        #expect(
+            try trial.job().plan.indices[0].range
+                == ValueRange(low: 0, high: Double(trial.request.scenes.count)))
     }
 
     @Test func theWorstReasonIsKeptWhereNoSceneGivesAValue() throws {

@@ -51,8 +51,8 @@ import Testing
     @Test func aFormulaMeansWhatItsTreeMeans() throws {
         try Fuzzer.rounds(1000) { fuzzer in
             let term = Self.term(fuzzer.below(6), &fuzzer)
-            var parser = ExpressionParser("nir + (\(term.text))")
-            let program = try parser.program()
+            let formula = try Mosaic.Expression.parse("nir + (\(term.text))")
+            guard case .program(let program) = formula else { throw RequestError(term.text) }
             let (found, wanted) = (program.value(program.bands.map { Self.bands[$0]! }), 0.4 + term.value)
             #expect(found == wanted || found.isNaN && wanted.isNaN, "seed \(fuzzer.seed): \(term.text)")
         }

@@ -135,9 +135,10 @@ import Testing
         (
             "system(nir)",
             "cannot read expression \"system(nir)\" at character 1: unknown function "
-                + "\"system\"; use min, max, abs, sqrt or pow"
+                + "\"system\"; use abs, bit, count, earliest, exp, latest, log, log10, max, mean, median, "
+                + "min, p90, pow, sen, slope, sqrt, std, sum, where"
         ),
-        ("min(nir)", "cannot read expression \"min(nir)\" at character 8: expected ,, found \")\""),
+        ("pow(nir)", "cannot read expression \"pow(nir)\" at character 8: expected ,, found \")\""),
         ("abs(nir, red)", "cannot read expression \"abs(nir, red)\" at character 8: expected ), found \",\""),
         ("1 + 2", "expression \"1 + 2\" uses no band; name at least one"),
         ("", "cannot read expression \"\" at character 1: expected a band, a number or (, but the text ends"),
@@ -156,7 +157,8 @@ import Testing
             refusal("nir - scl")
                 == "cannot read expression \"nir - scl\" at character 7: unknown band \"scl\"; "
                 + "use coastal, blue, green, red, rededge1, rededge2, rededge3, nir, nir08, "
-                + "nir09, cirrus, swir16, swir22, or sensor names such as B04 or SR_B4")
+                + "nir09, cirrus, swir16, swir22, or sensor names such as B04 or SR_B4, or ndvi, ndsi, ndwi, "
+                + "ndmi, nbr, evi, savi, doy, year")
     }
 
     @Test func lengthAndDepthAreBounded() throws {

@@ -113,6 +113,8 @@ import Testing
         request.overlay = true
         request.provenance = true
         request.onError = .fail
+        (request.months, request.condition, request.step) = (try MonthSet("11-3"), "red > 0", .tenDays)
+        (request.fill, request.layers, request.like) = (.gauss(7.5), ["cover": "c.tif"], "l.tif")
         request.sheets = 1024
         request.sheet = SheetPart(plan: "0a", window: PixelWindow(x: 0, y: 0, width: 9, height: 9), side: 512)
         let written = try JSONEncoder().encode(request)
@@ -148,7 +150,8 @@ import Testing
             unreadable(#"{"indexes": ["ndvi"]}"#)
                 == "the request has an unknown key \"indexes\"; use title, indices, expressions, "
                 + "scenes, search, found, datetime, max_cloud, bands, bbox, clip, fields, field_id, select, "
-                + "each, mask, mask_file, mask_kind, mask_buffer, offset, clamp, resampling, averaging, "
+                + "each, months, where, step, fill, layers, like, "
+                + "mask, mask_file, mask_kind, mask_buffer, offset, clamp, resampling, averaging, "
                 + "crs, resolution, colormap, range, png, overlay, provenance, on_error, sheets, sheet")
         #expect(
             unreadable(#"{"expressions": [{"name": "a", "formula": "nir", "unit": 1}]}"#)
@@ -156,7 +159,8 @@ import Testing
         #expect(
             unreadable(#"{"select": "frist"}"#)
                 == "invalid value \"frist\" for select: use one of first, last, newest, least-cloud, mean, "
-                + "median, quartile, medoid, min, max, count, max:INDEX, min:INDEX")
+                + "median, quartile, medoid, min, max, count, sum, std, earliest, latest, slope, sen, "
+                + "geomedian, p1 to p99, max:INDEX, min:INDEX")
         #expect(
             unreadable(#"{"bbox": [1, 2, 3]}"#) == "bbox has 3 numbers; use four: [west, south, east, north]"
         )

@@ -126,11 +126,10 @@ import Testing
         }
     }
 
-    @Test func countsNeedARange() {
-        #expect(
-            refusal { $0.select = .count }
-                == "`select=count` needs `range=LO,HI`, because a count of scenes has no default "
-                + "colour range")
+    @Test func theRangeOfCountsIsThePlans() throws {
+        var request = MosaicRequest()
+        request.select = .count
+        #expect(try SpectralIndex.unranged(request).map(\.kind) == [.count])
     }
 
     /// The planner's, where the request gives none; a range of the request is stronger.

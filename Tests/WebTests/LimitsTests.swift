@@ -115,6 +115,9 @@ import Testing
             "characters of an expression's name": { formula("red", name: text($0)) },
             "bytes of an expression": { formula(text($0)) },
             "depth of an expression": { formula(text($0, "(") + "red" + text($0, ")")) },
+            "layers": { count in
+                job { $0.layers = Dictionary(uniqueKeysWithValues: (0..<count).map { ("a\($0)", "/a") }) }
+            },
             "pixels of a sheet's side": { count in job { $0.sheets = count + 511 } },
         ]
     }
@@ -141,7 +144,9 @@ import Testing
         "plan in a cluster": JobContent.byteLimit, "clip near the scenes, as GeoJSON": VectorFile.maxBytes,
         "fields on a node": FieldLimit.ofNodes.rows, "their corners": FieldLimit.ofNodes.corners,
         "entries in it": EntryLimits.entries, "points of an entry": Entry.pointLimit,
-        "XML of a scene": MetadataElement.sizeLimit,
+        "XML of a scene": MetadataElement.sizeLimit, "dates of Sen's slope": TimeGraph.maxSenValues,
+        "steps of arithmetic for a pixel": PlanOverTime.maxCost,
+        "their working memory on a thread": PlanOverTime.maxBytes,
     ]
 
     @Test(.timeLimit(.minutes(5))) func pastEachLimitIsARefusalThatNamesIt() async throws {

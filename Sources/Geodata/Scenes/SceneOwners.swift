@@ -15,8 +15,8 @@ public struct SceneOwners: Equatable, Sendable {
     public init(_ nodes: [String: PeerDisk] = [:]) { self.nodes = nodes }
 
     /// The addresses of a request that are paths on a disk (scenes, those found on nodes, clip, fields,
-    /// mask), with the file or folder that must be there. Addresses that already say the node (`/vsipeer/…`)
-    /// are not among them.
+    /// layers, mask), with the file or folder that must be there. Addresses that already say the node
+    /// (`/vsipeer/…`) are not among them.
     ///
     /// - Throws: `SceneError` for an address that is none, and for a relative path, which no two nodes
     ///   understand alike.
@@ -25,7 +25,9 @@ public struct SceneOwners: Equatable, Sendable {
         // A relative one lies with the scenes.
         let maskPath = request.maskPath.flatMap(PeerAddress.file)
         let mask = maskPath.flatMap { file in request.maskFile.map { (address: $0, file: file) } }
-        return try (request.scenes + [request.clipPath, request.fieldsPath].compactMap { $0 } + listed)
+        return try
+            (request.scenes + [request.clipPath, request.fieldsPath].compactMap { $0 } + request.rasterPaths
+            + listed)
             .compactMap { address in
                 var path = try SourceAddress.virtualPath(address)
                 if let part = SubdatasetName(path) {
@@ -88,7 +90,7 @@ extension MosaicPlan {
     public func owners(own: String, _ places: SourceLocations) throws -> [String: String] {
         var owners: [String: String] = [:]
         let bands = scenes.flatMap { Array($0.bands.values) + ($0.classification.map { [$0] } ?? []) }
-        for address in Set(bands.map(\.file.address)) where PeerAddress.isOnDisk(address) {
+        for address in Set((bands + layers).map(\.file.address)) where PeerAddress.isOnDisk(address) {
             guard SubdatasetName(address) == nil else { throw SceneOwners.unshared(address) }
             owners[address] = places.disks[address]?.node ?? own
         }

@@ -33,6 +33,20 @@ public struct SceneResolver: Sendable {
     /// Where the files of the scenes are, once they were resolved.
     public var sources: PlanSources { ledger.sources }
 
+    /// The grid of the raster that the request wants its mosaic like; nil where it names none.
+    ///
+    /// - Throws: `SceneError` when it cannot be read.
+    public func likeGrid() throws -> Grid? {
+        try OwnRasters(request: request, owners: owners, ledger: ledger).grid()
+    }
+
+    /// The request's layers by their names; nil without any.
+    ///
+    /// - Throws: `SceneError` for one that cannot be used.
+    public func layers(over mosaic: Grid) throws -> [String: Band]? {
+        try OwnRasters(request: request, owners: owners, ledger: ledger).layers(over: mosaic)
+    }
+
     /// The scenes in the order of the request, without those that a newer processing replaces.
     ///
     /// - Parameter checkingRadiometry: compare what is said of offsets with a coarse look at the visible
@@ -56,7 +70,7 @@ public struct SceneResolver: Sendable {
         try refuseTwins()
         let found = try drafts()
         let chosen = try SceneSelector(request).choose(found.drafts, besides: foundDrafts.count)
-        var drafts = chosen.kept + foundDrafts
+        var drafts = try SceneSelector.needed(chosen.kept + foundDrafts, by: request)
         for index in drafts.indices where !drafts[index].takes(request.bands) {
             drafts[index].warnings.append(
                 "`bands` has no effect here, because it is only for single rasters; the file "

@@ -41,6 +41,30 @@ struct SceneSelector {
         return (kept, "left out \(left.count) of \(drafts.count) scenes for \(wishes): \(names)")
     }
 
+    /// The scenes that can change a result: those of the request's months, and of the periods that its
+    /// expressions name. No file of another one is opened.
+    ///
+    /// - Throws: `SceneError` when there is none, or a scene has no date.
+    static func needed(_ drafts: [SceneDraft], by request: MosaicRequest) throws -> [SceneDraft] {
+        let timeline = try request.timeline()
+        guard timeline.isSelective else { return drafts }
+        let wishes = request.months.map { ["`months=\($0)`"] } ?? []
+        let wanted = (wishes + timeline.brackets.map { "[\($0.text)]" }).joined(separator: ", ")
+        let times = try drafts.map { draft in
+            guard let acquired = draft.about.acquired else {
+                throw SceneError(
+                    "cannot choose scenes for \(wanted): scene \(draft.about.id.onOneLine) has no "
+                        + "acquisition date; remove it, or put its STAC item beside it")
+            }
+            return acquired
+        }
+        let kept = zip(drafts, times).filter { timeline.needs($1) }.map(\.0)
+        guard kept.isEmpty, let first = times.min(), let last = times.max() else { return kept }
+        throw SceneError(
+            "no scene is left for \(wanted): the scenes are from "
+                + "\(DateRange(from: first, to: last).sentence); choose other dates, or name other scenes")
+    }
+
     /// `datetime=2024-07`, as a request has it.
     private var wishes: String {
         let limits = [

@@ -83,6 +83,9 @@ struct IndexAnswer: Codable {
     let period: String?
     let low: Double
     let high: Double
+    /// What its numbers are, such as `day` or `slope`, and their unit; nil: those of an index.
+    let kind: String?
+    let unit: String?
     /// As requests name it; nil for true colour.
     let colormap: String?
     /// Colours from low to high, evenly spaced: `#rrggbb`; none for true colour.
@@ -91,6 +94,7 @@ struct IndexAnswer: Codable {
     init(_ index: SpectralIndex, period: String? = nil) {
         (name, title, self.period) = (index.name, index.title, period)
         (low, high) = (index.range.low, index.range.high)
+        (kind, unit) = (index.kind?.rawValue, index.kind?.unit)
         colormap = index.isTrueColour ? nil : index.colormap.rawValue
         colours = index.isTrueColour ? [] : index.colormap.ramp
     }

@@ -33,6 +33,18 @@ ARB_BODY void arb_overview_body(const float *pixels, size_t stride, size_t colum
     }
 }
 
+void arb_overview_sample(const float *pixels, size_t stride, size_t columns, size_t rows, float *out,
+                         size_t out_stride) {
+    for (size_t y = 0; y < rows; y += 2)
+        for (size_t x = 0; x < columns; x += 2) {
+            float found = NAN;
+            for (size_t down = y; down < y + 2 && down < rows; down++)
+                for (size_t across = x; across < x + 2 && across < columns; across++)
+                    if (found != found) found = pixels[down * stride + across];
+            out[y / 2 * out_stride + x / 2] = found;
+        }
+}
+
 ARB_KERNEL(void, arb_overview,
            (const float *pixels, size_t stride, size_t columns, size_t rows, float *out, size_t out_stride),
            (pixels, stride, columns, rows, out, out_stride))

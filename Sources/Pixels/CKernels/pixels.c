@@ -123,14 +123,6 @@ ARB_BODY void arb_reflectance_body(const float *samples, float offset, float sca
 ARB_KERNEL(void, arb_reflectance, (const float *samples, float offset, float scale, float least, float *out, size_t n),
       (samples, offset, scale, least, out, n))
 
-ARB_BODY void arb_divide_body(float *restrict left, const float *restrict right, size_t n) {
-  for (size_t i = 0; i < n; i++) {
-    float value = left[i] / right[i];
-    left[i] = right[i] == 0 ? NAN : value;
-  }
-}
-ARB_KERNEL(void, arb_divide, (float *left, const float *right, size_t n), (left, right, n))
-
 ARB_BODY void arb_formula_values_body(const float *restrict results, const float *const *bands, size_t count, size_t start,
                                       float *restrict out, uint8_t *restrict reason, size_t n) {
   for (size_t i = 0; i < n; i++) reason[i] = fabsf(results[i]) < INFINITY ? 0 : 4;

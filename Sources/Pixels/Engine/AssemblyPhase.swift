@@ -263,7 +263,7 @@ final class AssemblyPhase: Sendable {
         let image = CogImage(
             grid: plan.grid, bandName: draft.band.name, items: ProductMetadata.items(plan, draft.band),
             statistics: draft.totals.statistics, isTrueColour: isTrueColour,
-            time: plan.period == nil ? nil : ProductMetadata.times(of: plan.scenes).first)
+            time: plan.period == nil ? nil : ProductMetadata.times(of: plan.scenes, in: plan.period).first)
         try CogWriter.write(image, to: files.cog.writer) { level, row, column in
             level < blobs.levelCount
                 ? blobs.place(index: draft.number, level: level, row: row, column: column)
@@ -280,7 +280,9 @@ final class AssemblyPhase: Sendable {
     ) throws -> [LevelBlock: BlockPlace] {
         let (grid, blobs) = (draft.part.job.plan.grid, draft.part.blobs)
         let layout = CogLayout(columns: grid.columns, rows: grid.rows)
-        let top = TopLevels<Coder>(layout: layout, firstLevel: blobs.levelCount, spool: files.spool) {
+        let top = TopLevels<Coder>(
+            layout: layout, firstLevel: blobs.levelCount, areDates: draft.band.showsDates, spool: files.spool
+        ) {
             [self] column, row, target in
             try goOn()
             return try blobs.remnant(index: draft.number, column: column, row: row, into: target).map {

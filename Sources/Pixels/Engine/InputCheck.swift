@@ -50,7 +50,7 @@ public struct InputCheck: Sendable {
                 files.append(file.address)
             }
         }
-        return files
+        return files + plan.layers.map(\.file.address).filter { known.insert($0).inserted }
     }
 
     private static func verdict(on file: String, _ sources: any SourceOpener) throws

@@ -43,7 +43,7 @@ public struct JobContent: Codable, Sendable {
         let plan = try (cut?.whole(of: plan) ?? plan).part(part, each: request.each)
         let files = Set(
             plan.scenes.flatMap { Array($0.bands.values) + [$0.classification].compactMap(\.self) }
-                .flatMap(\.files).map(\.address))
+                .flatMap(\.files).map(\.address) + plan.layers.map(\.file.address))
         var request = request
         request.sheet = part
         request.found = request.found?.filter { $0.address != nil || $0.has(oneOf: files) }

@@ -16,7 +16,7 @@ extension RenderPlan {
     /// names.
     var filesRead: [String] {
         let bands = plan.scenes.flatMap { Array($0.bands.values) + ($0.classification.map { [$0] } ?? []) }
-        return bands.flatMap(\.files).map(\.address) + request.scenes
+        return (bands + plan.layers).flatMap(\.files).map(\.address) + request.scenes + request.rasterPaths
             + [request.clipPath, request.fieldsPath].compactMap { $0 }
     }
 }

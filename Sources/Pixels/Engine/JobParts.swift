@@ -10,7 +10,7 @@ extension RenderPlan {
         var groups: [(indices: [SpectralIndex], files: Set<String>)] = []
         let choices = plan.choices
         for (index, sources) in zip(plan.indices, choices.outputs) {
-            let bands = Set(sources.flatMap { choices.all[$0.choice].bands })
+            let bands = Set(sources.flatMap { choices.all[$0.choice].reads })
             var group = (indices: [index], files: plan.files(of: bands))
             for other in groups where !other.files.isDisjoint(with: group.files) {
                 group = (other.indices + group.indices, group.files.union(other.files))

@@ -93,59 +93,54 @@ public struct JobPlanner {
         checkRadiometry: Bool = true, work: PlanningWork = PlanningWork(threads: MachineSize.cores)
     ) throws -> (plan: MosaicPlan, sources: PlanSources) {
         try CoordinateSystem.checkRegister()
-        let wanted = try wantedCRS()
+        let named = try wantedCRS()
         let bands = try request.neededBands()
         let resolver = SceneResolver(
             request: request, needed: bands, owners: owners, found: found, work: work)
+        let like = try resolver.likeGrid()
         let (found, warnings) = try resolver.resolved(checkingRadiometry: checkRadiometry)
         for scene in found { try check(scene, has: bands) }
         var scenes = try request.select.order(found).map { found[$0] }
-        let fields = try JobFields(request, owners, scenes, bands)
-        let request = fields?.request ?? request
+        var placed = request
+        placed.area = try like.map { try Area(covering: $0.bounds, in: $0.crs) } ?? request.area
+        let fields = try JobFields(placed, owners, scenes, bands)
+        let request = fields?.request ?? placed
+        let indices = try SpectralIndex.resolve(request)
         let area = try JobArea(request, scenes, bands, clip: owners.clip(of: request))
-        let crs = try wanted ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
-        if request.select.reducer.countsPasses {
+        let crs = try like?.crs ?? named ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
+        if request.select.reducer.countsPasses || indices[0].isOverTime {
             scenes = Overpasses(scenes).order(scenes, in: crs).map { scenes[$0] }
         }
         try CoordinateSystem.checkOutputs(in: crs)
         var placements = try ScenePlacement.placements(of: scenes, bands, in: crs)
         try ScenePlacement.checkSeam(of: crs, area.degrees, scenes, bands)
         if try CoordinateSystem(crs).isGeographic {
-            try ScenePlacement.turn(&placements, &scenes, to: area.degrees?.bounds(in: crs), in: crs)
+            try ScenePlacement.turn(
+                &placements, &scenes, to: like?.bounds ?? area.degrees?.bounds(in: crs), in: crs)
         }
         let wide = try Planner.grid(
             request: request, crs: crs, placements: placements, area: try area.bounds(in: crs, placements))
-        if fields == nil { try area.check(wide, placements) }
-        let grid = try area.cut(wide)
+        if fields == nil, like == nil { try area.check(wide, placements) }
+        let grid = try area.cut(like ?? wide)
         let largest = fields == nil ? Int.max : JobFields.largestEdge
         let edge = min(largest, Planner.taskEdge(columns: grid.columns, rows: grid.rows))
         try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge)
-        let sources = resolver.sources
-        let indices = try indices(of: scenes, sources)
+        var rules = try rules(grid, clip: area.clip?.text)
+        rules.layers = try resolver.layers(over: grid)
         var plan = MosaicPlan(
-            grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices,
-            rules: try rules(grid, clip: area.clip?.text), taskEdge: edge,
-            periods: try request.each.map {
-                try MosaicPeriod.all(of: scenes, each: $0, indices: indices.count)
-            }, fields: try fields?.outlines(on: grid)
+            grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices, rules: rules,
+            taskEdge: edge, periods: try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices),
+            fields: try fields?.outlines(on: grid)
         ).fittedToDepth
-        plan.jobWarnings = warnings.isEmpty ? nil : warnings
+        plan.rules.time = plan.timeRules(of: request)
+        try plan.checkTime()
+        let sources = resolver.sources
+        // What the request leaves open of the ranges of colours is the plan's from here on.
+        let ranges = try SampledRange.ranges(of: SpectralIndex.unranged(request), in: plan, sources)
+        plan.indices = try SpectralIndex.resolve(request, ranges: ranges)
+        let all = warnings + [plan.trendWarning].compactMap(\.self)
+        plan.jobWarnings = all.isEmpty ? nil : all
         return (plan, sources)
-    }
-
-    /// The indices with the ranges of their colours: those that the request leaves open come from a sample
-    /// of the scenes, and from then on are the plan's.
-    private func indices(of scenes: [Scene], _ sources: any SourceOpener) throws -> [SpectralIndex] {
-        let indices = try SpectralIndex.resolve(request)
-        guard request.range == nil, !request.expressions.isEmpty else { return indices }
-        let own = Set(request.expressions.map(\.name))
-        let ranges = indices.filter { own.contains($0.name) }.map { index in
-            (
-                index.name,
-                SampledRange.range(of: index.formula, in: scenes, clamp: request.clamp, sources)
-            )
-        }
-        return try SpectralIndex.resolve(request, ranges: Dictionary(uniqueKeysWithValues: ranges))
     }
 
     private func check(_ scene: Scene, has bands: Set<String>) throws {
@@ -169,10 +164,12 @@ public struct JobPlanner {
     private func rules(_ grid: Grid, clip: String?) throws -> RenderRules {
         // The numbers of an own mask count as classes, those that the request names among them.
         let mask = request.maskFile == nil ? request.mask : .automatic
-        return RenderRules(
+        var rules = RenderRules(
             select: request.select, mask: mask, maskBuffer: try maskBuffer(grid),
             clamp: request.clamp, resampling: request.resampling, averaging: request.averaging, clip: clip,
             provenance: request.provenance, guide: try GuideIndex(of: request))
+        rules.condition = try SceneCondition(of: request)
+        return rules
     }
 
     /// The mask buffer in pixels of the job grid at its centre.

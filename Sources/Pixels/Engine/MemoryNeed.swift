@@ -32,7 +32,9 @@ public struct MemoryNeed: Sendable {
         // A pixel of true colour takes hardly more than one float in a blob, but three at work.
         let indices = max(plan.indices.count, plan.choices.planeCount)
         let stack = sweeps.minBytes(scenes: plan.tasks.map(\.scenes.count).max() ?? 1)
-        let perBlock = block * (4 * plan.usedBands.count + 32 + 20 * indices) + stack
+        let formulas = PlanOverTime(plan)?.largest(of: plan)?.bytes ?? 0
+        let perBlock =
+            block * (4 * plan.usedBands.count + 32 + 20 * indices + 20 * plan.layers.count) + stack + formulas
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
         let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * MosaicPlan.blockEdge)
         let strip = png && plan.fields == nil ? plan.grid.columns * MosaicPlan.blockEdge * 2 + (8 << 20) : 0

@@ -101,7 +101,9 @@ struct Overlay {
         return MosaicPlan(
             grid: grid, scenes: [scene],
             extents: [grid.bounds],
-            indices: try SpectralIndex.resolve(request), rules: RenderRules(mask: .none, clamp: .keep),
+            indices: try SpectralIndex.resolve(request),
+            rules: RenderRules(
+                mask: .none, clamp: .keep, resampling: index.showsDates ? .nearest : .bilinear),
             taskEdge: MosaicPlan.blockEdge)
     }
 }

@@ -11,21 +11,33 @@ enum ProductMetadata {
         var items = [
             (key: "ARBUTUS_VERSION", value: ArbutusVersion.string), ("INDEX", index.name),
             ("TITLE", index.title), ("FORMULA", index.formulaText),
-            ("SELECTION", plan.rules.select.facts.metadata),
+            ("SELECTION", selection(plan, index)),
             ("MASK", mask(plan.rules.mask)), ("AREA_OR_POINT", "Area"),
         ]
+        let more = [
+            ("UNIT", index.kind?.unit), ("WHERE", plan.rules.condition?.text),
+            ("TIME", plan.rules.time?.sentence),
+        ]
+        for case (let key, let value?) in more where !value.isEmpty { items.append((key, value)) }
         if let period = plan.period {
             items.append(("PERIOD", period.name))
-            for (key, time) in zip(["START_DATETIME", "END_DATETIME"], times(of: plan.scenes)) {
+            for (key, time) in zip(["START_DATETIME", "END_DATETIME"], times(of: plan.scenes, in: period)) {
                 items.append((key, time))
             }
         }
         return items
     }
 
+    private static func selection(_ plan: MosaicPlan, _ index: SpectralIndex) -> String {
+        guard case .overTime(let formula) = index.formula else { return plan.rules.select.facts.metadata }
+        guard !formula.method.isEmpty else { return "by the formula" }
+        return plan.rules.select.rules.count > 1 ? formula.method : plan.rules.select.facts.metadata
+    }
+
     /// When the first and the last of the scenes were acquired, as RFC 3339 writes it; empty where none says.
-    static func times(of scenes: [Scene]) -> [String] {
-        let times = scenes.compactMap(\.acquired)
+    /// A period that knows its own time gives that.
+    static func times(of scenes: [Scene], in period: MosaicPeriod? = nil) -> [String] {
+        let times = period?.span.map { [$0.lowerBound, $0.upperBound] } ?? scenes.compactMap(\.acquired)
         return [times.min(), times.max()].compactMap { $0 }.map(text)
     }
 
@@ -147,6 +159,8 @@ struct StacItemWriter {
             ],
         ]
         if !plan.grid.crs.name.hasPrefix("EPSG:") { properties["proj:wkt2"] = plan.grid.crs.name }
+        properties["arbutus:where"] = plan.rules.condition?.text
+        if let time = plan.rules.time?.sentence, !time.isEmpty { properties["arbutus:time"] = time }
         if let title = job.request.title { properties["title"] = title }
         if let search = job.request.search { properties["arbutus:search"] = search.sentence.withoutSecrets }
         let times = ProductMetadata.times(of: plan.scenes)
@@ -203,7 +217,7 @@ struct StacItemWriter {
     /// STAC's fields for the time of a period's mosaic: one where all its scenes have the same.
     private static func time(of product: IndexProduct) -> [String: Any] {
         guard product.period != nil else { return [:] }
-        let times = ProductMetadata.times(of: product.scenes)
+        let times = ProductMetadata.times(of: product.scenes, in: product.period)
         guard let first = times.first, let last = times.last else { return [:] }
         return first == last ? ["datetime": first] : ["start_datetime": first, "end_datetime": last]
     }
@@ -223,6 +237,7 @@ struct StacItemWriter {
                 "nodata": "nan",
                 "raster:spatial_resolution": metres,
             ]
+            band["unit"] = product.index.kind?.unit
             if product.statistics.count > 0 {
                 band["statistics"] = [
                     "minimum": Double(product.statistics.minimum),

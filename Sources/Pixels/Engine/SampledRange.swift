@@ -15,14 +15,48 @@ enum SampledRange {
     /// The share of the values left out at either end.
     private static let tail = 0.02
 
+    /// The ranges of some of a plan's indices, by name: from their kind where that and the dates tell, else
+    /// from a sample.
+    ///
+    /// - Throws: `RasterError` when the plan's clip cannot be read.
+    static func ranges(
+        of indices: [SpectralIndex], in plan: MosaicPlan, _ sources: any SourceOpener
+    ) throws -> [String: ValueRange] {
+        var (ranges, rest) = ([String: ValueRange](), plan)
+        rest.indices = []
+        for index in indices {
+            if index.kind == .count {
+                ranges[index.name] = ValueRange(low: 0, high: Double(max(1, plan.maxDates)))
+            } else if index.kind == .year {
+                let years = plan.scenes.map { Double(DateNumbers(secondsSince1970: $0.acquired).year) }
+                let first = years.min() ?? 0
+                ranges[index.name] = ValueRange(low: first, high: max(first + 1, years.max() ?? 0))
+            } else if index.formula.isOfBands {
+                ranges[index.name] = range(
+                    of: index.formula, in: plan.scenes, clamp: plan.rules.clamp, sources)
+            } else {
+                rest.indices.append(index)
+            }
+        }
+        // A table has no colours.
+        guard !rest.indices.isEmpty, plan.fields == nil else { return ranges }
+        for (index, values) in zip(rest.indices, try OutputSample.values(of: rest, from: sources)) {
+            let isCentred = index.kind?.isSigned == true
+            ranges[index.name] = range(of: isCentred ? values + values.map { -$0 } : values)
+        }
+        return ranges
+    }
+
     /// −1 to 1 for a normalised difference, and where no scene has a value.
     static func range(
         of formula: IndexFormula, in scenes: [Scene], clamp: ClampRule, _ sources: any SourceOpener
     ) -> ValueRange {
-        let usual = ValueRange(low: -1, high: 1)
-        guard case .program(let program) = formula else { return usual }
-        let values = scenes.prefix(Self.scenes).flatMap { Self.values(of: program, $0, clamp, sources) }
-            .sorted()
+        guard case .program(let program) = formula else { return range(of: []) }
+        return range(of: scenes.prefix(Self.scenes).flatMap { Self.values(of: program, $0, clamp, sources) })
+    }
+
+    private static func range(of sample: [Double]) -> ValueRange {
+        let (values, usual) = (sample.sorted(), ValueRange(low: -1, high: 1))
         guard let lowest = values.first, let highest = values.last else { return usual }
         let skipped = Int(Double(values.count) * tail)
         let (low, high) = (values[skipped], values[values.count - 1 - skipped])
@@ -72,6 +106,17 @@ enum SampledRange {
         }
         let range = ValueRange(low: ends[0], high: ends[1])
         return range.low < range.high && (Float(range.high) - Float(range.low)).isNormal ? range : nil
+    }
+}
+
+extension IndexFormula {
+    /// Whether the bands of one scene alone give its values.
+    fileprivate var isOfBands: Bool {
+        switch self {
+        case .program(let program): !program.usesDates && program.layers.isEmpty
+        case .overTime: false
+        case .normalisedDifference, .reflectance: true
+        }
     }
 }
 

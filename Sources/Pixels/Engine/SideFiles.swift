@@ -108,6 +108,8 @@ struct SideFiles {
         request.clip = request.clip?.withoutSecrets
         request.fields = request.fields?.withoutSecrets
         request.maskFile = request.maskFile?.withoutSecrets
+        request.layers = request.layers?.mapValues(\.withoutSecrets)
+        request.like = request.like?.withoutSecrets
         if var search = request.search {
             search.stac = search.stac.withoutSecrets
             search.also = search.also?.map(\.withoutSecrets)

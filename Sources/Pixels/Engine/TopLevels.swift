@@ -17,6 +17,7 @@ final class TopLevels<Coder: BlockCoder> {
         (_ column: Int, _ row: Int, _ into: UnsafeMutablePointer<Pixel>) throws -> (Int, Int)?
     private let spool: SpoolFile
     private let coder = Coder()
+    private let areDates: Bool
     private let sink = ByteSink(capacity: 1 << 21)
     private(set) var places: [LevelBlock: BlockPlace] = [:]
 
@@ -27,11 +28,11 @@ final class TopLevels<Coder: BlockCoder> {
     /// - remnant: fills the pixels of a task's remnant, at most 256 × 256 and row by row without gaps, and
     ///   returns their columns and rows; nil when all are NaN.
     init(
-        layout: CogLayout, firstLevel: Int, spool: SpoolFile,
+        layout: CogLayout, firstLevel: Int, areDates: Bool, spool: SpoolFile,
         remnant:
             @escaping (_ column: Int, _ row: Int, _ into: UnsafeMutablePointer<Pixel>) throws -> (Int, Int)?
     ) {
-        self.layout = layout
+        (self.layout, self.areDates) = (layout, areDates)
         self.firstLevel = firstLevel
         self.spool = spool
         self.remnant = remnant
@@ -78,7 +79,7 @@ final class TopLevels<Coder: BlockCoder> {
             places[LevelBlock(level: level, row: row, column: column)] = try spool.append(
                 sink.bytes.prefix(length))
         }
-        return Overview.halved(pixels, columns: columns, rows: rows)
+        return Overview.halved(pixels, columns: columns, rows: rows, areDates: areDates)
     }
 
     private func readRemnant(_ row: Int, _ column: Int) throws -> (pixels: [Pixel], columns: Int, rows: Int)?

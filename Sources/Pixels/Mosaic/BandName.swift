@@ -40,6 +40,11 @@ public enum BandName {
         }
     }
 
+    /// The common names that a word of an expression has for some sensor, sorted.
+    static func meanings(of word: String) -> [String] {
+        Set([Scene.Sensor.sentinel2, .landsat].compactMap { common(word, sensor: $0) }).sorted()
+    }
+
     /// `B2` → `B02`: some writers drop the zero.
     private static func padded(_ name: String) -> String {
         guard name.count == 2, name.hasPrefix("B") else { return name }

@@ -10,32 +10,54 @@ public struct GuideIndex: Codable, Hashable, Sendable {
     ///
     /// - Throws: `RequestError` when there is no such index.
     public init?(of request: MosaicRequest) throws {
-        guard let name = request.select.guide else { return nil }
-        var alone = MosaicRequest()
-        if let own = request.expressions.first(where: { $0.name == name }) {
-            alone.expressions = [own]
-        } else {
-            guard name != SpectralIndex.trueColour else {
-                throw RequestError(
-                    "`select=\(request.select.rawValue)`: \(name) has no order; use an index or a band")
-            }
-            alone.indices = [name]
+        guard request.select.guide != nil, let (formula, named) = try RequestedOutputs(request).guide() else {
+            return nil
         }
+        (self.formula, text, canMaskSnow) = (formula, named.fullText, !named.planes[0].showsSnow)
+    }
+}
+
+/// What an observation has to meet, or it is hidden from all outputs like a cloud: `where` of a request.
+public struct SceneCondition: Codable, Hashable, Sendable {
+    public let formula: IndexFormula
+    /// As written, with the expressions that it names.
+    public let text: String
+
+    /// The request's; nil where it has none.
+    ///
+    /// - Throws: `RequestError` when it cannot be read.
+    public init?(of request: MosaicRequest) throws {
+        guard let written = request.condition else { return nil }
+        let scope = try RequestedOutputs(request).scope
         do {
-            let index = try SpectralIndex.resolve(alone)[0]
-            (formula, text, canMaskSnow) = (index.formula, index.formulaText, index.canMaskSnow)
+            let parsed = try ExpressionParser.parse(written, in: scope)
+            guard !parsed.terms.hasStatistic else {
+                throw RequestError(
+                    "it hides single observations before any statistic; write the condition into the "
+                        + "expression, such as mean(ndvi) where count(ndvi) > 5")
+            }
+            formula = parsed.terms.sceneFormula(presence: nil)
+            text = ([written] + parsed.definitions).joined(separator: "; ")
         } catch let error as RequestError {
-            throw RequestError("`select=\(request.select.rawValue)`: \(error)")
+            throw RequestError("`where`: \(error)")
         }
     }
 }
 
 extension MosaicRequest {
-    /// Common names of the bands that its indices read, and the one that chooses between scenes.
+    /// Common names of the bands that its indices read, its condition, and the index that chooses between
+    /// scenes.
     ///
     /// - Throws: `RequestError` for an index that there is not.
     public func neededBands() throws -> Set<String> {
-        let guide = try GuideIndex(of: self)?.formula.bands ?? []
-        return Set(try SpectralIndex.resolve(self).flatMap(\.bands) + guide)
+        let others = try [GuideIndex(of: self)?.formula, SceneCondition(of: self)?.formula]
+        return Set(try SpectralIndex.resolve(self).flatMap(\.bands) + others.flatMap { $0?.bands ?? [] })
+    }
+
+    /// Which dates its outputs look at.
+    ///
+    /// - Throws: as `neededBands`.
+    public func timeline() throws -> Timeline {
+        Timeline(timeRules, formulas: try SpectralIndex.resolve(self).map(\.formula))
     }
 }

@@ -14,6 +14,8 @@ public struct JobWarning: Codable, Hashable, Sendable {
         case scenesUnusable = "scenes_unusable"
         /// Files and folders that were given, and are no scenes.
         case notScenes = "not_scenes"
+        /// What a statistic over time may be taken for.
+        case time
     }
 
     public let code: Code

@@ -7,6 +7,9 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
     public let scenes: [Int]
     /// How many of the plan's tasks are its own; those of the periods before it come first.
     public var taskCount = 0
+    /// The time that it stands for, in seconds since 1970, where formulas over time make it: they may read
+    /// scenes of other periods, and none of its own. nil: that of its scenes.
+    public fileprivate(set) var span: ClosedRange<Double>?
 
     public init(name: String, scenes: [Int]) { (self.name, self.scenes) = (name, scenes) }
 
@@ -17,16 +20,33 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
     ///
     /// - Throws: `PlanError` when a scene has no date, or a job would make too many mosaics.
     public static func all(of scenes: [Scene], each rule: PeriodRule, indices: Int) throws -> [MosaicPeriod] {
-        var found: [String: [Int]] = [:]
-        for (number, scene) in scenes.enumerated() {
-            guard let acquired = scene.acquired, let date = CivilDate(secondsSince1970: acquired) else {
+        try all(of: scenes, TimeRules(each: rule), formulas: [], indices: indices) ?? []
+    }
+
+    /// The same for the indices of a job; nil without `each`.
+    ///
+    /// - Throws: as the other.
+    public static func all(
+        of scenes: [Scene], _ time: TimeRules, indices: [SpectralIndex]
+    ) throws -> [MosaicPeriod]? {
+        try all(of: scenes, time, formulas: indices.map(\.formula), indices: indices.count)
+    }
+
+    private static func all(
+        of scenes: [Scene], _ time: TimeRules, formulas: [IndexFormula], indices: Int
+    ) throws -> [MosaicPeriod]? {
+        guard let rule = time.each else { return nil }
+        let times = try scenes.map { scene in
+            guard let acquired = scene.acquired, CivilDate(secondsSince1970: acquired) != nil else {
                 throw PlanError(
                     "cannot make a mosaic for each \(rule.rawValue): scene \(scene.id) has no "
                         + "acquisition date; remove it, put its STAC item beside it, or leave out "
                         + "`each`")
             }
-            found[date.text(rule), default: []].append(number)
+            return acquired
         }
+        let isOverTime = if case .overTime = formulas.first { true } else { false }
+        let found = Timeline(time, formulas: formulas, times: times).periods(of: times)
         guard found.count * indices <= maxMosaics else {
             throw PlanError(
                 "`each=\(rule.rawValue)` would make \(found.count * indices) mosaics, and a job "
@@ -34,7 +54,11 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
                     + "scenes")
         }
         // Years have four digits, so names are in the order of time.
-        return found.sorted { $0.key < $1.key }.map { MosaicPeriod(name: $0.key, scenes: $0.value) }
+        return found.sorted { $0.name < $1.name }.map { name, scenes, span in
+            var period = MosaicPeriod(name: name, scenes: scenes)
+            period.span = isOverTime ? span : nil
+            return period
+        }
     }
 }
 
@@ -67,10 +91,10 @@ extension MosaicPlan {
         part.tasks = tasks[own].map { task in
             MosaicTask(
                 number: task.number - own.lowerBound, window: task.window,
-                scenes: task.scenes.compactMap { places[$0] })
+                scenes: task.scenes.compactMap { places[$0] }, period: task.period)
         }
         var renumbered = MosaicPeriod(name: period.name, scenes: Array(part.scenes.indices))
-        renumbered.taskCount = period.taskCount
+        (renumbered.taskCount, renumbered.span) = (period.taskCount, period.span)
         part.periods = [renumbered]
         return (part, own.lowerBound)
     }

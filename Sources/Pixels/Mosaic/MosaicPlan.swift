@@ -51,7 +51,8 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
             tasks += own.map { task in
                 MosaicTask(
                     number: first + task.number, window: task.window,
-                    scenes: task.scenes.map { period.scenes[$0] })
+                    scenes: task.scenes.map { period.scenes[$0] },
+                    period: period.span == nil ? nil : period.name)
             }
             var counted = period
             counted.taskCount = own.count
@@ -98,8 +99,11 @@ public struct MosaicTask: Codable, Hashable, Sendable {
     public var window: PixelWindow
     /// Indices into the plan's scenes, ascending.
     public var scenes: [Int]
+    /// The name of its period, where formulas over time also read the scenes of others.
+    public var period: String?
 
-    public init(number: Int, window: PixelWindow, scenes: [Int]) {
+    public init(number: Int, window: PixelWindow, scenes: [Int], period: String? = nil) {
+        self.period = period
         self.number = number
         self.window = window
         self.scenes = scenes
@@ -122,6 +126,12 @@ public struct RenderRules: Codable, Hashable, Sendable {
     public var provenance: Bool
     /// What decides between scenes for all outputs; nil: each index for itself.
     public var guide: GuideIndex?
+    /// What an observation has to meet; nil: nothing.
+    public var condition: SceneCondition?
+    /// nil where neither months nor formulas over time need them.
+    public var time: TimeRules?
+    /// Rasters without a date, by their names; nil without any.
+    public var layers: [String: Band]?
 
     public init(
         select: SelectionRule = .first, mask: MaskRule = .automatic, maskBuffer: Double = 0,

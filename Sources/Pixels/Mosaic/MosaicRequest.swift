@@ -31,6 +31,18 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     public var select: SelectionRule = .first
     /// One mosaic for each period that has scenes; nil: one of all scenes.
     public var each: PeriodRule?
+    /// The only months of each year whose scenes count; nil: all.
+    public var months: MonthSet?
+    /// Observations are hidden where this formula is 0 or has no value.
+    public var condition: String?
+    /// Statistics see one value for each of these periods, made by `select`; nil: the observations.
+    public var step: PeriodRule?
+    /// Closes the gaps of the steps, or else of the periods of `each`.
+    public var fill: FillRule?
+    /// Paths of rasters without a date, by the names that expressions call them.
+    public var layers: [String: String]?
+    /// Path of a raster whose grid the mosaic gets.
+    public var like: String?
     public var mask: MaskRule = .automatic
     /// Path of a mask for all scenes, or with `{scene}` in place of each one's name; nil: the scenes' own
     /// classifications.
@@ -62,6 +74,12 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     public var sheet: SheetPart?
 
     public init() {}
+
+    /// How it cuts time.
+    public var timeRules: TimeRules { TimeRules(months: months, each: each, step: step, fill: fill) }
+
+    /// Paths of the rasters that it names beside scenes and masks.
+    public var rasterPaths: [String] { (layers?.values.sorted() ?? []) + [like].compactMap(\.self) }
 
     /// The path of the clip; nil without one, and when it is written in the request itself.
     public var clipPath: String? { clip?.hasPrefix("{") == true ? nil : clip }

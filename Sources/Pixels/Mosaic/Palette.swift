@@ -64,6 +64,7 @@ extension Colormap {
         case .viridis: Self.viridisPalette
         case .blues: Self.bluesPalette
         case .water: Self.waterPalette
+        case .diverging: Self.divergingPalette
         }
     }
 
@@ -94,6 +95,12 @@ extension Colormap {
     private static let waterPalette = make([
         (1, 92, 56, 24), (64, 166, 120, 72), (120, 232, 216, 188), (128, 240, 236, 226), (141, 176, 208, 234),
         (178, 66, 146, 198), (255, 8, 48, 107),
+    ])
+
+    /// For changes: purples below 0, white at it, oranges above. Neither says good or bad, and people who
+    /// confuse colours tell the two apart.
+    private static let divergingPalette = make([
+        (1, 58, 24, 110), (64, 146, 132, 188), (128, 246, 246, 246), (191, 240, 158, 62), (255, 140, 62, 8),
     ])
 
     private static func make(_ rows: [(Int, UInt8, UInt8, UInt8)]) -> Palette {

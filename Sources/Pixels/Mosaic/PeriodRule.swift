@@ -9,6 +9,8 @@ public enum PeriodRule: String, Codable, CaseIterable, Sendable {
     /// From 1 December, March, June and September on.
     case season
     case year
+    /// All Januaries together, and so on.
+    case monthOfYear = "month-of-year"
 
     /// For people: a mosaic for each …
     public var title: String {
@@ -19,13 +21,27 @@ public enum PeriodRule: String, Codable, CaseIterable, Sendable {
         case .month: "month"
         case .season: "season"
         case .year: "year"
+        case .monthOfYear: "month, over all years"
+        }
+    }
+
+    /// How long a period is, about.
+    var days: Int {
+        switch self {
+        case .date: 1
+        case .tenDays: 10
+        case .sixteenDays: 16
+        case .month, .monthOfYear: 30
+        case .season: 91
+        case .year: 365
         }
     }
 
     /// What the words say too little about.
     public static let help =
         "10-days: from the 1st, 11th and 21st of a month; 16-days: from 1 January on; "
-        + "season: three months from 1 December, March, June and September on"
+        + "season: three months from 1 December, March, June and September on; "
+        + "month-of-year: twelve results over all years"
 
     /// The first and the last day of the period that a day belongs to.
     func days(with date: CivilDate) -> (first: CivilDate, last: CivilDate) {
@@ -40,7 +56,7 @@ public enum PeriodRule: String, Codable, CaseIterable, Sendable {
             let (start, end) = (CivilDate(year, 1, 1).number, CivilDate(year, 12, 31).number)
             let first = start + (date.number - start) / 16 * 16
             return (CivilDate(number: first), CivilDate(number: min(end, first + 15)))
-        case .month:
+        case .month, .monthOfYear:
             return (CivilDate(year, month, 1), CivilDate(year, month, CivilDate.lastDay(of: month, year)))
         case .season:
             let start = month / 3 * 3
@@ -86,6 +102,9 @@ struct CivilDate: Hashable, Sendable, CustomStringConvertible {
         return 365 * year + year / 4 - year / 100 + year / 400 + (153 * fromMarch + 2) / 5 + day - 1
     }
 
+    /// Of its beginning.
+    var secondsSince1970: Double { Double(number - 719_468) * 86_400 }
+
     static func lastDay(of month: Int, _ year: Int) -> Int {
         let next = month == 12 ? CivilDate(year + 1, 1, 1) : CivilDate(year, month + 1, 1)
         return CivilDate(number: next.number - 1).day
@@ -110,6 +129,7 @@ extension CivilDate {
         case .date: return description
         case .month: return String(description.prefix(7))
         case .year: return String(description.prefix(4))
+        case .monthOfYear: return "month-" + description.dropFirst(5).prefix(2)
         case .tenDays, .sixteenDays, .season:
             let (first, last) = rule.days(with: self)
             return "\(first)_\(last)"

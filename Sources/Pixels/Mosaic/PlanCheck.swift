@@ -31,16 +31,18 @@ extension MosaicPlan {
                 reach < 1e15 * min(grid.pixelWidth, grid.pixelHeight)
             else { throw PlanError("scene \(scene.id) has an invalid extent") }
             for band in scene.bands.values.sorted(by: { $0.number < $1.number }) {
-                try Self.check(band, of: scene)
+                try Self.check(band, of: "scene \(scene.id)")
             }
-            if let band = scene.classification { try Self.check(band, of: scene) }
+            if let band = scene.classification { try Self.check(band, of: "scene \(scene.id)") }
         }
         guard rules.maskBuffer.isFinite, (0...512).contains(rules.maskBuffer) else {
             throw PlanError("the plan has an invalid mask buffer of \(rules.maskBuffer) pixels")
         }
-        let periods = try request.each.map {
-            try MosaicPeriod.all(of: scenes, each: $0, indices: indices.count)
-        }
+        guard try SceneCondition(of: request) == rules.condition, timeRules(of: request) == rules.time,
+            request.layers?.keys.sorted() ?? [] == rules.layers?.keys.sorted() ?? []
+        else { throw PlanError("the plan's condition, dates or layers differ from those of its request") }
+        for (name, band) in rules.layers ?? [:] { try Self.check(band, of: "layer \(name)") }
+        let periods = try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices)
         guard (request.fields == nil) == (fields == nil),
             fields.map({ $0.columns == grid.columns && $0.rows == grid.rows }) ?? true
         else { throw PlanError("the plan's fields do not match its request and grid") }
@@ -50,14 +52,21 @@ extension MosaicPlan {
         guard remade.tasks == tasks, remade.periods == self.periods else {
             throw PlanError("the plan's tasks do not match its grid and scenes")
         }
+        // A sheet may have no scene in a period that an expression names.
+        try checkCost()
     }
 
-    private static func check(_ band: Band, of scene: Scene) throws {
-        try check(band.grid, "a band of scene \(scene.id)")
+    /// What its rules keep of a request's; nil where neither months nor formulas over time need them.
+    public func timeRules(of request: MosaicRequest) -> TimeRules? {
+        isOverTime || request.months != nil ? request.timeRules : nil
+    }
+
+    private static func check(_ band: Band, of owner: String) throws {
+        try check(band.grid, "a band of \(owner)")
         guard band.number >= 1, band.radiometry.scale.isFinite, band.radiometry.offset.isFinite,
             band.files.allSatisfy({ !$0.address.isEmpty && !$0.address.utf8.contains(0) }),
             band.halvings == nil
-        else { throw PlanError("scene \(scene.id) has an invalid band") }
+        else { throw PlanError("\(owner) has an invalid band") }
     }
 
     private static func check(_ grid: Grid, _ what: String) throws {

@@ -62,7 +62,7 @@ extension MosaicPlan {
         if rules.provenance {
             // `provenance.tif` numbers the scenes of a period: alike in all sheets, if all have all of them.
             let (near, all) = (Set(touching), periods?.map(\.scenes) ?? [Array(scenes.indices)])
-            touching = all.filter { $0.contains(where: near.contains) }.joined().sorted()
+            touching = Set(all.filter { $0.contains(where: near.contains) }.joined()).sorted()
         }
         var rules = rules
         if part.scale > 1 {
@@ -75,7 +75,7 @@ extension MosaicPlan {
         return MosaicPlan(
             grid: own, scenes: scenes, extents: touching.map { extents[$0] }, indices: indices, rules: rules,
             taskEdge: max(least, Planner.taskEdge(columns: own.columns, rows: own.rows)),
-            periods: try rule.map { try MosaicPeriod.all(of: scenes, each: $0, indices: indices.count) })
+            periods: try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), indices: indices))
     }
 
     /// How many pixels of the mosaic make a side of one of its overview: a power of two, as files hold them.

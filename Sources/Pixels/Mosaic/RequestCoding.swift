@@ -10,7 +10,9 @@ extension MosaicRequest {
         case area = "bbox"
         case clip, fields
         case fieldID = "field_id"
-        case select, each, mask
+        case select, each, months
+        case condition = "where"
+        case step, fill, layers, like, mask
         case maskFile = "mask_file"
         case maskKind = "mask_kind"
         case maskBuffer = "mask_buffer"
@@ -42,7 +44,13 @@ extension MosaicRequest {
         clip = try keys.decodeIfPresent(WrittenClip.self, forKey: .clip)?.text
         fields = try keys.decodeIfPresent(String.self, forKey: .fields)
         fieldID = try keys.decodeIfPresent(String.self, forKey: .fieldID)
-        select = try keys.choice(.select) ?? select
+        months = try keys.decodeIfPresent(MonthSet.self, forKey: .months)
+        condition = try keys.decodeIfPresent(String.self, forKey: .condition)
+        step = try keys.choice(.step)
+        fill = try keys.decodeIfPresent(FillRule.self, forKey: .fill)
+        layers = try keys.decodeIfPresent([String: String].self, forKey: .layers)
+        like = try keys.decodeIfPresent(String.self, forKey: .like)
+        select = try keys.choice(.select) ?? (step == nil ? select : .median)
         each = try keys.choice(.each)
         mask = try keys.decodeIfPresent(MaskRule.self, forKey: .mask) ?? mask
         maskFile = try keys.decodeIfPresent(String.self, forKey: .maskFile)

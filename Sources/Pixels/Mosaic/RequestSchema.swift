@@ -62,6 +62,7 @@ public enum RequestSchema {
         case .fieldID: fieldID
         case .select: select
         case .each: period
+        case .months, .condition, .step, .fill, .layers, .like: time[key, default: "{}"]
         case .mask:
             """
             {"anyOf": [{"enum": ["auto", "none"]}, {"type": "array", "minItems": 1, "uniqueItems": true, \
@@ -79,11 +80,7 @@ public enum RequestSchema {
         case .resolution:
             #"{"type": ["number", "null"], "exclusiveMinimum": 0, "description": "Pixel size in CRS units"}"#
         case .colormap: choice(Colormap.self)
-        case .range:
-            """
-            {"type": ["array", "null"], "items": {"type": "number"}, "minItems": 2, "maxItems": 2, \
-            "description": "[low, high]: value range of the colour map; required for select count"}
-            """
+        case .range: range
         case .png, .overlay, .provenance: #"{"type": "boolean"}"#
         case .onError: choice(ErrorRule.self)
         case .sheets: sheets
@@ -93,8 +90,42 @@ public enum RequestSchema {
 
     private static let select = """
         {"anyOf": [{"enum": [\(words(SelectionRule.allCases.map(\.rawValue)))]}, {"type": "string", \
-        "pattern": "^(max|min):[a-z0-9_-]+$"}], "description": "Rule for overlapping scenes (default: \
-        first). \(SelectionRule.help)"}
+        "pattern": "^(max|min):[a-z0-9_-]+$"}, {"type": "string", "pattern": "^\(rule)(, ?\(rule))*$"}], \
+        "description": "Rule for overlapping scenes (default: first; with step: median), or several with \
+        commas. \(SelectionRule.help)"}
+        """
+
+    private static let rule =
+        "(" + (SelectionRule.allCases + SelectionRule.overTime).map(\.rawValue).joined(separator: "|")
+        + "|p[0-9][0-9]?)"
+
+    private static let time: [MosaicRequest.CodingKeys: String] = [
+        .months: """
+        {"type": ["string", "integer", "array", "null"], "examples": ["6-8", "11-3", [1, 7]], \
+        "description": "Use only these months of each year"}
+        """,
+        .condition: """
+        {"type": ["string", "null"], "maxLength": \(Expression.maximumLength), "description": "Hide the \
+        observations that do not meet this condition"}
+        """,
+        .step: """
+        {"enum": [\(words(PeriodRule.allCases.filter { $0 != .monthOfYear }.map(\.rawValue))), null], \
+        "description": "Make one value for each period by select; statistics see these"}
+        """,
+        .fill: """
+        {"type": ["string", "null"], "pattern": "^(linear|gauss):[0-9.]+$", "description": "Bridge gaps \
+        up to so many days, or smooth with that deviation"}
+        """,
+        .layers: """
+        {"type": ["object", "null"], "maxProperties": \(MosaicRequest.maxLayers), "additionalProperties": \
+        {"type": "string", "minLength": 1}, "description": "Paths of rasters without a date, by their names"}
+        """,
+        .like: #"{"type": ["string", "null"], "description": "Path of a raster whose grid the mosaic gets"}"#,
+    ]
+
+    private static let range = """
+        {"type": ["array", "null"], "items": {"type": "number"}, "minItems": 2, "maxItems": 2, \
+        "description": "[low, high]: value range of the colour map"}
         """
 
     private static let datetime = """

@@ -18,6 +18,8 @@ extension MosaicRequest {
         try checkNumbers()
         try checkSheets()
         try checkMask()
+        try checkTime()
+        try checkLayers()
         guard crs?.utf8.count ?? 0 <= 16 << 10 else {
             throw RequestError("`crs` is longer than 16 KiB; use EPSG:…")
         }
@@ -74,7 +76,8 @@ extension MosaicRequest {
         try search?.validate()
         try SceneQuery.check(maxCloud: maxCloud)
         for scene in found ?? [] { try scene.validate(foundBy: search) }
-        guard search == nil || found != nil || area != nil || clip != nil || fields != nil else {
+        guard search == nil || found != nil || area != nil || clip != nil || fields != nil || like != nil
+        else {
             throw RequestError("a search needs an area; give a bounding box, two corners, a clip or fields")
         }
     }

@@ -7,6 +7,11 @@ public struct SceneChoice: Hashable, Sendable {
     public let isGuided: Bool
     /// Whether snow may be hidden in it.
     public let canMaskSnow: Bool
+    /// The bands of the plan's condition.
+    fileprivate var conditionBands: [String] = []
+
+    /// `bands`, and those that decide whether the scene counts there, sorted.
+    public var reads: [String] { Set(bands + conditionBands).sorted() }
 
     /// Common names of the bands that a scene must have at the pixel, sorted.
     public var bands: [String] { Set(planes.flatMap(\.bands)).sorted() }
@@ -31,7 +36,8 @@ public struct SceneChoices: Hashable, Sendable {
     }
 
     public private(set) var all: [SceneChoice] = []
-    /// For each index of the plan its planes: three of true colour, one of all others.
+    /// For each index of the plan its planes: three of true colour, one of all others. Of a formula over
+    /// time, its inputs.
     public private(set) var outputs: [[Source]] = []
 
     /// Planes of values that all choices take of a scene.
@@ -49,6 +55,13 @@ public struct SceneChoices: Hashable, Sendable {
     ///   - reducer: of the plan's rule.
     ///   - guide: what decides for all outputs.
     public init(_ indices: [SpectralIndex], by reducer: any Reducer, guide: GuideIndex? = nil) {
+        if let graph = TimeGraph(indices.map(\.formula)) {
+            all = graph.inputs.map {
+                SceneChoice(planes: [$0.formula], isGuided: false, canMaskSnow: $0.canMaskSnow)
+            }
+            outputs = graph.outputs.map { $0.inputs.map { Source(choice: $0, plane: 0) } }
+            return
+        }
         if let guide {
             all = [SceneChoice(planes: [guide.formula], isGuided: true, canMaskSnow: guide.canMaskSnow)]
             outputs = indices.map { index in
@@ -73,6 +86,12 @@ public struct SceneChoices: Hashable, Sendable {
         }
     }
 
+    fileprivate func reading(_ condition: SceneCondition?) -> SceneChoices {
+        var own = self
+        for choice in all.indices { own.all[choice].conditionBands = condition?.formula.bands ?? [] }
+        return own
+    }
+
     private mutating func add(_ plane: IndexFormula, _ index: SpectralIndex, to choice: Int?) -> Source {
         guard let choice else {
             all.append(SceneChoice(planes: [plane], isGuided: false, canMaskSnow: index.canMaskSnow))
@@ -84,11 +103,20 @@ public struct SceneChoices: Hashable, Sendable {
 
 extension MosaicPlan {
     /// What its rule makes of the scenes' values.
-    public var reducer: any Reducer { rules.select.reducer }
+    public var reducer: any Reducer { isOverTime ? OverTime() : rules.select.reducer }
+
+    /// Whether its outputs are made by formulas over time; then all are.
+    public var isOverTime: Bool { indices.first?.isOverTime == true }
+
+    /// Whether the dates of its scenes decide values.
+    public var usesDates: Bool {
+        (indices.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self))
+            .contains(where: \.usesDates)
+    }
 
     /// The decisions that its outputs need.
     public var choices: SceneChoices {
-        SceneChoices(indices, by: reducer, guide: rules.guide)
+        SceneChoices(indices, by: reducer, guide: rules.guide).reading(rules.condition)
     }
 }
 

@@ -6,16 +6,48 @@ public enum SelectionRule: Hashable, Sendable {
     /// outputs. The index is a built-in one, a band, or an expression of the request.
     case highest(String)
     case lowest(String)
+    /// These and the following are computed by formulas over time (Time.md).
+    case sum, std, earliest, latest, slope, sen, geomedian
+    /// From 1 to 99.
+    case percentile(Int)
+    /// An output for each of two or more rules, from one reading.
+    case several([SelectionRule])
 }
 
 extension SelectionRule: RawRepresentable, CaseIterable, Codable {
-    /// Those that need no index.
+    /// Those that need neither an index nor a formula over time.
     public static let allCases: [SelectionRule] = [
         .first, .last, .newest, .leastCloud, .mean, .median, .quartile, .medoid, .min, .max, .count,
     ]
 
     /// All that can be written, for people who wrote something else.
-    public static var words: [String] { allCases.map(\.rawValue) + ["max:INDEX", "min:INDEX"] }
+    public static var words: [String] {
+        (allCases + overTime).map(\.rawValue) + ["p1 to p99", "max:INDEX", "min:INDEX"]
+    }
+
+    /// The others that have a name.
+    public static let overTime: [SelectionRule] = [.sum, .std, .earliest, .latest, .slope, .sen, .geomedian]
+
+    /// Those that expressions call, besides the percentiles.
+    private static let statistics: [SelectionRule] = [
+        .mean, .median, .min, .max, .sum, .std, .count, .earliest, .latest, .slope, .sen,
+    ]
+
+    /// Their names, with one of a percentile.
+    static var statisticWords: [String] { statistics.map(\.rawValue) + ["p90"] }
+
+    /// The statistic that an expression calls so.
+    init?(statistic name: String) {
+        if let rule = Self.statistics.first(where: { $0.rawValue == name }) {
+            self = rule
+        } else if name.hasPrefix("p"), name.dropFirst().allSatisfy(\.isNumber),
+            let percent = Int(name.dropFirst()), (1...99).contains(percent)
+        {
+            self = .percentile(percent)
+        } else {
+            return nil
+        }
+    }
 
     /// Those that a form offers.
     public static let offered = allCases + [.highest("ndvi")]
@@ -24,7 +56,16 @@ extension SelectionRule: RawRepresentable, CaseIterable, Codable {
     public var rawValue: String { facts.name }
 
     public init?(rawValue: String) {
-        if let rule = Self.allCases.first(where: { $0.facts.name == rawValue }) {
+        if rawValue.contains(",") {
+            let words = rawValue.split(separator: ",", omittingEmptySubsequences: false)
+            let rules = words.prefix(100).compactMap { SelectionRule(rawValue: $0.filter { $0 != " " }) }
+            guard Set(rules).count == words.count, rules.allSatisfy({ $0.guide == nil && $0 != .geomedian })
+            else { return nil }
+            self = .several(rules)
+            return
+        }
+        let named = (Self.allCases + Self.overTime).first { $0.facts.name == rawValue }
+        if let rule = named ?? SelectionRule(statistic: rawValue) {
             self = rule
             return
         }
@@ -36,6 +77,15 @@ extension SelectionRule: RawRepresentable, CaseIterable, Codable {
         default: return nil
         }
     }
+
+    /// Each of several, or the rule itself.
+    public var rules: [SelectionRule] { if case .several(let rules) = self { rules } else { [self] } }
+
+    /// Whether only a formula over time computes it.
+    var isOverTime: Bool { reducer is OverTime }
+
+    /// Whether the dates of the values decide it.
+    var usesDates: Bool { [.earliest, .latest, .newest, .slope, .sen].contains(self) }
 
     /// The index that decides between scenes, for all outputs.
     public var guide: String? {
@@ -134,7 +184,7 @@ extension SelectionRule {
         case .count:
             Facts(
                 "count", Count(), title: "number of scenes",
-                hint: "How many scenes have a value. Needs a value range, such as 0 to 10.",
+                hint: "How many scenes have a value.",
                 metadata: ": scenes with a value")
         case .highest(let index):
             Facts(
@@ -147,7 +197,24 @@ extension SelectionRule {
                 "min:\(index)", Extreme.lowest, title: "lowest \(index.uppercased())",
                 hint: "The scene with the lowest \(index.uppercased()) gives all indices.",
                 metadata: ": the scene with the lowest \(index) gives all outputs")
+        default: factsOverTime
         }
+    }
+
+    private var factsOverTime: Facts {
+        let (name, title): (String, String) =
+            switch self {
+            case .sum: ("sum", "sum")
+            case .std: ("std", "standard deviation")
+            case .earliest: ("earliest", "earliest value")
+            case .latest: ("latest", "latest value")
+            case .slope: ("slope", "slope per year")
+            case .sen: ("sen", "Sen's slope per year")
+            case .geomedian: ("geomedian", "geometric median of the bands")
+            case .percentile(let percent): ("p\(percent)", "percentile \(percent)")
+            default: (rules.map(\.rawValue).joined(separator: ","), "one output for each")
+            }
+        return Facts(name, OverTime(), title: title, hint: "", metadata: ": \(title)")
     }
 
     /// What the rules do whose names say too little: `quartile: …; medoid: …`.
@@ -159,11 +226,9 @@ extension SelectionRule {
     /// What the rule does once the scenes are in its order.
     public var reducer: any Reducer { facts.reducer }
 
-    /// Whether its result is a number of scenes, whatever the index.
-    var countsScenes: Bool { reducer.outputs.contains { $0.unit == .count } }
-
     /// Whether red, green and blue come out as reflectances that fit together.
     var makesTrueColour: Bool {
+        guard ![.sum, .std, .slope, .sen].contains(self) else { return false }
         if case .byValue = reducer.pick { return guide != nil }
         return reducer.outputs.allSatisfy { $0.unit == .input }
     }
@@ -175,6 +240,9 @@ extension SelectionRule {
 
     func order(_ scenes: [Scene], for reducer: any Reducer) throws -> [Int] {
         let indices = Array(scenes.indices)
+        if rules.contains(.leastCloud) {
+            for scene in scenes { _ = try require(scene.cloudCover, of: scene, "cloud cover") }
+        }
         if reducer.needsDates {
             let dates = try scenes.map { try require($0.acquired, of: $0, "acquisition date") }
             return indices.sorted { (dates[$0], $0) < (dates[$1], $1) }

@@ -37,8 +37,10 @@ public struct SweepPlanner: Sendable {
 
     /// - Parameter passes: of the plan's scenes.
     public init(_ choices: SceneChoices, by reducer: any Reducer, passes: Overpasses?) {
+        let isJoint = if case .formulas = reducer.method { true } else { false }
         let state = if case .running(let running) = reducer.method { running.stateBytes } else { 0 }
-        resultBytes = choices.all.reduce(0) {
+        // A formula over time gives up to three planes, a count, and reasons.
+        resultBytes = choices.all.reduce(isJoint ? 19 * choices.outputs.count : 0) {
             $0 + 4 * max($1.planes.count, reducer.outputs.count) + 3 + state
         }
         stackedPlanes = choices.all.map { choice in
@@ -53,7 +55,7 @@ public struct SweepPlanner: Sendable {
                 ((joined.flatMap(\.choices) + [number]).sorted(), Set(joined.flatMap(\.bands) + choice.bands))
             )
         }
-        self.groups = groups.map(\.choices)
+        self.groups = isJoint ? [Array(choices.all.indices)] : groups.map(\.choices)
         self.passes = reducer.pick == nil ? passes?.numbers : nil
     }
 

@@ -24,10 +24,12 @@ extension MosaicPlan {
         bytes.append(indices.count)
         for index in indices { describe(index, &bytes) }
         bytes.append(task.scenes.count)
-        let bands = usedBands
+        let (bands, isDated) = (usedBands, reducer.needsDates || isOverTime || usesDates)
+        if let period = task.period { bytes.append("period \(period)") }
         for number in task.scenes {
             describe(scenes[number], bands, &bytes)
-            if reducer.needsDates { bytes.append(scenes[number].acquired) }
+            if isDated { bytes.append(scenes[number].acquired) }
+            if isOverTime { bytes.append(scenes[number].cloudCover) }
             // Where a warped scene comes to lie depends on the grid files that PROJ finds.
             let extent = extents[number]
             for edge in [extent.left, extent.bottom, extent.right, extent.top] { bytes.append(edge) }
@@ -74,6 +76,14 @@ extension MosaicPlan {
             bytes.append(guide.text)
             bytes.append(guide.canMaskSnow)
         }
+        if let condition = rules.condition { bytes.append("where \(condition.text)") }
+        if let time = rules.time, isOverTime {
+            bytes.append("\(time.sentence), each \(time.each?.rawValue ?? "")")
+        }
+        for (name, band) in (rules.layers ?? [:]).sorted(by: { $0.key < $1.key }) {
+            bytes.append("layer \(name)")
+            describe(band, &bytes)
+        }
     }
 
     private func describe(_ index: SpectralIndex, _ bytes: inout CanonicalBytes) {
@@ -81,6 +91,11 @@ extension MosaicPlan {
         bytes.append(index.range.low)
         bytes.append(index.range.high)
         bytes.append(index.canMaskSnow)
+        if index.showsDates { bytes.append("overviews of dates") }
+        if case .overTime(let formula) = index.formula { bytes.append("by \(formula.method)") }
+        if case .program(let program) = index.formula, program.usesDates || !program.layers.isEmpty {
+            bytes.append("where there is \(program.bands)")
+        }
         // An expression may read `red`, too, and choose its scenes otherwise.
         guard case .reflectance = index.formula else { return }
         bytes.append(index.isTrueColour ? "true colour 1" : "reflectance")
@@ -126,11 +141,15 @@ extension MosaicPlan {
     /// Addresses of all files that the tasks read.
     public var files: Set<String> {
         let masks = rules.mask == .none ? [] : scenes.compactMap(\.classification?.file.address)
-        return files(of: usedBands).union(masks)
+        return files(of: usedBands).union(masks).union(layers.map(\.file.address))
     }
 
-    /// The bands that the indices use, and the one that chooses between scenes, sorted by name.
+    /// Its layers, in the order of their names.
+    public var layers: [Band] { (rules.layers ?? [:]).sorted { $0.key < $1.key }.map(\.value) }
+
+    /// The bands that the indices use, the condition, and the index that chooses between scenes, sorted.
     public var usedBands: [String] {
-        Set(indices.flatMap(\.bands) + (rules.guide?.formula.bands ?? [])).sorted()
+        let others = [rules.guide?.formula, rules.condition?.formula].flatMap { $0?.bands ?? [] }
+        return Set(indices.flatMap(\.bands) + others).sorted()
     }
 }

@@ -60,6 +60,8 @@ extension MosaicRequest {
         scenes = scenes.map { Self.absolute($0, from: folder) }
         clip = clipPath.map { Self.absolute($0, from: folder) } ?? clip
         fields = fieldsPath.map { Self.absolute($0, from: folder) } ?? fields
+        layers = layers?.mapValues { Self.absolute($0, from: folder) }
+        like = like.map { Self.absolute($0, from: folder) }
         // A mask that is not here is looked up beside each scene on a disk.
         let isHere = maskPath.map { access(Self.absolute($0, from: folder), F_OK) == 0 } ?? false
         if let maskFile, isHere || (scenes.isEmpty && search?.asksNodes != true) {

@@ -75,7 +75,7 @@ export class Rules {
       const name = { guide: 'select', class: 'mask' }[target.name] ?? target.name;
       if (!this.#problem(name)) return;
       this.check(name);
-      if (name === 'range' || name === 'expressions') this.check('select');
+      if (name === 'expressions') this.check('select');
     });
     this.#adapt();
   }
@@ -136,7 +136,6 @@ export class Rules {
 
   /** What the node needs to know besides to judge a rule for overlapping scenes. */
   #company(rule) {
-    if (rule === 'count') return { range: this.value('range') };
     const own = this.value('expressions')?.find(({ name }) => rule.endsWith(`:${name}`));
     return own && { expressions: [own] };
   }

@@ -7,6 +7,7 @@
 #include "inflate.h"
 #include "jpeg2000.h"
 #include "kernels.h"
+#include "over_time.h"
 #include "pixels.h"
 #include "reasons.h"
 #include "reducers.h"

@@ -40,6 +40,10 @@ ARB_DECLARE(void, arb_predictor2_undo_u32, (uint32_t *data, size_t columns, size
 ARB_DECLARE(void, arb_overview,
             (const float *pixels, size_t stride, size_t columns, size_t rows, float *out, size_t out_stride));
 
+/// The same for values that have no mean: each pixel is the first valid one of its 2 x 2, row by row.
+void arb_overview_sample(const float *pixels, size_t stride, size_t columns, size_t rows, float *out,
+                         size_t out_stride);
+
 /// PNG-filters rows of 8-bit samples: per row the filter type, then `columns` bytes. With `above` null the
 /// first row gets Sub (1), all others Up (2); else `above` is the row before the first and all get Up. Writes
 /// rows * (columns + 1) bytes. Differences are modulo 256 (PNG specification, section 9.2).

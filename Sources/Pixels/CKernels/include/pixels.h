@@ -46,9 +46,6 @@ ARB_DECLARE(void, arb_direct_difference, (struct arb_numbers a, struct arb_numbe
 // (samples[i] + offset) * scale, and no less than `least`; NaN stays.
 ARB_DECLARE(void, arb_reflectance, (const float *samples, float offset, float scale, float least, float *out, size_t n));
 
-// left[i] /= right[i]; NaN where that is 0.
-ARB_DECLARE(void, arb_divide, (float *left, const float *right, size_t n));
-
 // What a formula gave becomes values and reasons: 0 valid, 2 nodata (one of `count` bands is NaN at start + i), 4 undefined
 // (not finite).
 ARB_DECLARE(void, arb_formula_values, (const float *results, const float *const *bands, size_t count, size_t start, float *out,

@@ -10,7 +10,7 @@ import CKernels
 /// newest first, and otherwise it is the order of the request.
 struct Medoid: SeriesReducer {
     /// A thousandth of the noise of a good sensor.
-    private static let step = 1e-5
+    static let step = 1e-5
 
     let name = "medoid"
     let pick: ScenePick? = .bySpectrum

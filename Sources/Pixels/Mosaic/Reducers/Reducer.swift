@@ -42,10 +42,12 @@ public protocol SeriesReducer: Reducer {
     func reduce(_ series: PixelSeries, scratch: UnsafeMutableRawPointer, into result: ReducerResult)
 }
 
-/// The two ways of reducing.
+/// The ways of reducing.
 public enum ReducerMethod: Sendable {
     case running(any RunningReducer)
     case series(any SeriesReducer)
+    /// By the plan's formulas over time, which take the series of all choices together.
+    case formulas
 }
 
 /// What a reducer gives for a pixel.
@@ -94,7 +96,7 @@ extension Reducer {
     public var sharesScene: Bool { pick == .first || pick == .bySpectrum }
 
     /// Whether it needs the values of all scenes together.
-    public var isStacked: Bool { if case .series = method { true } else { false } }
+    public var isStacked: Bool { if case .running = method { false } else { true } }
 }
 
 extension RunningReducer {

@@ -15,6 +15,22 @@ public protocol OutputPixel: Sendable, BitwiseCopyable {
         into target: UnsafeMutablePointer<Self>, stride targetStride: Int)
 }
 
+extension OutputPixel {
+    /// Halves the pixels of an output. Dates have no mean: the first valid one of each 2 × 2 stays.
+    static func halve(
+        _ pixels: UnsafePointer<Self>, areDates: Bool, stride: Int, columns: Int, rows: Int,
+        into target: UnsafeMutablePointer<Self>, stride targetStride: Int
+    ) {
+        guard areDates, let values = pixels as? UnsafePointer<Float>,
+            let out = target as? UnsafeMutablePointer<Float>
+        else {
+            return halve(
+                pixels, stride: stride, columns: columns, rows: rows, into: target, stride: targetStride)
+        }
+        arb_overview_sample(values, stride, columns, rows, out, targetStride)
+    }
+}
+
 extension Float: OutputPixel {
     /// NaN.
     public static var missing: Float { .nan }

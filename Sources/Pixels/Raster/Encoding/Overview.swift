@@ -2,12 +2,13 @@
 public enum Overview {
     /// `rows` × `columns` pixels halved, odd edges rounded up.
     public static func halved<Pixel: OutputPixel>(
-        _ pixels: [Pixel], columns: Int, rows: Int
+        _ pixels: [Pixel], columns: Int, rows: Int, areDates: Bool = false
     ) -> (pixels: [Pixel], columns: Int, rows: Int) {
         let (width, height) = ((columns + 1) / 2, (rows + 1) / 2)
         let out = [Pixel](unsafeUninitializedCapacity: width * height) { buffer, count in
             Pixel.halve(
-                pixels, stride: columns, columns: columns, rows: rows, into: buffer.baseAddress!,
+                pixels, areDates: areDates, stride: columns, columns: columns, rows: rows,
+                into: buffer.baseAddress!,
                 stride: width)
             count = width * height
         }

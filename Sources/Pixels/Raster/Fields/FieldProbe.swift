@@ -39,9 +39,10 @@ public enum FieldProbe {
                 let own = block.intersection(window)
                 var shares = [Double](repeating: 0, count: (own.width + 1) * own.height)
                 guard fields.cover(field, own, shares: &shares) else { continue }
-                let scenes = tasks.first { $0.window.contains(block) }?.scenes ?? []
+                let task = tasks.first { $0.window.contains(block) }
+                let scenes = task?.scenes ?? []
                 let picture = renderer.render(
-                    block, scenes: scenes, rows: own.y - block.y..<own.endY - block.y)
+                    block, of: task, rows: own.y - block.y..<own.endY - block.y)
                 defer { picture.giveBack() }
                 for (place, share) in shares.enumerated() where share > 0 {
                     let (column, row) = (own.x + place % (own.width + 1), own.y + place / (own.width + 1))

@@ -27,7 +27,10 @@ final class BatchRendering: Sendable {
     let blocks: [PixelWindow]
     let runs: [[SceneEntry]]
     /// For each block, one for each choice.
-    let planes: [[CompositePlane]]
+    private let planes: [[CompositePlane]]
+    /// For each block, where the plan has formulas over time.
+    private let formulas: [FormulaPlanes]
+    private let evaluator: TimeEvaluator?
     let record: Mutex<Record>
     private let context: RenderContext
     private let served: [PixelWindow]
@@ -38,13 +41,13 @@ final class BatchRendering: Sendable {
     private static let valuesAtOnce = 1 << 21
 
     /// - Parameters:
-    ///   - scenes: of the task, in plan order.
     ///   - served: windows that want no more of a scene once these blocks have it.
     ///   - pool: for the planes.
     init(
-        _ blocks: [PixelWindow], scenes: [Int], served: [PixelWindow], _ context: RenderContext,
+        _ blocks: [PixelWindow], of task: MosaicTask, served: [PixelWindow], _ context: RenderContext,
         pool: BufferPool
     ) {
+        let scenes = task.scenes
         (self.blocks, self.served, self.context) = (blocks, served, context)
         (stripRows, isBySweep) = (context.sweeps.stripRows(of: scenes), context.readsBySweep(scenes))
         runs = Self.runs(of: scenes, over: blocks, context)
@@ -55,7 +58,20 @@ final class BatchRendering: Sendable {
                     provenance: context.plan.rules.provenance, from: pool)
             }
         }
-        record = Mutex(Record(failures: blocks.map { _ in [] }))
+        let formulas =
+            context.overTime.map { own in blocks.map { FormulaPlanes(own.graph, in: $0, context, pool: pool) }
+            } ?? []
+        var dates: [Int] = []
+        for entry in runs.joined() where entry.date == dates.count { dates.append(entry.number) }
+        (self.formulas, evaluator) = (formulas, context.overTime?.evaluator(for: dates, period: task.period))
+        let failures = blocks.indices.map { formulas.isEmpty ? nil : formulas[$0].failure }
+        record = Mutex(Record(failures: failures.map { $0.map { [(scene: UInt16(0), error: $0)] } ?? [] }))
+    }
+
+    /// Ends a block: a plane for each choice, or for each output where the plan has formulas over time.
+    func finish(_ block: Int) -> [FinishedPlane] {
+        let made = planes[block].map { $0.finish() }
+        return formulas.isEmpty ? made : formulas[block].finish(made)
     }
 
     /// The scenes that touch a block, cut wherever no pass goes on.
@@ -114,7 +130,7 @@ final class BatchRendering: Sendable {
     private var dates: Int { (runs.joined().map(\.date).max() ?? -1) + 1 }
 
     private func beginStacks(_ sweep: Sweep, _ room: (Int) -> StackMemory) {
-        guard case .series(let reducer) = context.reducer.method, !runs.isEmpty else { return }
+        guard context.reducer.isStacked, !runs.isEmpty else { return }
         let (dates, stacked) = (dates, context.sweeps.stackedPlanes)
         let stacks = blocks.indices.flatMap { block in
             let (rows, width) = (sweep.rows ?? 0..<blocks[block].height, blocks[block].width)
@@ -129,7 +145,7 @@ final class BatchRendering: Sendable {
         var start = 0
         for (block, choice, pixels, floats) in stacks {
             planes[block][choice].stack = SeriesStack(
-                reducer, of: context.choices.all[choice], planes: stacked[choice], dates: dates,
+                of: context.choices.all[choice], planes: stacked[choice], dates: dates,
                 pixels: pixels, clamp: context.plan.rules.clamp, in: memory, at: start)
             start += floats
         }
@@ -139,14 +155,23 @@ final class BatchRendering: Sendable {
         guard context.reducer.isStacked else { return true }
         // All pairs of dates are compared for a spectrum.
         let cost = context.reducer.pick == .bySpectrum ? dates * (1 + dates / 8) : dates
-        let size = max(64, Self.valuesAtOnce / max(1, cost) / 64 * 64)
-        let steps = planes.joined().flatMap { plane in
-            let pixels = plane.stack?.pixels ?? 0..<0
-            return stride(from: pixels.lowerBound, to: pixels.upperBound, by: size).map {
-                (plane: plane, pixels: $0..<min($0 + size, pixels.upperBound))
+        // An evaluator is set up anew for each step.
+        let size =
+            evaluator.map { max(64, 32 * Self.valuesAtOnce / max(1, $0.cost) / 64 * 64) }
+            ?? max(64, Self.valuesAtOnce / max(1, cost) / 64 * 64)
+        let steps = planes.enumerated().flatMap { block, own in
+            own.prefix(evaluator == nil ? .max : 1).flatMap { plane in
+                let pixels = plane.stack?.pixels ?? 0..<0
+                return stride(from: pixels.lowerBound, to: pixels.upperBound, by: size).map {
+                    (block: block, plane: plane, pixels: $0..<min($0 + size, pixels.upperBound))
+                }
             }
         }
-        let reduce = { @Sendable (step: Int) in steps[step].plane.reduce(steps[step].pixels) }
+        let reduce = { @Sendable [self] (step: Int) in
+            let (block, plane, pixels) = steps[step]
+            guard let evaluator else { return plane.reduce(pixels) }
+            formulas[block].compute(pixels, of: planes[block], by: evaluator)
+        }
         return context.resources.cores.share(steps.count, while: { _ in goesOn() }, reduce)
     }
 

@@ -40,14 +40,15 @@ final class BlockRenderer {
     /// back.
     ///
     /// - Parameters:
-    ///   - scenes: those of the block's task.
+    ///   - task: the block's; nil where it has none.
     ///   - rows: of the block; the others may be left without a value.
-    func render(_ block: PixelWindow, scenes: [Int], rows: Range<Int>) -> BlockPicture {
+    func render(_ block: PixelWindow, of task: MosaicTask?, rows: Range<Int>) -> BlockPicture {
+        let task = task ?? MosaicTask(number: 0, window: block, scenes: [])
         let batch = context.sweeps.batches(
-            of: [block], scenes: scenes, bytes: context.resources.seriesBytes, rows: rows)
+            of: [block], scenes: task.scenes, bytes: context.resources.seriesBytes, rows: rows)
         var loan = SeriesMemory.Loan(bytes: context.resources.seriesBytes)
         guard
-            let picture = render(batch[0], scenes: scenes, served: [block], in: &loan, goesOn: { _ in true })?
+            let picture = render(batch[0], of: task, served: [block], in: &loan, goesOn: { _ in true })?
                 .first
         else {
             preconditionFailure("\(block) was not rendered")
@@ -58,13 +59,12 @@ final class BlockRenderer {
     /// Renders the blocks of a batch. The caller gives the pictures back.
     ///
     /// - Parameters:
-    ///   - scenes: those of the batch's task.
     ///   - served: windows that are through with the scenes after it.
     ///   - loan: for the series, if it has any bytes.
     ///   - goesOn: asked often with the share that is done; false cancels.
     /// - Returns: a picture for each block; nil when it was cancelled.
     func render(
-        _ batch: BlockBatch, scenes: [Int], served: [PixelWindow], in loan: inout SeriesMemory.Loan,
+        _ batch: BlockBatch, of task: MosaicTask, served: [PixelWindow], in loan: inout SeriesMemory.Loan,
         goesOn: (Double) -> Bool
     ) -> [BlockPicture]? {
         let cuts = batch.blocks.map { block in Result { try clip?.plane(block) } }
@@ -72,9 +72,9 @@ final class BlockRenderer {
             if case .success(let kept) = cuts[$0] { kept?.contains(1) ?? true } else { false }
         }
         let rendering = BatchRendering(
-            shown.map { batch.blocks[$0] }, scenes: scenes, served: served, context, pool: pool)
+            shown.map { batch.blocks[$0] }, of: task, served: served, context, pool: pool)
         let isWhole = batch.sweeps.enumerated().allSatisfy { number, sweep in
-            let scout = scout(for: sweep, of: rendering, scenes)
+            let scout = scout(for: sweep, of: rendering, task.scenes)
             defer { scout?.end() }
             return rendering.run(
                 sweep, memory: { loan.bytes > 0 ? loan.room(floats: $0) : own.room(floats: $0) }, scout: scout
@@ -87,7 +87,7 @@ final class BlockRenderer {
         counts = (counts.blocks + shown.count, counts.scenes + record.scenes)
         let pictures = zip(batch.blocks, cuts).enumerated().map { number, pair -> BlockPicture in
             guard let place = shown.firstIndex(of: number) else { return unreadable(pair.0, for: []) }
-            var planes = rendering.planes[place].map { $0.finish() }
+            var planes = rendering.finish(place)
             if case .success(let kept?) = pair.1 {
                 for index in planes.indices { planes[index].cut(to: kept) }
             }
@@ -110,7 +110,7 @@ final class BlockRenderer {
 
     /// One plane for each index, made of those of the choices.
     private func outputs(of made: [FinishedPlane]) -> [FinishedPlane] {
-        guard !context.choices.areOutputs else { return made }
+        guard context.overTime == nil, !context.choices.areOutputs else { return made }
         defer { for plane in made { plane.giveBack() } }
         return context.choices.outputs.map { sources in
             FinishedPlane(joining: sources.map { (made[$0.choice], $0.plane) })
@@ -140,9 +140,10 @@ final class BlockRenderer {
 
     /// A window for which no scene was read. What the clip leaves out is outside all the same.
     func unreadable(_ window: PixelWindow, for failures: [RasterError]) -> BlockPicture {
-        var planes = context.choices.outputs.map {
+        var planes = context.plan.indices.map {
             FinishedPlane(
-                depth: $0.count, unreadable: window.count, provenance: context.plan.rules.provenance,
+                depth: $0.isTrueColour ? 3 : 1, unreadable: window.count,
+                provenance: context.plan.rules.provenance,
                 from: pool)
         }
         do {

@@ -56,7 +56,7 @@ final class CompositePlane: @unchecked Sendable {
     /// Lays a scene's values and reasons over what is there.
     func add(_ scene: SceneValues, of entry: SceneEntry) {
         switch reducer.method {
-        case .series: stack?.add(scene, of: entry, count: count)
+        case .series, .formulas: stack?.add(scene, of: entry, count: count)
         case .running(let running):
             let observation = Observation(
                 values: scene.values, reasons: scene.reasons, scene: entry.local, date: entry.time)
@@ -80,7 +80,11 @@ final class CompositePlane: @unchecked Sendable {
     }
 
     /// Reduces the series of some pixels of the sweep at hand, once all scenes were added.
-    func reduce(_ pixels: Range<Int>) { stack?.reduce(pixels, into: result(of: pixels)) }
+    func reduce(_ pixels: Range<Int>) {
+        if case .series(let series) = reducer.method {
+            stack?.reduce(pixels, by: series, into: result(of: pixels))
+        }
+    }
 
     private func result(of pixels: Range<Int>) -> ReducerResult {
         ReducerResult(

@@ -3,6 +3,14 @@ import Mosaic
 
 /// Computes an index from planes of digital numbers, pixel by pixel (Indices.md, Arithmetic).
 enum IndexKernel {
+    /// What a formula may name beside bands.
+    struct Setting {
+        var layers: [String: UnsafePointer<Float>] = [:]
+        var date = DateNumbers(secondsSince1970: nil)
+    }
+
+    private typealias Input = (plane: UnsafeMutablePointer<Float>, rule: Radiometry)
+
     /// Fills `out` and `reason` for `count` pixels: valid, nodata where an input is NaN, or undefined.
     ///
     /// - Parameters:
@@ -10,10 +18,10 @@ enum IndexKernel {
     ///   - radiometry: of each band.
     static func compute(
         _ formula: IndexFormula, planes: [String: UnsafeMutablePointer<Float>],
-        radiometry: [String: Radiometry],
+        radiometry: [String: Radiometry], setting: Setting = Setting(),
         clamp: ClampRule, count: Int, out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
-        func plane(_ band: String) -> (UnsafeMutablePointer<Float>, Radiometry) {
+        func plane(_ band: String) -> Input {
             guard let plane = planes[band], let rule = radiometry[band] else {
                 preconditionFailure("band \(band) was not read: \(planes.keys.sorted())")
             }
@@ -21,21 +29,28 @@ enum IndexKernel {
         }
         switch formula {
         case .normalisedDifference(let a, let b):
-            let (first, firstRule) = plane(a)
-            let (second, secondRule) = plane(b)
-            // The scale cancels; only bands of different scale are brought to reflectance first.
-            let same = firstRule.scale == secondRule.scale
-            arb_normalised_difference(
-                first, second, out, reason, count, Float(firstRule.offset), Float(secondRule.offset),
-                same ? 1 : Float(firstRule.scale), same ? 1 : Float(secondRule.scale), clamp == .zero ? 1 : 0)
+            difference(plane(a), plane(b), from: 0, clamp, count: count, out: out, reason: reason)
         case .reflectance(let bands):
             precondition(bands.count == 1, "a plane of \(bands)")
             let (samples, rule) = plane(bands[0])
             reflectance(of: samples, rule, clamp: clamp, count: count, out: out, reason: reason)
         case .program(let program):
             let inputs = program.bands.map(plane)
-            run(program, inputs: inputs, clamp: clamp, count: count, out: out, reason: reason)
+            run(program, inputs: inputs, setting, clamp: clamp, count: count, out: out, reason: reason)
+        case .overTime: preconditionFailure("a formula over time for one scene")
         }
+    }
+
+    private static func difference(
+        _ a: Input, _ b: Input, from start: Int, _ clamp: ClampRule, count: Int,
+        out: UnsafeMutablePointer<Float>,
+        reason: UnsafeMutablePointer<UInt8>
+    ) {
+        // The scale cancels; only bands of different scale are brought to reflectance first.
+        let same = a.rule.scale == b.rule.scale
+        arb_normalised_difference(
+            a.plane + start, b.plane + start, out, reason, count, Float(a.rule.offset), Float(b.rule.offset),
+            same ? 1 : Float(a.rule.scale), same ? 1 : Float(b.rule.scale), clamp == .zero ? 1 : 0)
     }
 
     /// (DN + offset) · scale in float32, as a program reads a band.
@@ -54,55 +69,42 @@ enum IndexKernel {
 
     /// Steps a program over chunks of pixels that stay in the processor's nearest cache.
     private static func run(
-        _ program: IndexProgram, inputs: [(UnsafeMutablePointer<Float>, Radiometry)], clamp: ClampRule,
-        count: Int,
+        _ program: IndexProgram, inputs: [Input], _ setting: Setting, clamp: ClampRule, count: Int,
         out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
-        let chunk = 256
-        let bands = inputs.map { UnsafePointer<Float>?($0.0) }
-        let stack = UnsafeMutablePointer<Float>.allocate(capacity: chunk * program.stackDepth)
+        let (chunk, least): (Int, Float) = (512, clamp == .zero ? 0 : -.infinity)
+        let bands = inputs.map { UnsafePointer<Float>?($0.plane) }
+        let stack = UnsafeMutablePointer<Float>.allocate(capacity: chunk * (program.stackDepth + 2))
         defer { stack.deallocate() }
+        let hasBranches = program.operations.contains(.choose)
         for start in stride(from: 0, to: count, by: chunk) {
-            let size = min(chunk, count - start)
+            let (size, reasons) = (min(chunk, count - start), reason + start)
             var top = 0
             for operation in program.operations {
-                apply(operation, inputs, clamp, start, size, stack, chunk, &top)
+                top += 1 - operation.operands
+                let own = stack + (top - 1) * chunk
+                switch operation {
+                case .band(let index):
+                    let (plane, rule) = inputs[index]
+                    arb_reflectance(plane + start, Float(rule.offset), Float(rule.scale), least, own, size)
+                case .difference(let a, let b):
+                    difference(
+                        inputs[a], inputs[b], from: start, clamp, count: size, out: own, reason: reasons)
+                    arb_blank(own, reasons, own, size)
+                case .layer(let name): arb_gather_rows([setting.layers[name]], 1, start, size, own, size)
+                case .day: own.update(repeating: setting.date.day, count: size)
+                case .year: own.update(repeating: setting.date.year, count: size)
+                case .constant(let number): own.update(repeating: number, count: size)
+                default: operation.apply(to: own, own + chunk, own + 2 * chunk, count: size)
+                }
             }
-            arb_formula_values(stack, bands, bands.count, start, out + start, reason + start, size)
-        }
-    }
-
-    private static func apply(
-        _ operation: IndexOperation, _ inputs: [(UnsafeMutablePointer<Float>, Radiometry)],
-        _ clamp: ClampRule,
-        _ start: Int, _ size: Int, _ stack: UnsafeMutablePointer<Float>, _ chunk: Int, _ top: inout Int
-    ) {
-        top += 1 - operation.operands
-        let left = stack + (top - 1) * chunk
-        let right = left + chunk
-        switch operation {
-        case .band(let index):
-            let (plane, rule) = inputs[index]
-            let (scale, offset) = (Float(rule.scale), Float(rule.offset))
-            let least: Float = clamp == .zero ? 0 : -.infinity
-            arb_reflectance(plane + start, offset, scale, least, left, size)
-        case .constant(let number): left.update(repeating: number, count: size)
-        case .add: for pixel in 0..<size { left[pixel] += right[pixel] }
-        case .subtract: for pixel in 0..<size { left[pixel] -= right[pixel] }
-        case .multiply: for pixel in 0..<size { left[pixel] *= right[pixel] }
-        case .divide: arb_divide(left, right, size)
-        case .negate: for pixel in 0..<size { left[pixel] = -left[pixel] }
-        case .power: for pixel in 0..<size { left[pixel] = Power.raise(left[pixel], to: right[pixel]) }
-        case .minimum:
-            for pixel in 0..<size where !(left[pixel].isNaN || left[pixel] < right[pixel]) {
-                left[pixel] = right[pixel]
+            arb_formula_values(stack, bands, bands.count, start, out + start, reasons, size)
+            guard hasBranches else { continue }
+            // A band of the branch that is not taken may lack a value.
+            for pixel in 0..<size where reasons[pixel] == Reason.nodata.rawValue && stack[pixel].isFinite {
+                guard inputs.contains(where: { !$0.plane[start + pixel].isNaN }) else { continue }
+                (out[start + pixel], reasons[pixel]) = (stack[pixel], Reason.valid.rawValue)
             }
-        case .maximum:
-            for pixel in 0..<size where !(left[pixel].isNaN || left[pixel] > right[pixel]) {
-                left[pixel] = right[pixel]
-            }
-        case .absolute: for pixel in 0..<size { left[pixel] = left[pixel].magnitude }
-        case .squareRoot: for pixel in 0..<size { left[pixel] = left[pixel].squareRoot() }
         }
     }
 }

@@ -26,7 +26,8 @@ public final class PaletteRenderer {
         let index = plan.indices[0]
         for x in stride(from: 0, to: grid.columns, by: edge) {
             let window = PixelWindow(x: x, y: number * edge, width: min(edge, grid.columns - x), height: rows)
-            let picture = blocks.render(window, scenes: Array(plan.scenes.indices), rows: 0..<rows)
+            let task = MosaicTask(number: 0, window: window, scenes: Array(plan.scenes.indices))
+            let picture = blocks.render(window, of: task, rows: 0..<rows)
             defer { picture.giveBack() }
             if let failure = picture.failures.first { throw failure }
             if index.isTrueColour {

@@ -11,7 +11,8 @@ public struct SceneFinding: Codable, Hashable, Sendable {
     public var classification: UInt8?
     /// The class in words, `9 cloud`; nil as it is.
     public var className: String?
-    /// What the scene alone would give, for each index of the plan.
+    /// What the scene alone would give, for each index of the plan; to a formula over time, as its first
+    /// input.
     public var verdicts: [PixelVerdict]
     /// Why the scene cannot be read there; nil when it can.
     public var failure: String?
@@ -59,10 +60,8 @@ public final class PixelProbe {
         self.isQuick = isQuick
         let cache = BlockCache(limit: 64 << 20)
         reader = SourceReader(cache: cache, sources: sources, job: plan.grid)
-        var rules = plan.rules
-        rules.provenance = true
         var shown = plan
-        shown.rules = rules
+        shown.rules.provenance = true
         // A pixel is no block, of which the mosaic would not read the bands.
         func renderer(_ plan: MosaicPlan) throws -> BlockRenderer {
             try BlockRenderer(
@@ -71,9 +70,8 @@ public final class PixelProbe {
                     readsHidden: isQuick))
         }
         whole = try renderer(shown)
-        (rules.select, rules.guide) = (.first, nil)
-        rules.clip = nil
-        shown.rules = rules
+        shown = shown.observed()
+        (shown.rules.select, shown.rules.guide, shown.rules.clip) = (.first, nil, nil)
         alone = try renderer(shown)
     }
 
@@ -83,7 +81,7 @@ public final class PixelProbe {
     public func verdicts(column: Int, row: Int, ofMosaic mosaic: Int = 0) -> [PixelVerdict] {
         let pixel = PixelWindow(x: column, y: row, width: 1, height: 1)
         let task = plan.tasks[plan.tasks(ofMosaic: mosaic)].first { $0.window.contains(pixel) }
-        return look(whole, pixel, task?.scenes ?? [], naming: plan.reducer.isOneScene).verdicts
+        return look(whole, pixel, task, naming: plan.reducer.isOneScene).verdicts
     }
 
     /// What each scene that covers a pixel says about it, in plan order.
@@ -106,7 +104,7 @@ public final class PixelProbe {
     private func finding(
         of number: Int, _ window: PixelWindow, centre: (x: Double, y: Double)
     ) throws -> SceneFinding {
-        let seen = look(alone, window, [number], naming: false)
+        let seen = look(alone, window, MosaicTask(number: 0, window: window, scenes: [number]), naming: false)
         var finding = SceneFinding(
             scene: number, numbers: [:], verdicts: seen.verdicts,
             failure: seen.failures.first?.description)
@@ -132,7 +130,7 @@ public final class PixelProbe {
 
     /// Renders the whole block that the mosaic's tasks render, unless it has to be quick: where a source
     /// cannot be read, the block fails and not the pixel.
-    private func look(_ renderer: BlockRenderer, _ pixel: PixelWindow, _ scenes: [Int], naming: Bool) -> (
+    private func look(_ renderer: BlockRenderer, _ pixel: PixelWindow, _ task: MosaicTask?, naming: Bool) -> (
         verdicts: [PixelVerdict], failures: [RasterError]
     ) {
         let (edge, grid) = (MosaicPlan.blockEdge, plan.grid)
@@ -141,7 +139,7 @@ public final class PixelProbe {
             x: x, y: y, width: min(edge, grid.columns - x), height: min(edge, grid.rows - y))
         let block = isQuick ? pixel : whole
         let place = (pixel.y - block.y) * block.width + pixel.x - block.x
-        let picture = renderer.render(block, scenes: scenes, rows: pixel.y - block.y..<pixel.endY - block.y)
+        let picture = renderer.render(block, of: task, rows: pixel.y - block.y..<pixel.endY - block.y)
         defer { picture.giveBack() }
         let verdicts = picture.planes.map { plane in
             let reason = Reason(rawValue: plane.reasons[place]) ?? .undefined
@@ -150,7 +148,7 @@ public final class PixelProbe {
             return PixelVerdict(
                 value: reason == .valid && plane.depth == 1 ? values[0] : nil,
                 reflectances: reason == .valid && plane.depth > 1 ? values : nil, reason: "\(reason)",
-                scene: local > 0 && reason == .valid ? scenes[local - 1] : nil)
+                scene: local > 0 && reason == .valid ? task?.scenes[local - 1] : nil)
         }
         return (verdicts, picture.failures)
     }

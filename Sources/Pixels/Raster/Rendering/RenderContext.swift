@@ -36,6 +36,8 @@ public final class RenderContext: Sendable {
     /// nil where the rule takes a value of one scene.
     let passes: Overpasses?
     let sweeps: SweepPlanner
+    /// nil where the plan's formulas are those of single scenes.
+    let overTime: PlanOverTime?
     /// Whether bands are read even where the classification hides all that is wanted of a scene.
     private let readsHidden: Bool
     private let idle = Mutex(Idle())
@@ -58,7 +60,7 @@ public final class RenderContext: Sendable {
     ) {
         (self.plan, self.reducer, self.cache, self.sources) = (plan, reducer, cache, sources)
         (self.resources, self.readsHidden) = (resources, readsHidden)
-        (choices, passes) = (plan.choices, plan.overpasses)
+        (choices, passes, overTime) = (plan.choices, plan.overpasses, PlanOverTime(plan))
         sweeps = SweepPlanner(choices, by: reducer, passes: passes)
     }
 

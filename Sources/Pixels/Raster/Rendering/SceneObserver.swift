@@ -31,6 +31,7 @@ final class SceneObserver {
         let grids: [Grid]
         /// The mask buffer in pixels of the classification.
         let maskReach: Double
+        let date: DateNumbers
     }
 
     /// A choice for which a scene is looked at, and what it does not need of it any more.
@@ -59,6 +60,7 @@ final class SceneObserver {
     let scratch = Scratch()
     let sampler: BandSampler
     let masks: BlockMasks
+    let layers: LayerPlanes
     /// What is decided at each pixel; scenes are laid over each other for these, not for indices.
     let choices: SceneChoices
     private let usedBands: [String]
@@ -73,6 +75,7 @@ final class SceneObserver {
         sampler = BandSampler(job: plan.grid, reader: reader, scratch: scratch)
         (choices, usedBands, comparesBands) = (plan.choices, plan.usedBands, plan.reducer.pick == .bySpectrum)
         masks = BlockMasks(plan.rules, of: choices, sampler: sampler)
+        layers = LayerPlanes(plan, sampler: sampler)
     }
 
     /// Looks at a scene in a window.
@@ -118,7 +121,7 @@ final class SceneObserver {
     ) -> [RasterError] {
         let seen = views.filter { $0.hidden != [0..<window.height] }.map(\.target.choice)
         var direct: [Int: DirectDifference] = [:]
-        for choice in seen where !comparesBands {
+        for choice in seen where !comparesBands && plan.rules.condition == nil {
             direct[choice] = DirectDifference(choices.all[choice], scene.bands, in: window, of: plan.grid)
         }
         let sampled = sample(scene, for: seen.filter { direct[$0] == nil }, group, window)
@@ -191,10 +194,11 @@ final class SceneObserver {
         _ window: PixelWindow
     ) throws -> SceneValues {
         let choice = choices.all[view.target.choice]
-        if let problem = choice.bands.lazy.compactMap({ sampled.problems[$0] }).first { throw problem }
+        if let problem = choice.reads.lazy.compactMap({ sampled.problems[$0] }).first { throw problem }
+        let setting = try sampled.setting.get()
         let (names, planes) = (choice.bands, bands(of: choice, scene, sampled, window.count))
         let (values, reasons) = compute(
-            choice, planes, without: sampled.planes, scene.radiometry, window.count)
+            choice, planes, without: sampled.planes, scene.radiometry, setting, window.count)
         if let mask { arb_hide(mask.plane, reasons, window.count) }
         for name in names {
             if let lost = sampled.lost[name] { arb_hide(lost, reasons, window.count) }
@@ -202,6 +206,7 @@ final class SceneObserver {
         for name in names where names.count > 1 && scene.bands[name]?.band.zero == .dark {
             arb_dark(sampled.planes[name]!, mask?.plane, reasons, window.count)
         }
+        if let unmet = sampled.unmet { arb_hide(unmet, reasons, window.count) }
         close(reasons, view, mask, window)
         return SceneValues(
             values: values, reasons: reasons,
@@ -240,7 +245,7 @@ final class SceneObserver {
     private func compute(
         _ choice: SceneChoice, _ filled: [String: UnsafeMutablePointer<Float>],
         without samples: [String: UnsafeMutablePointer<Float>], _ radiometry: [String: Radiometry],
-        _ count: Int
+        _ setting: IndexKernel.Setting, _ count: Int
     ) -> (values: UnsafeMutablePointer<Float>, reasons: UnsafeMutablePointer<UInt8>) {
         let values = scratch.floats(.plane(1), atLeast: choice.planes.count * count)
         let reasons = scratch.octets(.plane(2), atLeast: count)
@@ -248,7 +253,7 @@ final class SceneObserver {
         for (place, formula) in choice.planes.enumerated() {
             let isReflectance = if case .reflectance = formula { true } else { false }
             IndexKernel.compute(
-                formula, planes: isReflectance ? filled : samples, radiometry: radiometry,
+                formula, planes: isReflectance ? filled : samples, radiometry: radiometry, setting: setting,
                 clamp: plan.rules.clamp, count: count, out: values + place * count,
                 reason: place == 0 ? reasons : spare)
         }
@@ -292,7 +297,7 @@ final class SceneObserver {
         {
             visible = try masks.visible(wanted, in: window, of: classification)
         }
-        return Set(visible.flatMap { choices.all[$0].bands }).sorted()
+        return Set(visible.flatMap { choices.all[$0].reads }).sorted()
     }
 
     /// Decodes the costly blocks of a scene that a window needs, where nobody is at it.
@@ -346,7 +351,8 @@ final class SceneObserver {
         let buffer = plan.rules.maskBuffer
         let ratio = buffer > 0 ? try scene.classification.map { try sampler.ratio(to: $0.grid) } : nil
         let result = Prepared(
-            bands: bands, radiometry: radiometry, grids: grids, maskReach: buffer * (ratio ?? 0))
+            bands: bands, radiometry: radiometry, grids: grids, maskReach: buffer * (ratio ?? 0),
+            date: DateNumbers(secondsSince1970: scene.acquired))
         if prepared.count >= Self.maxPrepared { prepared.removeAll() }
         prepared[number] = result
         return result
@@ -369,20 +375,37 @@ final class SceneObserver {
         var lost: [String: UnsafeMutablePointer<UInt8>] = [:]
         /// Why a band could not be read.
         var problems: [String: RasterError] = [:]
+        var setting: Result<IndexKernel.Setting, any Error> = .success(IndexKernel.Setting())
+        /// 1 for pixels that do not meet the plan's condition.
+        var unmet: UnsafeMutablePointer<UInt8>?
     }
 
     private func sample(_ scene: Prepared, for wanted: [Int], _ group: MaskGroup, _ window: PixelWindow)
         -> SampledBands
     {
         var sampled = SampledBands()
-        guard group.problem == nil else { return sampled }
-        let names = Set(wanted.flatMap { choices.all[$0].bands }).sorted()
+        guard group.problem == nil, !wanted.isEmpty else { return sampled }
+        sampled.setting = Result {
+            IndexKernel.Setting(layers: try layers.values(in: window), date: scene.date)
+        }
+        let names = Set(wanted.flatMap { choices.all[$0].reads }).sorted()
         for (place, name) in names.enumerated() {
             do {
                 try sample(scene.bands[name]!, name, place, group.mask, window, into: &sampled)
             } catch {
                 sampled.problems[name] = RasterError(error)
             }
+        }
+        if let formula = plan.rules.condition?.formula, case .success(let setting) = sampled.setting,
+            formula.bands.allSatisfy({ sampled.problems[$0] == nil })
+        {
+            let values = scratch.floats(.condition, atLeast: window.count)
+            let unmet = scratch.octets(.unmet, atLeast: window.count)
+            IndexKernel.compute(
+                formula, planes: sampled.planes, radiometry: scene.radiometry, setting: setting,
+                clamp: plan.rules.clamp, count: window.count, out: values, reason: unmet)
+            arb_unmet(values, unmet, window.count)
+            sampled.unmet = unmet
         }
         return sampled
     }

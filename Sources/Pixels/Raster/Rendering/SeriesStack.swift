@@ -14,7 +14,7 @@ struct SceneEntry: Sendable {
     let time: Double
 }
 
-/// The values of all dates at some pixels of a block, for a `SeriesReducer`.
+/// The values of all dates at some pixels of a block, for a `SeriesReducer` or for formulas over time.
 ///
 /// `@unchecked` stands for its rule: each date is written by one thread, and read when all are through.
 final class SeriesStack: @unchecked Sendable {
@@ -23,7 +23,6 @@ final class SeriesStack: @unchecked Sendable {
     private let memory: StackMemory
     private let start: Int
     private let choice: SceneChoice
-    private let reducer: any SeriesReducer
     private let clamp: ClampRule
     /// Planes of a date: those of the choice, then the reflectances where the reducer compares them.
     private let planes: Int
@@ -32,10 +31,10 @@ final class SeriesStack: @unchecked Sendable {
 
     /// - Parameter start: the first of its `floats` in `memory`.
     init(
-        _ reducer: any SeriesReducer, of choice: SceneChoice, planes: Int, dates: Int, pixels: Range<Int>,
+        of choice: SceneChoice, planes: Int, dates: Int, pixels: Range<Int>,
         clamp: ClampRule, in memory: StackMemory, at start: Int
     ) {
-        (self.reducer, self.choice, self.planes, self.pixels) = (reducer, choice, planes, pixels)
+        (self.choice, self.planes, self.pixels) = (choice, planes, pixels)
         (self.clamp, self.memory, self.start) = (clamp, memory, start)
         entries = Mutex([SceneEntry?](repeating: nil, count: dates))
         precondition(start + Self.floats(planes: planes * dates, pixels: pixels.count) <= memory.count)
@@ -81,10 +80,17 @@ final class SeriesStack: @unchecked Sendable {
         }
     }
 
+    /// The plane of each date from a pixel of the block on; nil for a date without values.
+    func series(from pixel: Int) -> [UnsafePointer<Float>?] {
+        entries.withLock { $0 }.map {
+            $0.map { UnsafePointer(plane(0, of: $0.date) + pixel - pixels.lowerBound) }
+        }
+    }
+
     /// Reduces some of its pixels. Where a scene is picked, the planes that follow the first come from it.
     ///
     /// - Parameter result: of those pixels, with all planes of the choice.
-    func reduce(_ part: Range<Int>, into result: ReducerResult) {
+    func reduce(_ part: Range<Int>, by reducer: any SeriesReducer, into result: ReducerResult) {
         let known = entries.withLock { $0.compactMap(\.self) }
         guard !known.isEmpty else { return }
         let (first, depth) = (part.lowerBound - pixels.lowerBound, choice.planes.count)

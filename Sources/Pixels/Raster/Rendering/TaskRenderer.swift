@@ -75,7 +75,7 @@ public final class TaskRenderer {
             defer { begun += 1 }
             let isLast = begun == batches.count - 1
             let served = isLast ? [task.window] : batches[...begun].flatMap(\.blocks)
-            let pictures = blocks.render(batches[begun], scenes: task.scenes, served: served, in: &loan) {
+            let pictures = blocks.render(batches[begun], of: task, served: served, in: &loan) {
                 share in
                 guard isDeep else { return true }
                 if borrowed > 0 { resources.series.advanced() }

@@ -41,7 +41,7 @@ final class PrefetchPlanner {
     /// The files at servers that a step is likely to read.
     func files(of step: ReadStep) -> [SourceFile] {
         let plan = observer.plan
-        let names = Set(step.choices.flatMap { observer.choices.all[$0].bands }).sorted()
+        let names = Set(step.choices.flatMap { observer.choices.all[$0].reads }).sorted()
         return Set(step.blocks.flatMap { scenes(of: step, in: $0) }).sorted().flatMap { number in
             let scene = plan.scenes[number]
             let bands =

@@ -2,6 +2,7 @@
 final class Scratch {
     enum Use: Hashable {
         case reduction, source, classes, coordinateX, coordinateY, rowValues, rowWeights, unmasked, follower
+        case condition, unmet
         case band(Int)
         case lost(Int)
         case filled(Int)

@@ -4,6 +4,10 @@ enum FormulaMark {
     /// Stand for ² and ³, which no program writes in another way in one character.
     static let squared: UInt8 = 0x82
     static let cubed: UInt8 = 0x83
+    /// Stand for ≤, ≥ and ≠.
+    static let atMost: UInt8 = 0x84
+    static let atLeast: UInt8 = 0x85
+    static let unequal: UInt8 = 0x86
     /// Stands for all that no formula has.
     private static let other: UInt8 = 0xFF
 
@@ -14,7 +18,8 @@ enum FormulaMark {
             (UInt8(ascii: "/"), "\u{F7}\u{2044}\u{2215}\u{FF0F}"), (UInt8(ascii: "+"), "\u{FF0B}"),
             (UInt8(ascii: "("), "\u{FF08}"), (UInt8(ascii: ")"), "\u{FF09}"),
             (UInt8(ascii: "^"), "\u{2C6}\u{FF3E}"), (squared, "\u{B2}"), (cubed, "\u{B3}"),
-            (UInt8(ascii: " "), "\u{200B}\u{FEFF}"),
+            (UInt8(ascii: " "), "\u{200B}\u{FEFF}"), (atMost, "\u{2264}"), (atLeast, "\u{2265}"),
+            (unequal, "\u{2260}"),
         ]
         return Dictionary(uniqueKeysWithValues: forms.flatMap { byte, marks in marks.map { ($0, byte) } })
     }()

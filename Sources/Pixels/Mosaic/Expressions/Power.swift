@@ -31,7 +31,17 @@ public enum Power {
 
     /// 2 to the power of `exponent` · log₂ `base`, by the series of both functions: in double precision their
     /// error lies far below a unit in the last place of float32.
-    private static func positive(_ base: Double, _ exponent: Double) -> Double {
+    private static func positive(_ base: Double, _ exponent: Double) -> Double { exp2(exponent * log2(base)) }
+
+    /// The natural logarithm; NaN unless `value` is positive and finite.
+    public static func log(_ value: Double) -> Double {
+        value > 0 && value.isFinite ? log2(value) * ln2 : .nan
+    }
+
+    /// e to the power of `value`, within the range of float32.
+    public static func exp(_ value: Double) -> Double { value.isFinite ? exp2(value / ln2) : .nan }
+
+    private static func log2(_ base: Double) -> Double {
         var (mantissa, whole) = (base.significand, Double(base.exponent))
         if mantissa > 1.5 { (mantissa, whole) = (mantissa / 2, whole + 1) }
         // ln m = 2 · artanh((m − 1) / (m + 1))
@@ -40,7 +50,10 @@ public enum Power {
         let inverse = Self.inverse
         var series = 0.0
         for odd in stride(from: 27, through: 1, by: -2) { series = series * square + inverse[odd] }
-        let power = exponent * (whole + 2 * part * series / ln2)
+        return whole + 2 * part * series / ln2
+    }
+
+    private static func exp2(_ power: Double) -> Double {
         guard power < 130 else { return .infinity }
         guard power > -160 else { return 0 }
         let steps = power.rounded(.toNearestOrEven)

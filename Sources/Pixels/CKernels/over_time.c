@@ -1,0 +1,250 @@
+// Statistics over time, sixteen pixels at a time.
+#include "over_time.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "dispatch.h"
+#include "reducers.h"
+
+enum { LANES = ARB_TIME_LANES };
+typedef float floats __attribute__((ext_vector_type(LANES), aligned(4), may_alias));
+typedef int32_t keys __attribute__((ext_vector_type(LANES), aligned(4), may_alias));
+typedef double doubles __attribute__((ext_vector_type(LANES), aligned(8)));
+
+#define AT(PLANE) (*(floats *)((PLANE) + base))
+#define WIDE(VALUES) __builtin_convertvector(VALUES, doubles)
+#define NARROW(VALUES) __builtin_convertvector(VALUES, floats)
+// 1 for the lanes that have a value, and the values with 0 for none.
+#define HAS(VALUES) WIDE((VALUES) == (VALUES) ? (floats)1.0f : (floats)0.0f)
+#define OR_ZERO(VALUES) WIDE((VALUES) == (VALUES) ? (VALUES) : (floats)0.0f)
+
+ARB_BODY void first_value(const float *const *planes, size_t count, float *out, size_t base) {
+  floats found = NAN;
+  for (size_t p = 0; p < count; p++) found = found == found ? found : AT(planes[p]);
+  AT(out) = found;
+}
+
+ARB_BODY void arb_summarise_body(arb_statistic statistic, const float *const *planes, const double *years, size_t count,
+                                 float *out, size_t n) {
+  for (size_t base = 0; base < n; base += LANES) {
+    if (statistic == ARB_FIRST) {
+      first_value(planes, count, out, base);
+      continue;
+    }
+    doubles known = 0, sum = 0, time = 0, above = 0, below = 0;
+    for (size_t p = 0; p < count; p++) {
+      floats values = AT(planes[p]);
+      known += HAS(values);
+      sum += OR_ZERO(values);
+      if (statistic == ARB_SLOPE) time += HAS(values) * years[p];
+    }
+    doubles mean = sum / known, middle = time / known;
+    for (size_t p = 0; p < count && statistic >= ARB_DEVIATION; p++) {
+      floats values = AT(planes[p]);
+      doubles rise = (OR_ZERO(values) - mean) * HAS(values);
+      if (statistic == ARB_DEVIATION) {
+        above += rise * rise;
+        continue;
+      }
+      doubles run = (years[p] - middle) * HAS(values);
+      above += run * rise;
+      below += run * run;
+    }
+    floats number = NARROW(known), result;
+    switch (statistic) {
+      case ARB_SUM: result = number > 0 ? NARROW(sum) : NAN; break;
+      case ARB_MEAN: result = NARROW(mean); break;
+      case ARB_DEVIATION:
+        result = number > 1 ? NARROW(__builtin_elementwise_sqrt(above / (known - 1))) : NAN;
+        break;
+      // Times that differ by less than a second are rounding errors of one time.
+      case ARB_SLOPE: result = ((number > 2) & (NARROW(below) > 1e-16f)) ? NARROW(above / below) : NAN; break;
+      default: result = number;
+    }
+    AT(out) = __builtin_elementwise_abs(result) < INFINITY ? result : NAN;
+  }
+}
+ARB_KERNEL(void, arb_summarise,
+           (arb_statistic statistic, const float *const *planes, const double *years, size_t count, float *out,
+            size_t n),
+           (statistic, planes, years, count, out, n))
+
+ARB_BODY void arb_guided_body(const float *const *planes, const float *const *guides, size_t count, float sign,
+                              float *out, size_t n) {
+  for (size_t base = 0; base < n; base += LANES) {
+    first_value(planes, count, out, base);
+    floats best = INFINITY, found = AT(out);
+    for (size_t p = 0; p < count; p++) {
+      floats guide = AT(guides[p]) * sign;
+      found = guide < best ? AT(planes[p]) : found;
+      best = guide < best ? guide : best;
+    }
+    AT(out) = found;
+  }
+}
+ARB_KERNEL(void, arb_guided,
+           (const float *const *planes, const float *const *guides, size_t count, float sign, float *out, size_t n),
+           (planes, guides, count, sign, out, n))
+
+// The bits of floats as whole numbers of the same order, and back.
+#define ORDERED(BITS) ((BITS) < 0 ? (BITS) ^ INT32_MAX : (BITS))
+#define ROW(NUMBER) (*(keys *)(void *)(rows + (NUMBER) * n + base))
+
+// Batcher's merge exchange (Knuth, volume 3, 5.2.2 M): the same comparisons for every pixel.
+ARB_BODY void arb_sort_rows_body(const float *const *planes, size_t count, float *rows, size_t n) {
+  for (size_t base = 0; base < n; base += LANES) {
+    keys known = 0;
+    size_t kept = 0, top = 1;
+    for (size_t p = 0; p < count; p++) {
+      floats values = AT(planes[p]);
+      keys has = values == values;
+      ROW(kept) = has ? ORDERED((keys)values) : INT32_MAX;
+      known -= has;
+      kept += (size_t)(__builtin_reduce_min(has) < 0);
+    }
+    while (2 * top < kept) top *= 2;
+    for (size_t bit = top; bit > 0; bit /= 2)
+      for (size_t q = top, phase = 0, gap = bit;; gap = q - bit, q /= 2, phase = bit) {
+        for (size_t run = phase; run + gap < kept; run += 2 * bit)
+          for (size_t i = run; i < run + bit && i + gap < kept; i++) {
+            keys low = ROW(i), high = ROW(i + gap);
+            ROW(i) = __builtin_elementwise_min(low, high);
+            ROW(i + gap) = __builtin_elementwise_max(low, high);
+          }
+        if (q == bit) break;
+      }
+    for (size_t p = 0; p < kept; p++) ROW(p) = ORDERED(ROW(p));
+    ROW(count) = (keys) __builtin_convertvector(known, floats);
+  }
+}
+ARB_KERNEL(void, arb_sort_rows, (const float *const *planes, size_t count, float *rows, size_t n),
+           (planes, count, rows, n))
+
+void arb_percentile(const float *rows, size_t count, int percent, float *out, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    size_t known = (size_t)rows[count * n + i];
+    if (!known) {
+      out[i] = NAN;
+      continue;
+    }
+    size_t place = (known - 1) * (size_t)percent, rest = place % 100;
+    float low = rows[place / 100 * n + i], high = rest ? rows[(place / 100 + 1) * n + i] : low;
+    out[i] = !rest ? low : rest == 50 ? (low + high) * 0.5f : (float)(low + ((double)high - low) * (double)rest / 100);
+  }
+}
+
+_Static_assert(ARB_PAIR_BYTES == sizeof(floats) + ARB_SELECTION_BYTES + sizeof(float *), "room for a pair");
+
+ARB_BODY void arb_sen_body(const float *const *planes, const double *years, size_t count, float *out, size_t n,
+                           void *scratch) {
+  const size_t most = count * count / 2;
+  floats *slopes = (floats *)scratch;
+  char *work = (char *)(slopes + most);
+  const float **places = (const float **)(work + most * ARB_SELECTION_BYTES);
+  for (size_t base = 0; base < n; base += LANES) {
+    size_t pairs = 0;
+    keys known = 0;
+    for (size_t p = 0; p < count; p++) {
+      floats early = AT(planes[p]);
+      known -= early == early;
+      if (!__builtin_reduce_or(early == early)) continue;
+      for (size_t q = p + 1; q < count; q++) {
+        if (years[q] == years[p]) continue;
+        floats slope = (AT(planes[q]) - early) * (float)(1 / (years[q] - years[p]));
+        slopes[pairs] = slope == slope ? slope : NAN;
+        places[pairs] = (const float *)(slopes + pairs);
+        pairs += __builtin_reduce_or(slope == slope) != 0;
+      }
+    }
+    arb_median(places, pairs, out + base, LANES, work);
+    AT(out) = known > 2 ? AT(out) : NAN;
+  }
+}
+ARB_KERNEL(void, arb_sen,
+           (const float *const *planes, const double *years, size_t count, float *out, size_t n, void *scratch),
+           (planes, years, count, out, n, scratch))
+
+// Weiszfeld's iteration from the mean, with longer steps (Ostresh 1978) and the rule of Vardi and Zhang (2000) where
+// it meets an observation. A pixel stops when its step is below a millionth of its brightness.
+enum { ROUNDS = 2000 };
+#define STRETCH 1.5f
+#define TOLERANCE 1e-6f
+
+ARB_BODY void approach(const floats *samples, size_t count, size_t depth, floats *centre, keys *is_moving) {
+  floats size = 0.0f;
+  for (size_t b = 0; b < depth; b++) size += centre[b] * centre[b];
+  const floats least = size * (TOLERANCE * TOLERANCE) + 1e-30f;
+  for (int round = 0; round < ROUNDS && __builtin_reduce_or(*is_moving); round++) {
+    floats pull[ARB_GEOMEDIAN_BANDS], weights = 0.0f, met = 0.0f, force = 0.0f;
+    for (size_t b = 0; b < depth; b++) pull[b] = 0.0f;
+    for (const floats *own = samples; own < samples + count * (depth + 1); own += depth + 1) {
+      floats square = 0.0f;
+      for (size_t b = 0; b < depth; b++) square += (own[b] - centre[b]) * (own[b] - centre[b]);
+      floats weight = square > least ? own[depth] / __builtin_elementwise_sqrt(square) : 0.0f;
+      met += square > least ? 0.0f : own[depth];
+      weights += weight;
+      for (size_t b = 0; b < depth; b++) pull[b] += (own[b] - centre[b]) * weight;
+    }
+    for (size_t b = 0; b < depth; b++) force += pull[b] * pull[b];
+    *is_moving &= force > met * met;
+    floats factor = (met > 0 ? 1 - met / __builtin_elementwise_sqrt(force) : STRETCH) / weights;
+    for (size_t b = 0; b < depth; b++) centre[b] = *is_moving ? centre[b] + pull[b] * factor : centre[b];
+    *is_moving &= force * factor * factor > least / 16;
+  }
+}
+
+ARB_BODY void arb_geomedian_body(const float *const *bands, size_t count, size_t depth, float *const *out, size_t n,
+                                 void *scratch) {
+  for (size_t base = 0; base < n; base += LANES) {
+    floats *samples = (floats *)scratch, centre[ARB_GEOMEDIAN_BANDS], known = 0.0f;
+    size_t kept = 0;
+    for (size_t b = 0; b < depth; b++) centre[b] = 0.0f;
+    for (size_t p = 0; p < count; p++) {
+      floats *own = samples + kept * (depth + 1);
+      keys has = -1;
+      for (size_t b = 0; b < depth; b++) has &= AT(bands[p * depth + b]) == AT(bands[p * depth + b]);
+      if (!__builtin_reduce_or(has)) continue;
+      for (size_t b = 0; b < depth; b++) centre[b] += own[b] = has ? AT(bands[p * depth + b]) : 0.0f;
+      known += own[depth] = has ? (floats)1.0f : (floats)0.0f;
+      kept++;
+    }
+    for (size_t b = 0; b < depth; b++) centre[b] /= known;
+    keys is_moving = known > 2;
+    approach(samples, kept, depth, centre, &is_moving);
+    for (size_t b = 0; b < depth; b++) AT(out[b]) = known > 0 ? centre[b] : NAN;
+  }
+}
+ARB_KERNEL(void, arb_geomedian,
+           (const float *const *bands, size_t count, size_t depth, float *const *out, size_t n, void *scratch),
+           (bands, count, depth, out, n, scratch))
+
+void arb_fill_linear(float *rows, const double *days, size_t count, double gap, size_t n) {
+  for (float *pixel = rows; pixel < rows + n; pixel++)
+    for (size_t next = 0, last = count; next < count; next++) {
+      double high = pixel[next * n];
+      if (high != high) continue;
+      if (last + 1 < next && days[next] - days[last] <= gap) {
+        double low = pixel[last * n], rise = (high - low) / (days[next] - days[last]);
+        for (size_t row = last + 1; row < next; row++) pixel[row * n] = (float)(low + rise * (days[row] - days[last]));
+      }
+      last = next;
+    }
+}
+
+ARB_BODY void arb_smooth_body(const float *rows, const double *weights, size_t count, size_t own, float *out, size_t n) {
+  for (size_t base = 0; base < n; base += LANES) {
+    doubles sum = 0, total = 0;
+    keys before = 0, after = 0;
+    for (size_t p = 0; p < count; p++) {
+      floats values = AT(rows + p * n);
+      sum += OR_ZERO(values) * weights[p];
+      total += HAS(values) * weights[p];
+      if (p <= own) before |= values == values;
+      if (p >= own) after |= values == values;
+    }
+    AT(out) = (before & after) ? NARROW(sum / total) : NAN;
+  }
+}
+ARB_KERNEL(void, arb_smooth, (const float *rows, const double *weights, size_t count, size_t own, float *out, size_t n),
+           (rows, weights, count, own, out, n))

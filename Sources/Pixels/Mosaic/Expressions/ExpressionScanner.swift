@@ -1,0 +1,127 @@
+/// The characters of a formula, read from left to right, and errors that point at one of them.
+struct ExpressionScanner {
+    static let maxLength = 4096
+    static let maxDepth = 64
+
+    let text: String
+    /// One for each character: as programs write it, where it is a word processor's form of that.
+    private let bytes: [UInt8]
+    private(set) var position = 0
+
+    /// - Throws: `RequestError` for a text that is too long.
+    init(_ text: String) throws {
+        guard text.utf8.count <= Self.maxLength else {
+            throw RequestError(
+                "expression of \(text.utf8.count) bytes is too long; use at most \(Self.maxLength)")
+        }
+        (self.text, bytes) = (text, text.map(FormulaMark.byte))
+    }
+
+    /// The next byte that is not white space.
+    mutating func peek() -> UInt8? {
+        skip { $0 == UInt8(ascii: " ") || (9...13).contains($0) }
+        return current
+    }
+
+    /// Passes these marks if they come next.
+    mutating func take(_ marks: some Collection<UInt8>) -> Bool {
+        guard peek() != nil, bytes[position...].starts(with: marks) else { return false }
+        position += marks.count
+        return true
+    }
+
+    mutating func take(_ marks: String) -> Bool { take(marks.utf8) }
+
+    /// Passes a word of the language, in any case, if it comes next.
+    mutating func take(word wanted: String) -> Bool {
+        var ahead = self
+        guard ahead.word()?.lowercased() == wanted else { return false }
+        self = ahead
+        return true
+    }
+
+    mutating func expect(_ mark: String) throws {
+        guard take(mark) else { throw unexpected(mark) }
+    }
+
+    /// The name that comes next, if one does.
+    mutating func word() -> String? {
+        guard let first = peek(), Self.isLetter(first) else { return nil }
+        let start = position
+        skip { Self.isLetter($0) || Self.isDigit($0) }
+        return String(decoding: bytes[start..<position], as: UTF8.self)
+    }
+
+    /// The number that comes next, if one does.
+    mutating func number() throws -> Float? {
+        guard let first = peek(), Self.isDigit(first) || first == UInt8(ascii: ".") else { return nil }
+        let start = position
+        skip(Self.isDigit)
+        if current == UInt8(ascii: ".") {
+            position += 1
+            skip(Self.isDigit)
+        }
+        if let mark = current, mark == UInt8(ascii: "e") || mark == UInt8(ascii: "E") {
+            position += 1
+            if let sign = current, sign == UInt8(ascii: "+") || sign == UInt8(ascii: "-") { position += 1 }
+            skip(Self.isDigit)
+        }
+        let digits = String(decoding: bytes[start..<position], as: UTF8.self)
+        guard let value = Float(digits), value.isFinite else {
+            throw failure("\(RequestError.quoted(digits)) is not a number", at: start)
+        }
+        return value
+    }
+
+    /// The period up to `]`, after `[`.
+    mutating func period() throws -> DateRange {
+        let start = position
+        skip { $0 != UInt8(ascii: "]") }
+        let written = text(from: start)
+        try expect("]")
+        do { return try DateRange(written) } catch { throw failure("\(error)", at: start) }
+    }
+
+    /// What was passed since a position.
+    func text(from start: Int) -> String { String(text.dropFirst(start).prefix(position - start)) }
+
+    private var current: UInt8? { position < bytes.count ? bytes[position] : nil }
+
+    private mutating func skip(_ matches: (UInt8) -> Bool) {
+        while let byte = current, matches(byte) { position += 1 }
+    }
+
+    private static func isDigit(_ byte: UInt8) -> Bool {
+        (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
+    }
+
+    private static func isLetter(_ byte: UInt8) -> Bool {
+        byte == UInt8(ascii: "_") || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte | 0x20)
+    }
+
+    // MARK: Errors
+
+    /// What other languages write for our words.
+    private static let others: [Substring: String] = [
+        "=": "==", "&": "and", "|": "or", "!": "not", "~": "not",
+    ]
+
+    func unexpected(_ wanted: String) -> RequestError {
+        guard position < bytes.count else {
+            return failure("expected \(wanted), but the text ends", at: position)
+        }
+        let found = text.dropFirst(position).prefix(1)
+        let remedy = Self.others[found].map { "; write \($0)" } ?? ""
+        return failure("expected \(wanted), found \(RequestError.quoted(found))\(remedy)", at: position)
+    }
+
+    var tooDeep: RequestError {
+        RequestError(
+            "expression \(RequestError.quoted(text)) is nested more than \(Self.maxDepth) deep; simplify it")
+    }
+
+    func failure(_ reason: String, at place: Int) -> RequestError {
+        RequestError(
+            "cannot read expression \(RequestError.quoted(text)) at character \(place + 1): \(reason)")
+    }
+}

@@ -1,0 +1,109 @@
+/// A word of an expression in postfix order: it takes its operands from a stack, and leaves one value.
+enum ExpressionTerm: Hashable, Sendable {
+    /// A number, a layer, a date, an operator or a function.
+    case operation(IndexOperation)
+    /// A band or a built-in index.
+    case input(IndexFormula)
+    /// With the whole call as it is written.
+    case statistic(SelectionRule, text: String)
+    /// A bracket.
+    case during(DateRange)
+
+    static func band(_ name: String) -> ExpressionTerm { .input(.reflectance([name])) }
+
+    var operands: Int {
+        switch self {
+        case .operation(let operation): operation.operands
+        case .input: 0
+        case .statistic, .during: 1
+        }
+    }
+}
+
+extension [ExpressionTerm] {
+    var hasStatistic: Bool { contains { if case .statistic = $0 { true } else { false } } }
+
+    /// The bands and indices that are named, each once.
+    var inputs: [IndexFormula] {
+        var seen: Set<IndexFormula> = []
+        return compactMap { term in
+            guard case .input(let formula) = term, seen.insert(formula).inserted else { return nil }
+            return formula
+        }
+    }
+
+    /// The same with (a − b) / (a + b) and (a − b) / (b + a) of two bands as indices.
+    var withDifferences: [ExpressionTerm] {
+        var terms: [ExpressionTerm] = []
+        for term in self {
+            terms.append(term)
+            guard term == .operation(.divide), terms.count >= 7,
+                case .input(.reflectance(let a)) = terms[terms.count - 7],
+                case .input(.reflectance(let b)) = terms[terms.count - 6]
+            else { continue }
+            let (x, y) = (ExpressionTerm.band(a[0]), ExpressionTerm.band(b[0]))
+            let forms: [[ExpressionTerm]] = [[x, y], [y, x]].map {
+                [x, y, .operation(.subtract)] + $0 + [.operation(.add), term]
+            }
+            guard forms.contains(terms.suffix(7)) else { continue }
+            terms.removeLast(7)
+            terms.append(.input(.normalisedDifference(a[0], b[0])))
+        }
+        return terms
+    }
+
+    /// The formula for one scene, of terms without statistics and brackets.
+    ///
+    /// - Parameter presence: a band that says where a scene has data, for a formula that names none.
+    func sceneFormula(presence: String?) -> IndexFormula {
+        let short = withDifferences
+        if short.count == 1, case .input(.normalisedDifference(let a, let b)) = short[0] {
+            return .normalisedDifference(a, b)
+        }
+        let named = Set(inputs.flatMap(\.bands)).sorted()
+        let bands = named.isEmpty ? [presence].compactMap(\.self) : named
+        func place(_ name: String) -> Int { bands.firstIndex(of: name) ?? 0 }
+        let operations = flatMap { term -> [IndexOperation] in
+            switch term {
+            case .operation(let operation): return [operation]
+            case .input(.reflectance(let names)): return [.band(place(names[0]))]
+            case .input(.normalisedDifference(let a, let b)): return [.difference(place(a), place(b))]
+            case .input(.program(let program)):
+                return program.operations.map { step in
+                    if case .band(let number) = step { .band(place(program.bands[number])) } else { step }
+                }
+            case .input(.overTime), .statistic, .during: preconditionFailure("\(term) in one scene")
+            }
+        }
+        var (height, deepest) = (0, 0)
+        for operation in operations {
+            height += 1 - operation.operands
+            deepest = Swift.max(deepest, height)
+        }
+        return .program(IndexProgram(bands: bands, operations: operations, stackDepth: deepest))
+    }
+}
+
+extension IndexFormula {
+    /// A formula of one scene and one plane, written out in its bands.
+    var termsOfBands: [ExpressionTerm] {
+        func difference(_ a: String, _ b: String) -> [ExpressionTerm] {
+            let sum: [ExpressionTerm] = [.band(a), .band(b), .operation(.add)]
+            let test: [IndexOperation] = [.constant(0), .greater, .keep]
+            return [.band(a), .band(b), .operation(.subtract)] + sum + [.operation(.divide)] + sum
+                + test.map(ExpressionTerm.operation)
+        }
+        switch self {
+        case .reflectance, .overTime: return [.input(self)]
+        case .normalisedDifference(let a, let b): return difference(a, b)
+        case .program(let program):
+            return program.operations.flatMap { step -> [ExpressionTerm] in
+                switch step {
+                case .band(let number): [.band(program.bands[number])]
+                case .difference(let a, let b): difference(program.bands[a], program.bands[b])
+                default: [.operation(step)]
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,185 @@
+/// A formula over reflectances as steps for a stack machine, all in float32 (IEEE 754, no contraction).
+///
+/// The result is undefined exactly where it is not finite (Indices.md, Undefined values).
+public struct IndexProgram: Codable, Hashable, Sendable {
+    /// Common names of the bands that the formula uses, sorted.
+    public let bands: [String]
+    /// The steps in postfix order; valid by construction: never an underflow, one value at the end.
+    public let operations: [IndexOperation]
+    /// The most values that stand on the stack at once.
+    public let stackDepth: Int
+
+    /// Whether it names the day or the year of an observation.
+    public var usesDates: Bool { operations.contains { $0 == .day || $0 == .year } }
+
+    /// The layers that it names.
+    public var layers: [String] {
+        operations.compactMap { if case .layer(let name) = $0 { name } else { nil } }
+    }
+
+    /// The formula's value for one pixel; the reference that kernels are compared with. Layers and dates
+    /// have no value here.
+    ///
+    /// - Parameter reflectance: one value for each of `bands`, in that order.
+    public func value(_ reflectance: [Float]) -> Float {
+        precondition(reflectance.count == bands.count, "\(bands) got \(reflectance.count) values")
+        var stack: [Float] = []
+        for operation in operations {
+            switch operation {
+            case .band(let index): stack.append(reflectance[index])
+            case .difference(let first, let second):
+                let (a, b) = (reflectance[first], reflectance[second])
+                stack.append(a + b > 0 ? (a - b) / (a + b) : .nan)
+            case .layer, .day, .year: stack.append(.nan)
+            case .constant(let number): stack.append(number)
+            default:
+                let value = operation.value(of: stack.suffix(operation.operands))
+                stack.removeLast(operation.operands)
+                stack.append(value)
+            }
+        }
+        return stack[0]
+    }
+}
+
+/// How an index is computed.
+public enum IndexFormula: Codable, Hashable, Sendable {
+    /// (a − b) / (a + b) of two bands, in float32 on the integers DN + offset; undefined where the
+    /// denominator is ≤ 0 (Indices.md, Undefined values).
+    case normalisedDifference(String, String)
+    /// Anything else of one scene, on float32 reflectances.
+    case program(IndexProgram)
+    /// The reflectances of bands as they are, side by side in this order.
+    case reflectance([String])
+    /// Of all dates of a pixel together (Time.md).
+    case overTime(TimeFormula)
+
+    /// Common names of the bands that the formula uses, sorted, each once.
+    public var bands: [String] {
+        switch self {
+        case .reflectance(let names): Set(names).sorted()
+        case .normalisedDifference(let a, let b): a == b ? [a] : [a, b].sorted()
+        case .program(let program): program.bands
+        case .overTime(let formula): Set(formula.inputs.flatMap(\.formula.bands)).sorted()
+        }
+    }
+
+    /// Whether dates decide its values, so that every scene must have one.
+    public var usesDates: Bool {
+        switch self {
+        case .reflectance, .normalisedDifference: false
+        case .program(let program): program.usesDates
+        case .overTime(let formula): formula.nodes.contains(where: \.usesDates)
+        }
+    }
+}
+
+/// What a formula over time takes of each scene: an index or a band.
+public struct TimeInput: Codable, Hashable, Sendable {
+    public let formula: IndexFormula
+    /// Whether snow may be hidden in it.
+    public let canMaskSnow: Bool
+}
+
+/// One step of a formula over time. It has a value for each observation, for each step, or one.
+public struct TimeNode: Codable, Hashable, Sendable {
+    /// Which values a rule makes one of.
+    public enum Grouping: Codable, Hashable, Sendable {
+        /// The observations of each step.
+        case steps
+        /// Those in the mosaic's period of `each`.
+        case period
+        /// All: a bracket has chosen.
+        case all
+    }
+
+    /// What a node computes.
+    public enum Operation: Codable, Hashable, Sendable {
+        case input(TimeInput)
+        /// As for one scene. `day` and `year` have a value where one of their operands has one.
+        case apply(IndexOperation)
+        /// The operand within these dates; nil: within the mosaic's period.
+        case during(DateRange?)
+        /// The first operand where the second has a value.
+        case ifKnown
+        /// A rule over the first operand. The others are its guide, or the bands of a medoid; all operands of
+        /// a geomedian are bands, and it has a `component` for each.
+        case reduce(SelectionRule, Grouping)
+        case component(Int)
+        /// The values of each group in ascending order, and a percentile of these.
+        case sort(Grouping)
+        case percentile(Int)
+        case fill(FillRule)
+    }
+
+    public let operation: Operation
+    /// Earlier nodes.
+    public let operands: [Int]
+
+    fileprivate var usesDates: Bool {
+        switch operation {
+        case .input(let input): input.formula.usesDates
+        case .apply(let step): step == .day || step == .year
+        case .during(let dates): dates != nil
+        case .reduce(let rule, let grouping): rule.usesDates || grouping == .steps
+        case .sort(let grouping): grouping == .steps
+        case .ifKnown, .component, .percentile, .fill: false
+        }
+    }
+}
+
+/// A formula over all dates of a pixel, as nodes that each stand once, so that equal parts are computed once.
+public struct TimeFormula: Codable, Hashable, Sendable {
+    /// A statistic that the formula names, as it is written.
+    public struct Part: Codable, Hashable, Sendable {
+        public let text: String
+        let node: Int
+    }
+
+    public internal(set) var nodes: [TimeNode] = []
+    /// The nodes that give the output: one, or red, green and blue.
+    public internal(set) var results: [Int] = []
+    public internal(set) var statistics: [Part] = []
+    /// What decides it beside its text, for people and for the keys of tasks: `p90`, `geomedian of nir, red`.
+    public internal(set) var method = ""
+
+    /// What it takes of each scene.
+    public var inputs: [TimeInput] {
+        nodes.compactMap { if case .input(let input) = $0.operation { input } else { nil } }
+    }
+
+    /// The periods that it names.
+    public var brackets: [DateRange] {
+        nodes.compactMap { if case .during(let dates) = $0.operation { dates } else { nil } }
+    }
+
+    /// Whether something in it has no bracket, and so looks at all dates of the mosaic's period.
+    public var seesPeriod: Bool {
+        nodes.contains { node in
+            switch node.operation {
+            case .during(nil), .reduce(_, .period), .sort(.period): true
+            default: false
+            }
+        }
+    }
+
+    /// Whether one of these rules occurs in it.
+    public func uses(_ rules: Set<SelectionRule>) -> Bool {
+        nodes.contains { if case .reduce(let rule, _) = $0.operation { rules.contains(rule) } else { false } }
+    }
+}
+
+/// Collects nodes, each once.
+struct TimeNodes {
+    private(set) var all: [TimeNode] = []
+    private var numbers: [TimeNode: Int] = [:]
+
+    /// - Returns: the node's number.
+    mutating func add(_ operation: TimeNode.Operation, _ operands: [Int] = []) -> Int {
+        let node = TimeNode(operation: operation, operands: operands)
+        if let known = numbers[node] { return known }
+        numbers[node] = all.count
+        all.append(node)
+        return all.count - 1
+    }
+}

@@ -1,0 +1,246 @@
+/// The outputs that a request asks for, with what its words say of their formulas and colours.
+struct RequestedOutputs {
+    /// An index or an expression before a rule is applied to it.
+    struct Named {
+        let name: String
+        let title: String
+        let text: String
+        /// Of true colour three.
+        let planes: [ParsedExpression]
+        /// It is one of the request's expressions.
+        var isOwn = false
+        /// As `SpectralIndex` has them.
+        var basicColormap = Colormap.rdylgn
+        var ownColormap: Colormap?
+
+        var hasStatistic: Bool { planes[0].terms.hasStatistic }
+        var inputs: [IndexFormula] { planes.flatMap(\.terms.inputs) }
+        /// Its text with those of the expressions that it names.
+        var fullText: String { ([text] + planes[0].definitions).joined(separator: "; ") }
+    }
+
+    /// Names that outputs of every job use: an expression must not be named so.
+    private static let reservedNames = ["mosaic", "provenance"]
+
+    let request: MosaicRequest
+    /// Built-in ones first, in the order asked for; NDVI when the request names none.
+    private var all: [Named] = []
+    /// With all expressions.
+    private(set) var scope: ExpressionScope
+
+    /// - Throws: `RequestError` for an unknown name, a name unfit for a file, a formula that cannot be read.
+    init(_ request: MosaicRequest) throws {
+        self.request = request
+        scope = ExpressionScope(layers: request.layers?.keys.sorted() ?? [])
+        let total = request.indices.count + request.expressions.count
+        try Self.check(count: total)
+        all = try (total == 0 ? ["ndvi"] : request.indices).map(Self.builtIn)
+        for expression in request.expressions {
+            try Self.check(name: expression.name)
+            let parsed = try ExpressionParser.parse(expression.formula, in: scope)
+            scope.expressions[expression.name] = (expression.formula, parsed)
+            all.append(
+                Named(
+                    name: expression.name, title: expression.name, text: expression.formula, planes: [parsed],
+                    isOwn: true))
+        }
+    }
+
+    /// Whether the outputs are made of all dates of a pixel together.
+    private var isOverTime: Bool {
+        request.step != nil || request.fill != nil || request.select.isOverTime
+            || all.contains(where: \.hasStatistic)
+    }
+
+    /// The bands that the outputs name; one that most scenes have, where they name none.
+    private var spectrum: [String] {
+        let bands = Set(all.flatMap(\.inputs).flatMap(\.bands))
+        return bands.isEmpty ? ["red"] : bands.sorted()
+    }
+
+    /// The index that the request's rule names; nil where it names none.
+    ///
+    /// - Throws: `RequestError` when there is no such index.
+    func guide() throws -> (formula: IndexFormula, named: Named)? {
+        guard let name = request.select.guide else { return nil }
+        do {
+            let named = try all.first { $0.isOwn && $0.name == name } ?? Self.builtIn(name)
+            guard named.planes.count == 1, !named.hasStatistic else {
+                throw RequestError("\(name) has no order; use an index or a band")
+            }
+            return (sceneFormula(named), named)
+        } catch let error as RequestError {
+            throw RequestError("`select=\(request.select.rawValue)`: \(error)")
+        }
+    }
+
+    /// - Parameter ranges: by name, for outputs whose range neither the request nor their words give.
+    /// - Returns: also whether that is so of each.
+    func indices(ranges: [String: ValueRange]) throws -> [(index: SpectralIndex, isOpen: Bool)] {
+        let rules = request.select.rules
+        if rules.count > 1, let other = all.first(where: \.hasStatistic) {
+            throw RequestError(
+                "`select=\(request.select.rawValue)` has several rules, and expression \(other.name) has a "
+                    + "statistic of its own; write each as an expression, such as p90(ndvi)")
+        }
+        try Self.check(count: all.count * rules.count)
+        let found = try all.flatMap { named in try rules.map { try index(named, by: $0, ranges) } }
+        var seen: Set<String> = []
+        for (index, _) in found where !seen.insert(index.name).inserted {
+            throw RequestError("index \(index.name) is given twice; remove one")
+        }
+        return found
+    }
+
+    private func index(
+        _ named: Named, by rule: SelectionRule, _ ranges: [String: ValueRange]
+    ) throws -> (index: SpectralIndex, isOpen: Bool) {
+        guard named.planes.count == 1 || rule.makesTrueColour else {
+            throw RequestError(
+                "`select=\(rule.rawValue)` decides for each band alone and makes no true colour; "
+                    + "use first, median or medoid, or leave out \(SpectralIndex.trueColour)")
+        }
+        let isOne = request.select.rules.count == 1
+        let name = isOne ? named.name : "\(named.name)_\(rule.rawValue)"
+        let meaning = meaning(of: named, by: rule)
+        // A range is that of the expressions; where there are none, or scenes are counted, of all.
+        let isMeant = named.isOwn || request.expressions.isEmpty || request.select == .count
+        let given = named.planes.count == 1 && isMeant ? request.range : nil
+        let isPlain = request.select == .count && !isOverTime
+        let own = isPlain ? nil : meaning.kind?.colormap ?? (named.isOwn ? meaning.colormap : nil)
+        let index = SpectralIndex(
+            name: name, title: isOne ? named.title : "\(named.title), \(rule.facts.title)",
+            formula: isOverTime ? .overTime(try formula(named, by: rule)) : sceneFormula(named),
+            formulaText: named.fullText,
+            range: given ?? meaning.range ?? ranges[name] ?? ValueRange(low: -1, high: 1),
+            basicColormap: named.planes.count > 1 ? .grey : request.colormap ?? named.basicColormap,
+            ownColormap: request.colormap == nil ? own ?? named.ownColormap : nil,
+            canMaskSnow: !named.planes[0].showsSnow, kind: meaning.kind)
+        return (index, given == nil && meaning.range == nil)
+    }
+
+    private func sceneFormula(_ named: Named) -> IndexFormula {
+        guard !named.isOwn else { return named.planes[0].terms.sceneFormula(presence: spectrum[0]) }
+        return named.planes.count > 1 ? .reflectance(named.inputs.flatMap(\.bands)) : named.inputs[0]
+    }
+
+    private func formula(_ named: Named, by rule: SelectionRule) throws -> TimeFormula {
+        let bands = all.flatMap(\.inputs).filter { if case .reflectance = $0 { true } else { false } }
+        // The order of a single rule is that of the plan.
+        let isPlanned = rule == request.select && rule.reducer.pick == .first
+        var compiler = TimeCompiler(
+            request.timeRules, rule: isPlanned ? .first : rule, guide: try guide()?.formula,
+            spectrum: spectrum,
+            reflectances: Set(bands.flatMap(\.bands)).sorted(), canMaskSnow: !named.planes[0].showsSnow)
+        return try compiler.formula(of: named.planes.map(\.terms))
+    }
+
+    private func meaning(of named: Named, by rule: SelectionRule) -> ValueMeaning {
+        guard named.planes.count == 1 else { return ValueMeaning(range: ValueRange(low: 0, high: 1)) }
+        let (terms, hasSteps) = (named.planes[0].terms, request.timeRules.steps != nil)
+        var meaning = ValueMeaning(of: named.isOwn && !isOverTime ? terms : terms.withDifferences) { input in
+            // Arithmetic on the bands of one scene can give anything.
+            if named.isOwn, !named.hasStatistic, case .reflectance = input { return ValueMeaning() }
+            return hasSteps ? Self.meaning(of: input).reduced(by: rule) : Self.meaning(of: input)
+        }
+        if !named.hasStatistic, meaning.kind == .difference, meaning.range == nil { meaning = ValueMeaning() }
+        return named.hasStatistic || hasSteps && request.step == nil ? meaning : meaning.reduced(by: rule)
+    }
+
+    private static func meaning(of input: IndexFormula) -> ValueMeaning {
+        if case .reflectance(let bands) = input {
+            // What most land has; snow and clouds are brighter.
+            let high = BandName.visible.contains(bands[0]) ? 0.3 : 0.5
+            return ValueMeaning(range: ValueRange(low: 0, high: high), colormap: .grey)
+        }
+        let known = BuiltInIndex.of(input)
+        return ValueMeaning(
+            range: ValueRange(low: -1, high: 1), colormap: known?.ownColormap ?? known?.basicColormap)
+    }
+
+    // MARK: Names
+
+    private static func builtIn(_ written: String) throws -> Named {
+        let name = written.lowercased()
+        func planes(_ names: [String]) throws -> [ParsedExpression] {
+            try names.map { try ExpressionParser.parse($0, in: ExpressionScope()) }
+        }
+        if name == SpectralIndex.trueColour {
+            let bands = ["red", "green", "blue"]
+            return Named(
+                name: name, title: "True colour", text: bands.joined(separator: ", "),
+                planes: try planes(bands))
+        }
+        if BandName.common.contains(name) {
+            return Named(
+                name: name, title: "Reflectance, \(name)", text: name, planes: try planes([name]),
+                basicColormap: .grey)
+        }
+        guard let known = BuiltInIndex.named(name) else {
+            throw RequestError(
+                "unknown index \(RequestError.quoted(written)); use "
+                    + (SpectralIndex.builtInNames + [SpectralIndex.trueColour]).joined(separator: ", ")
+                    + ", a band by its common name (\(BandName.common.joined(separator: ", "))), or define "
+                    + "your own: `expressions=NAME=EXPR`")
+        }
+        return Named(
+            name: name, title: known.title, text: known.formula, planes: try planes([name]),
+            basicColormap: known.basicColormap, ownColormap: known.ownColormap)
+    }
+
+    private static func check(count: Int) throws {
+        guard count <= SpectralIndex.maximumCount else {
+            throw RequestError("a job can have at most \(SpectralIndex.maximumCount) indices, not \(count)")
+        }
+    }
+
+    private static func check(name: String) throws {
+        let isFileName = name.utf8.allSatisfy { byte in
+            switch byte {
+            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "0")...UInt8(ascii: "9"): true
+            case UInt8(ascii: "_"), UInt8(ascii: "-"): true
+            default: false
+            }
+        }
+        guard isFileName, (1...SpectralIndex.maximumNameLength).contains(name.utf8.count) else {
+            throw RequestError(
+                "expression name \(RequestError.quoted(name)) cannot be a file name; use 1 to "
+                    + "\(SpectralIndex.maximumNameLength) of a-z, 0-9, _ and -")
+        }
+        guard !SpectralIndex.builtInNames.contains(name), !reservedNames.contains(name) else {
+            throw RequestError("expression name \(name) is reserved; choose another, such as my-\(name)")
+        }
+    }
+}
+
+extension BuiltInIndex {
+    private static let formulas = all.map { try? Expression.parse($0.formula) }
+
+    /// The one with this formula.
+    static func of(_ formula: IndexFormula) -> BuiltInIndex? {
+        formulas.firstIndex(of: formula).map { all[$0] }
+    }
+}
+
+extension SpectralIndex {
+    /// The indices of a request, built-in ones first, in the order asked for; NDVI when it names none. With
+    /// several rules there is one for each index and rule.
+    ///
+    /// A range given by the request is that of its expressions; where it has none, or counts scenes, of all.
+    ///
+    /// - Parameter ranges: of those that `unranged` names; −1 to 1 where this names none.
+    /// - Throws: `RequestError` for an unknown or repeated name, a name unfit for a file, or a formula that
+    ///   cannot be read.
+    public static func resolve(
+        _ request: MosaicRequest, ranges: [String: ValueRange] = [:]
+    ) throws -> [SpectralIndex] {
+        try RequestedOutputs(request).indices(ranges: ranges).map(\.index)
+    }
+
+    /// Those whose range of colours only the scenes can tell.
+    ///
+    /// - Throws: as `resolve`.
+    public static func unranged(_ request: MosaicRequest) throws -> [SpectralIndex] {
+        try RequestedOutputs(request).indices(ranges: [:]).filter(\.isOpen).map(\.index)
+    }
+}

@@ -1,0 +1,167 @@
+/// Makes the formula over time of one output: steps, filling, statistics and arithmetic, in that order
+/// (Time.md, Order).
+struct TimeCompiler {
+    /// A value on the stack.
+    private struct Value {
+        var node: Int
+        /// It has a value for each date, or step.
+        var isSeries = false
+        /// Brackets have chosen its dates.
+        var isBracketed = false
+        /// Its inputs before their gaps were filled.
+        var unfilled: [Int] = []
+    }
+
+    /// Where the bands and indices that terms name come from.
+    private enum Source {
+        case observations
+        /// The steps, filled; the observations where there are no steps.
+        case series
+        /// The components of a geomedian.
+        case geomedian(Int)
+    }
+
+    let time: TimeRules
+    /// The rule that makes the steps, and the result of terms without a statistic.
+    let rule: SelectionRule
+    /// What decides under `max:INDEX` and `min:INDEX`.
+    let guide: IndexFormula?
+    /// The job's bands, of which a geomedian is taken.
+    let spectrum: [String]
+    /// Those that the job names as they are: a medoid takes them from one scene.
+    let reflectances: [String]
+    let canMaskSnow: Bool
+    private var nodes = TimeNodes()
+    private var statistics: [TimeFormula.Part] = []
+    /// What says where there is an observation.
+    private var presence: [IndexFormula] = []
+
+    init(
+        _ time: TimeRules, rule: SelectionRule, guide: IndexFormula?, spectrum: [String],
+        reflectances: [String], canMaskSnow: Bool
+    ) {
+        (self.time, self.rule, self.guide, self.spectrum) = (time, rule, guide, spectrum)
+        (self.reflectances, self.canMaskSnow) = (reflectances, canMaskSnow)
+    }
+
+    /// - Parameter planes: the terms of the output; of true colour three.
+    /// - Throws: `RequestError` for the date of a geomedian.
+    mutating func formula(of planes: [[ExpressionTerm]]) throws -> TimeFormula {
+        var formula = TimeFormula()
+        formula.results = try planes.map { written in
+            let terms = time.steps == nil ? written.withDifferences : written
+            presence = terms.inputs.isEmpty ? [.reflectance([spectrum[0]])] : terms.inputs
+            if terms.inputs.isEmpty { _ = try value(of: presence[0], from: .observations) }
+            if terms.hasStatistic { return try value(of: terms, from: .series).node }
+            guard time.steps != nil, time.step == nil else {
+                return try combine(terms, from: .series, .period)
+            }
+            // The period is its only step.
+            return reduce(try series(terms, from: .series), by: .first, .period)
+        }
+        (formula.nodes, formula.statistics) = (nodes.all, statistics)
+        let hasRule = time.steps != nil || !planes[0].hasStatistic
+        let bands = rule == .geomedian ? spectrum : rule == .medoid ? reflectances : []
+        formula.method =
+            hasRule ? rule.rawValue + (bands.isEmpty ? "" : " of " + bands.joined(separator: ", ")) : ""
+        return formula
+    }
+
+    /// Makes one value of each group by the rule.
+    private mutating func combine(
+        _ terms: [ExpressionTerm], from source: Source, _ grouping: TimeNode.Grouping
+    ) throws -> Int {
+        var others: [IndexFormula] = rule.guide == nil ? [] : [guide].compactMap(\.self)
+        if rule == .medoid {
+            let own = Set(terms.inputs.flatMap(\.bands)).sorted()
+            let isBand = terms.count == 1 && own.count == 1
+            others = (isBand && !reflectances.isEmpty ? reflectances : own.isEmpty ? spectrum : own).map {
+                .reflectance([$0])
+            }
+        }
+        if rule == .geomedian { others = spectrum.map { .reflectance([$0]) } }
+        let operands = try others.map { try value(of: $0, from: source).node }
+        guard rule != .geomedian else {
+            return try value(of: terms, from: .geomedian(nodes.add(.reduce(rule, grouping), operands))).node
+        }
+        return reduce(try series(terms, from: source), by: rule, grouping, operands)
+    }
+
+    /// Terms that name only layers have their value wherever there is an observation.
+    private mutating func series(_ terms: [ExpressionTerm], from source: Source) throws -> Value {
+        var own = try value(of: terms, from: source)
+        guard !own.isSeries else { return own }
+        own.node = nodes.add(.ifKnown, [own.node, try value(of: presence[0], from: source).node])
+        return own
+    }
+
+    private mutating func reduce(
+        _ value: Value, by rule: SelectionRule, _ grouping: TimeNode.Grouping, _ others: [Int] = []
+    ) -> Int {
+        switch rule {
+        case .median: return nodes.add(.percentile(50), [nodes.add(.sort(grouping), [value.node])])
+        case .percentile(let percent):
+            return nodes.add(.percentile(percent), [nodes.add(.sort(grouping), [value.node])])
+        case .count:
+            let seen = value.unfilled.reduce(value.node) { nodes.add(.ifKnown, [$0, $1]) }
+            return nodes.add(.reduce(rule, grouping), [seen])
+        default: return nodes.add(.reduce(rule, grouping), [value.node] + others)
+        }
+    }
+
+    private mutating func value(of input: IndexFormula, from source: Source) throws -> Value {
+        switch source {
+        case .geomedian(let node):
+            guard case .reflectance(let bands) = input else {
+                return try value(of: input.termsOfBands, from: source)
+            }
+            return Value(node: nodes.add(.component(spectrum.firstIndex(of: bands[0]) ?? 0), [node]))
+        case .series where time.steps != nil:
+            let steps = try combine([.input(input)], from: .observations, .steps)
+            guard let fill = time.fill else { return Value(node: steps, isSeries: true) }
+            return Value(node: nodes.add(.fill(fill), [steps]), isSeries: true, unfilled: [steps])
+        case .series, .observations:
+            let own = TimeInput(formula: input, canMaskSnow: canMaskSnow)
+            return Value(node: nodes.add(.input(own)), isSeries: true)
+        }
+    }
+
+    private mutating func value(of terms: [ExpressionTerm], from source: Source) throws -> Value {
+        var stack: [Value] = []
+        for term in terms {
+            var operands = Array(stack.suffix(term.operands))
+            stack.removeLast(term.operands)
+            switch term {
+            case .input(let formula): stack.append(try value(of: formula, from: source))
+            case .during(let dates):
+                operands[0].node = nodes.add(.during(dates), [operands[0].node])
+                operands[0].isBracketed = true
+                stack.append(operands[0])
+            case .statistic(let rule, let text):
+                let node = reduce(operands[0], by: rule, operands[0].isBracketed ? .all : .period)
+                if !statistics.contains(where: { $0.node == node }) {
+                    statistics.append(TimeFormula.Part(text: text, node: node))
+                }
+                stack.append(Value(node: node))
+            case .operation(let step) where step == .day || step == .year:
+                if case .geomedian = source {
+                    throw RequestError("a geomedian has no date; use doy and year inside a statistic")
+                }
+                stack.append(apply(step, to: try presence.map { try value(of: $0, from: source) }))
+            case .operation(let step): stack.append(apply(step, to: operands))
+            }
+        }
+        return stack[0]
+    }
+
+    private mutating func apply(_ step: IndexOperation, to operands: [Value]) -> Value {
+        let isBracketed = operands.contains(where: \.isBracketed)
+        let own = operands.map { operand in
+            isBracketed && operand.isSeries && !operand.isBracketed
+                ? nodes.add(.during(nil), [operand.node]) : operand.node
+        }
+        return Value(
+            node: nodes.add(.apply(step), own), isSeries: operands.contains(where: \.isSeries),
+            isBracketed: isBracketed, unfilled: Set(operands.flatMap(\.unfilled)).sorted())
+    }
+}

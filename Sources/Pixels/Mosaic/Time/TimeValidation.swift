@@ -1,0 +1,49 @@
+extension MosaicRequest {
+    /// The most layers of a job.
+    public static let maxLayers = 16
+
+    /// - Throws: `RequestError` for options about time that do not go together.
+    func checkTime() throws {
+        guard step != .monthOfYear else {
+            throw RequestError("`step=month-of-year` is no span of time; use `step=month`")
+        }
+        if let step, select.rules.count > 1 {
+            throw RequestError(
+                "`step=\(step.rawValue)` makes one value of each period, and `select=\(select.rawValue)` has "
+                    + "several rules; give one, and write statistics as expressions, such as p90(ndvi)")
+        }
+        if let step, let each, step.days > each.days {
+            throw RequestError(
+                "`step=\(step.rawValue)` is longer than `each=\(each.rawValue)`; choose a shorter step")
+        }
+        guard fill == nil || timeRules.steps != nil && timeRules.steps != .monthOfYear else {
+            throw RequestError(
+                "`fill` needs periods that follow each other; add `step=10-days` or `each=10-days`")
+        }
+    }
+
+    /// - Throws: `RequestError` for a layer that no expression could name, and for two grids.
+    func checkLayers() throws {
+        guard layers?.count ?? 0 <= Self.maxLayers else {
+            throw RequestError("a job can have at most \(Self.maxLayers) layers, not \(layers?.count ?? 0)")
+        }
+        let taken = SpectralIndex.builtInNames + [SpectralIndex.trueColour] + ExpressionParser.words
+        for (name, path) in (layers ?? [:]).sorted(by: { $0.key < $1.key }) {
+            guard name.wholeMatch(of: compiled(/[a-z_][a-z0-9_]{0,39}/)) != nil else {
+                throw RequestError(
+                    "layer name \(RequestError.quoted(name)) cannot stand in an expression; use up to 40 of "
+                        + "a-z, 0-9 and _, with a letter first")
+            }
+            guard !taken.contains(name), BandName.meanings(of: name).isEmpty,
+                !expressions.contains(where: { $0.name == name })
+            else { throw RequestError("layer name \(name) is taken; choose another, such as \(name)_layer") }
+            try checkAddress(path, called: "layer")
+        }
+        guard let like else { return }
+        try checkAddress(like, called: "raster")
+        for (key, isGiven) in [("crs", crs != nil), ("resolution", resolution != nil), ("bbox", area != nil)]
+        where isGiven {
+            throw RequestError("`like` sets system, pixels and extent; leave out `\(key)`")
+        }
+    }
+}
