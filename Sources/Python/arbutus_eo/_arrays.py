@@ -72,6 +72,7 @@ def _bands(
         )
         is_alone = len(keys) == 1
         found[index if is_alone else band["name"]] = values.assign_attrs(
-            long_name=title if is_alone else f"{title}, {band['name']}"
+            long_name=title if is_alone else f"{title}, {band['name']}",
+            **({"units": band["unit"]} if "unit" in band else {}),
         )
     return found

@@ -94,11 +94,11 @@ class Client:
                 "nodes take no STAC items; let them search with stac=, or save the items as JSON below their "
                 "scene roots (pystac.ItemCollection(items).save_object) and give that path"
             )
-        # Paths from the root are those of nodes, which may not be this machine.
-        request["scenes"] = [
-            path if path.startswith("/") or "://" in path else os.path.abspath(path)
-            for path in request["scenes"]
-        ]
+        request["scenes"] = [_on_nodes(path) for path in request["scenes"]]
+        if "like" in request:
+            request["like"] = _on_nodes(request["like"])
+        if "layers" in request:
+            request["layers"] = {name: _on_nodes(path) for name, path in request["layers"].items()}
         for name in ("clip", "fields"):
             path = request.get(name)
             if isinstance(path, str) and os.path.exists(path):
@@ -227,3 +227,8 @@ def _reason(error: urllib.error.HTTPError) -> str:
         return str(json.load(error)["detail"])
     except (ValueError, KeyError, TypeError):
         return f"{error.url} answers {error.code} {error.reason}"
+
+
+def _on_nodes(path: str) -> str:
+    """Paths from the root are those of nodes, which may not be this machine."""
+    return path if path.startswith("/") or "://" in path else os.path.abspath(path)

@@ -35,8 +35,14 @@ class Options(TypedDict, total=False):
     field_id: str
     crs: Any
     resolution: float
-    select: str
+    select: Names
     each: str
+    months: str | int | Iterable[int]
+    where: str
+    step: str
+    fill: str
+    layer: Names | Mapping[str, Path]
+    like: Path
     mask: str | Iterable[int]
     mask_file: str
     mask_kind: str
@@ -68,6 +74,15 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
         request["indices"] = [part for name in _list(request.pop("index")) for part in name.split(",")]
     if "expression" in request:
         request["expressions"] = _expressions(request.pop("expression"))
+    if "layer" in request:
+        layers = _expressions(request.pop("layer"))
+        request["layers"] = {one["name"]: os.path.expanduser(one.get("formula", "")) for one in layers}
+    if "like" in request:
+        if not isinstance(request["like"], (str, os.PathLike)):
+            raise ArbutusError(f"like takes the path of a raster, not a {type(request['like']).__name__}")
+        request["like"] = os.path.expanduser(request["like"])
+    if "select" in request:
+        request["select"] = ",".join(_list(request["select"]))
     if "collection" in request:
         request["collections"] = _list(request.pop("collection"))
     wanted = ("stac", "collections", "limit")
@@ -152,5 +167,6 @@ def _found(path: str) -> list[str]:
 
 def _expressions(value: Names | Mapping[str, str]) -> list[dict[str, str]]:
     """`"osavi=1.16*(nir-red)/(nir+red+0.16)"`, several of these, or names with their formulas."""
-    pairs = value.items() if isinstance(value, Mapping) else (text.split("=", 1) for text in _list(value))
-    return [dict(zip(("name", "formula"), pair)) for pair in pairs]
+    if isinstance(value, Mapping):
+        return [{"name": name, "formula": formula} for name, formula in value.items()]
+    return [dict(zip(("name", "formula"), map(str.strip, text.split("=", 1)))) for text in _list(value)]

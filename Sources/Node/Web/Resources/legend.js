@@ -9,6 +9,8 @@ import { h } from './dom.js';
  * @property {string} [period] what it shows: a day, month, year, or the first and the last day
  * @property {number} low the value of the first colour
  * @property {number} high the value of the last colour
+ * @property {string} [kind] what its numbers are, such as `day` or `slope`
+ * @property {string} [unit]
  * @property {string} [colormap] the name of its colours
  * @property {string[]} colours empty for true colour, which shows the land and needs no key
  */
@@ -30,6 +32,14 @@ export function nameOf(index) {
 /** A value for people, without the digits that computers add. */
 export const figure = (value) => String(Number(value.toPrecision(4))).replace('-', '−');
 
+/** A value of an index as its legend shows it: a day of the year as a date. */
+function label(index, value) {
+  if (index.kind === 'year') return Number.isInteger(value) ? String(value) : '';
+  if (index.kind !== 'day') return figure(value);
+  const date = new Date(Date.UTC(2023, 0, Math.min(365, Math.round(value))));
+  return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', timeZone: 'UTC' });
+}
+
 /** What people call a colour map. */
 export const colormapTitle = (name) => (name === 'rdylgn' ? 'red to green' : name);
 
@@ -45,12 +55,12 @@ export const ramp = ({ colours }) =>
 export function legend(index) {
   if (isTrueColour(index)) return [h('div', { class: 'small' }, index.title)];
   return [
-    h('div', { class: 'small' }, index.title),
+    h('div', { class: 'small' }, index.unit ? `${index.title} (${index.unit})` : index.title),
     ramp(index),
     h(
       'div',
       { class: 'scale' },
-      [index.low, (index.low + index.high) / 2, index.high].map((value) => h('span', {}, figure(value))),
+      [index.low, (index.low + index.high) / 2, index.high].map((value) => h('span', {}, label(index, value))),
     ),
   ];
 }
