@@ -46,6 +46,9 @@ import Testing
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
     func theModuleMakesAndReadsMosaics() throws { try Self.play("module.py") }
 
+    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
+    func questionsAboutTimeAreAnsweredAsNumpyDoes() throws { try Self.play("over_time.py") }
+
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
     func theNotebooksRun() throws { try Self.play("notebooks.py") }
 }
