@@ -18,6 +18,7 @@ PACKAGES = [
     "xarray==2026.9.0",
     "pillow==13.0.0",
     "scipy",
+    "geomad==1.0.0",
     "numba",
     "dask",
     "rioxarray",
@@ -35,13 +36,14 @@ class Inputs:
         if named := os.environ.get("PEER_PY"):
             return named
         folder = self.data / "venv"
-        if not (folder / "installed").exists():
+        marker, wanted = folder / "installed", " ".join(PACKAGES)
+        if not marker.exists() or marker.read_text() != wanted:
             print(f"bench: installing the peers in {folder}", file=sys.stderr)
             subprocess.run([sys.executable, "-m", "venv", folder], check=True)
             subprocess.run(
                 [folder / "bin/pip", "install", "-q", "--disable-pip-version-check", *PACKAGES], check=True
             )
-            (folder / "installed").touch()
+            marker.write_text(wanted)
         return str(folder / "bin/python")
 
     def stack(self, dates: int, size: int = 2048) -> Path:
@@ -49,6 +51,11 @@ class Inputs:
         return self.made(
             f"W-stack-{size}-{dates}", "make_stack.py", "--dates", str(dates), "--size", str(size)
         )
+
+    def spectra(self, dates: int, size: int) -> Path:
+        """The same with six bands."""
+        options = ("--dates", str(dates), "--size", str(size), "--swir")
+        return self.made(f"W-spectra-{size}-{dates}", "make_stack.py", *options)
 
     def granules(self, name: str) -> Path:
         """Two whole granules."""

@@ -16,7 +16,7 @@ from inputs import PEERS, Inputs
 from measuring import Figures, Verdicts, contest, touch_memory
 from nodes import Cluster
 
-PARTS = ["disk", "deep", "growth", "server", "field", "cores", "overhead", "scaling", "wide"]
+PARTS = ["disk", "statistics", "deep", "growth", "server", "field", "cores", "overhead", "scaling", "wide"]
 # Five kilometres, and a field of 200 m in them.
 BOX, FIELD = "15.01,46.90,15.07,46.94", (15.030, 46.920, 15.033, 46.922)
 MEDIAN = ("--index", "ndvi", "--select", "median", "--no-png")
@@ -86,6 +86,24 @@ class SeriesBench:
             self.measure(f"Median NDVI of {dates} dates of 2048 px, from the disk", ours, peer)
             self.verdicts.most("CPU / rasterio and numpy's sort", ours.cpu / peer.cpu, 0.25)
             self.compare(ours, peer)
+
+    def statistics(self) -> None:
+        stack = self.inputs.stack(73)
+        several, median, peer = (
+            self.ours("arbutus", *scenes(stack), "--select", "p10,median,p90,std", "--no-png"),
+            self.ours("its median alone", *scenes(stack), *MEDIAN),
+            self.peer("numpy", "spread", stack / "items.json"),
+        )
+        self.measure("p10, median, p90 and std of NDVI on 73 dates of 2048 px", several, median, peer)
+        self.verdicts.most("CPU / rasterio and numpy's sort", several.cpu / peer.cpu, 0.25)
+        self.verdicts.most("CPU / our median alone", several.cpu / median.cpu, 1.3)
+        stack, bands = self.inputs.spectra(73, 512), "blue,green,red,nir,swir16,swir22"
+        ours, peer = (
+            self.ours("arbutus", *scenes(stack), "--select", "geomedian", "--index", bands, "--no-png"),
+            self.peer("geomad", "geomad", stack / "items.json"),
+        )
+        self.measure("Geomedian of six bands on 73 dates of 512 px", ours, peer)
+        self.verdicts.most("CPU / geomad", ours.cpu / peer.cpu, 0.25)
 
     def deep(self) -> None:
         limited = ("bash", "-c", 'ulimit -n 1024 && exec "$@"', "-")

@@ -1,8 +1,8 @@
-"""make_stack.py OUT [--dates 73] [--size 2048]: W-stack, one place on many dates, as Earth Search has it.
+"""make_stack.py OUT [--dates 73] [--size 2048] [--swir]: W-stack, one place on many dates.
 
 A folder for each date holds B02, B03, B04, B08 and SCL as COGs (deflate, blocks of 1024) and a STAC item;
 items.json lists all. Twelve different images (fields with a season, noise, 10 to 70 % clouds) are linked
-again and again, so a long series takes little room.
+again and again, so a long series takes little room. --swir adds B11 and B12.
 """
 
 from __future__ import annotations
@@ -25,6 +25,8 @@ LEFT, TOP, EPSG = 499980.0, 5200020.0, 32633
 # Of each band: its asset, and its numbers over soil and over leaves.
 BANDS = {"B04": ("red", 1350, 400), "B08": ("nir", 2150, 3900)}
 COLOURS = {"B02": ("blue", 750, 300), "B03": ("green", 1000, 650)}
+SWIR = {"B11": ("swir16", 2900, 1700), "B12": ("swir22", 2400, 800)}
+Bands = dict[str, tuple[str, int, int]]
 
 
 def smooth(rng: np.random.Generator, size: int, cells: int) -> NDArray[Any]:
@@ -52,7 +54,7 @@ def write(path: Path, samples: NDArray[Any], pixel: int) -> None:
         file.write(samples, 1)
 
 
-def images(folder: Path, size: int) -> None:
+def images(folder: Path, size: int, bands: Bands) -> None:
     rng, colours = np.random.default_rng(5), np.random.default_rng(6)
 
     def fields() -> NDArray[Any]:
@@ -66,7 +68,7 @@ def images(folder: Path, size: int) -> None:
         cloud = sky > np.quantile(sky, rng.uniform(0.3, 0.9))
         above = np.kron(cloud, np.ones((2, 2), bool))
         (folder / str(month)).mkdir(parents=True, exist_ok=True)
-        for band, (_, soil, leaf) in (BANDS | COLOURS).items():
+        for band, (_, soil, leaf) in bands.items():
             land = (soil + (leaf - soil) * green) * (1 + 0.06 * texture)
             noise = (rng if band in BANDS else colours).standard_normal((size, size), dtype="float32")
             noisy = np.where(above, 5500 + 300 * texture, land) + 14 * noise
@@ -74,7 +76,7 @@ def images(folder: Path, size: int) -> None:
         write(folder / f"{month}/SCL.tif", np.where(cloud, 9, 4).astype("uint8"), 20)
 
 
-def item(name: str, day: datetime.date, size: int) -> dict[str, Any]:
+def item(name: str, day: datetime.date, size: int, bands: Bands) -> dict[str, Any]:
     corners = (LEFT, TOP - 10 * size, LEFT + 10 * size, TOP)
     west, south, east, north = transform_bounds(f"EPSG:{EPSG}", "EPSG:4326", *corners)
 
@@ -89,7 +91,7 @@ def item(name: str, day: datetime.date, size: int) -> dict[str, Any]:
             "raster:bands": [{"data_type": kind, "nodata": 0, **numbers}],
         }
 
-    bands = {key: asset(band, 10, "uint16") for band, (key, _, _) in (BANDS | COLOURS).items()}
+    assets = {key: asset(band, 10, "uint16") for band, (key, _, _) in bands.items()}
     ring = [[west, south], [east, south], [east, north], [west, north], [west, south]]
     return {
         "type": "Feature",
@@ -112,7 +114,7 @@ def item(name: str, day: datetime.date, size: int) -> dict[str, Any]:
             "s2:processing_baseline": "03.01",
             "grid:code": "MGRS-33TWM",
         },
-        "assets": {**bands, "scl": asset("SCL", 20, "uint8")},
+        "assets": {**assets, "scl": asset("SCL", 20, "uint8")},
     }
 
 
@@ -121,19 +123,21 @@ def main() -> None:
     parser.add_argument("out", type=Path)
     parser.add_argument("--dates", type=int, default=73)
     parser.add_argument("--size", type=int, default=2048)
+    parser.add_argument("--swir", action="store_true")
     options = parser.parse_args()
+    bands = BANDS | COLOURS | (SWIR if options.swir else {})
     out = options.out.resolve()
-    store = out.parent / f".images-{options.size}"
+    store = out.parent / f".images-{options.size}{'-swir' if options.swir else ''}"
     if not (store / "11/SCL.tif").exists():
-        images(store, options.size)
+        images(store, options.size, bands)
     items = []
     for number in range(options.dates):
         day = datetime.date(2021, 12, 28) - datetime.timedelta(days=5 * number)
         scene = out / f"S2B_33TWM_{day:%Y%m%d}_0_L2A"
         scene.mkdir(parents=True)
-        for file in (*BANDS, *COLOURS, "SCL"):
+        for file in (*bands, "SCL"):
             os.link(store / f"{day.month - 1}/{file}.tif", scene / f"{file}.tif")
-        one = item(scene.name, day, options.size)
+        one = item(scene.name, day, options.size, bands)
         (scene / f"{scene.name}.json").write_text(json.dumps(one))
         for asset in one["assets"].values():
             asset["href"] = f"{scene}/{asset['href']}"

@@ -1,8 +1,9 @@
-"""stack.py odc|numpy|field ITEMS.json OUT [--bbox W,S,E,N] [--threads 2]: NDVI of W-stack, hidden by SCL.
+"""stack.py WAY ITEMS.json OUT [--bbox W,S,E,N] [--threads 2]: NDVI of W-stack, hidden by SCL.
 
 odc: the median with odc-stac and dask's threads, as its tutorials do it. numpy: the same with rasterio block
 by block and numpy's sort, as an expert would. Both write OUT.tif. field: the mean of the box on each date
-with odc-stac, as OUT.csv.
+with odc-stac, as OUT.csv. spread: as numpy, with p10, p90 and the deviation from the same sort. geomad: the
+geomedian of six bands at its default tolerance, a file for each.
 """
 
 from __future__ import annotations
@@ -52,6 +53,7 @@ def by_numpy(items: Items, options: argparse.Namespace) -> None:
     with rasterio.open(items[0]["assets"]["red"]["href"]) as first:
         windows = [window for _, window in first.block_windows(1)]
         median, transform, crs = np.empty(first.shape, "float32"), first.transform, first.crs
+    more = {name: np.empty_like(median) for name in ("p10", "p90", "std") if options.way == "spread"}
 
     def read(item: dict[str, Any], band: str, window: Any) -> Any:
         return rasterio.open(item["assets"][band]["href"]).read(1, window=window)
@@ -72,10 +74,45 @@ def by_numpy(items: Items, options: argparse.Namespace) -> None:
             count, at = (values == values).sum(1), np.arange(len(values))
             middle = (values[at, (count - 1) // 2] + values[at, count // 2]) * np.float32(0.5)
             median[window.toslices()][row : row + 16] = middle.reshape(-1, window.width)
+            for name, plane in more.items():
+                found = statistic(name, values, count)
+                plane[window.toslices()][row : row + 16] = found.reshape(-1, window.width)
 
     with ThreadPoolExecutor(options.threads) as pool:
         list(pool.map(block, windows))
     write(options.out, median, transform, crs)
+    for name, plane in more.items():
+        write(f"{options.out}-{name}", plane, transform, crs)
+
+
+def statistic(name: str, ordered: NDArray[Any], count: NDArray[Any]) -> Any:
+    """Of each row, whose values ascend."""
+    if name == "std":
+        known = np.nan_to_num(ordered)
+        squares = np.einsum("ij,ij->i", known, known)
+        return np.sqrt((squares - known.sum(1) ** 2 / count) / (count - 1))
+    place, at = (count - 1) * int(name[1:]) / 100, np.arange(len(ordered))
+    low, high = ordered[at, np.floor(place).astype(int)], ordered[at, np.ceil(place).astype(int)]
+    return low + (high - low) * (place % 1)
+
+
+def by_geomad(items: Items, options: argparse.Namespace) -> None:
+    from geomad import nangeomedian_pcm
+
+    names = ["blue", "green", "red", "nir", "swir16", "swir22"]
+    with rasterio.open(items[0]["assets"]["red"]["href"]) as first:
+        stack = np.empty((len(names), len(items), *first.shape), "float32")
+        transform, crs = first.transform, first.crs
+    for date, item in enumerate(items):
+        hidden = (
+            np.isin(rasterio.open(item["assets"]["scl"]["href"]).read(1), HIDDEN).repeat(2, 0).repeat(2, 1)
+        )
+        for band, name in enumerate(names):
+            numbers = rasterio.open(item["assets"][name]["href"]).read(1)
+            stack[band, date] = np.where(hidden, np.nan, numbers * np.float32(0.0001))
+    middle = nangeomedian_pcm(np.ascontiguousarray(stack.transpose(2, 3, 0, 1)), num_threads=options.threads)
+    for band, name in enumerate(names):
+        write(f"{options.out}-{name}", middle[:, :, band], transform, crs)
 
 
 def write(out: str, values: NDArray[Any], transform: Any, crs: Any) -> None:
@@ -99,7 +136,7 @@ def write(out: str, values: NDArray[Any], transform: Any, crs: Any) -> None:
 
 
 def main() -> None:
-    ways = {"odc": by_odc, "numpy": by_numpy, "field": field}
+    ways = {"odc": by_odc, "numpy": by_numpy, "field": field, "spread": by_numpy, "geomad": by_geomad}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("way", choices=list(ways))
     parser.add_argument("items", type=Path)
