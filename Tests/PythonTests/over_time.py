@@ -140,6 +140,14 @@ class ARealForest(Case):
         )
         self.assertTrue((count[np.isfinite(read(self.out / "ndvi_2019-05-11_2019-05-20.tif"))] == 0).any())
 
+    def test_rows_of_filled_periods_count_their_own_scenes(self):
+        plot = box(LEFT + 20, TOP - 100, LEFT + 100, TOP - 20)
+        geopandas.GeoDataFrame({"name": ["a"]}, geometry=[plot], crs=32633).to_file(WORK / "plot.gpkg")
+        self.make(self.year, "--each month --fill linear:120 --fields plot.gpkg")
+        rows = pandas.read_csv(self.out / "ndvi.csv", parse_dates=["from"])
+        months = self.cube.times[self.of_year].month
+        self.assertEqual(list(rows.scenes), [(months == day.month).sum() for day in rows["from"]])
+
     def test_dates_outside_all_brackets_are_not_opened(self):
         broken = shutil.copytree(self.year[0], WORK / "broken" / self.year[0].name)
         (broken / "B04.tif").write_bytes(b"no raster")

@@ -53,7 +53,7 @@ extension MosaicPlan {
         if ends.count == 2 { return (ends[0], ends[1]) }
         let parts = name.split(separator: "-").compactMap { Int($0) }
         switch (parts.count, name.utf8.count) {
-        case (1, 4): return ("\(name)-01-01", "\(name)-12-31")
+        case (1, 4) where rules.time?.months == nil: return ("\(name)-01-01", "\(name)-12-31")
         case (2, 7):
             return ("\(name)-01", "\(name)-\(CivilDate.lastDay(of: parts[1], parts[0]))")
         case (3, 10): return (name, name)
@@ -61,13 +61,18 @@ extension MosaicPlan {
         }
     }
 
+    /// The scenes of a mosaic's period, without those of others that its formulas over time read.
+    private func ownScenes(ofMosaic number: Int) -> [Int] {
+        guard let period = periods?[number] else { return Array(scenes.indices) }
+        guard period.span != nil, let time = rules.time else { return period.scenes }
+        return period.scenes.filter { time.period(ofObservation: scenes[$0].acquired ?? .nan) == period.name }
+    }
+
     /// How many scenes of a mosaic touch a window of the grid.
     public func sceneCount(ofMosaic number: Int, in window: PixelWindow) -> Int {
         guard !window.isEmpty else { return 0 }
         let bounds = grid.bounds(of: window)
-        let touching = (periods?[number].scenes ?? Array(scenes.indices)).filter {
-            extents[$0].intersects(bounds)
-        }
+        let touching = ownScenes(ofMosaic: number).filter { extents[$0].intersects(bounds) }
         // One that reaches across 180° may be in the plan twice.
         return touching.count < 2 ? touching.count : Set(touching.map { scenes[$0].id }).count
     }

@@ -46,7 +46,7 @@ public struct TimeEvaluator: Sendable {
         let times: [TimeGraph.Axis: [Double]] = [.observations: observed, .steps: steps.map(\.middle)]
         let byStep = Dictionary(grouping: observed.indices) { rules.step(at: observed[$0]) }
         let inPeriod: [TimeGraph.Axis: [Bool]] = [
-            .observations: observed.map { (rules.step(at: $0)?.period ?? rules.period(at: $0)) == period },
+            .observations: observed.map { rules.period(ofObservation: $0) == period },
             .steps: steps.map { $0.period == period },
         ]
         let groups = graph.nodes.map { node -> [[Int]] in

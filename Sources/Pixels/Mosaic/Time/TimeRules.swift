@@ -37,6 +37,9 @@ public struct TimeRules: Codable, Hashable, Sendable {
         return counted(date, by: each).text(each)
     }
 
+    /// The period of an observation: that of its step, where there are steps.
+    func period(ofObservation seconds: Double) -> String? { step(at: seconds)?.period ?? period(at: seconds) }
+
     /// The step of an observation; nil without steps, and for no time.
     func step(at seconds: Double) -> TimeStep? {
         guard let steps, let date = CivilDate(secondsSince1970: seconds) else { return nil }

@@ -73,6 +73,13 @@ public struct RequestRules: Sendable {
                 "scene \(RequestError.quoted(scene)) is not allowed; use the path of a file or "
                     + "folder below work.scene_roots")
         }
+        for path in request.rasterPaths where !path.hasPrefix("/") || path.hasPrefix("/vsi") {
+            throw RequestError(
+                "raster \(RequestError.quoted(path)) is not allowed; use a path below work.scene_roots")
+        }
+        guard request.like == nil || request.search == nil || clipped != nil else {
+            throw RequestError("the area of `like` is not known here; add a `clip`, or name the scenes")
+        }
         if let mask = request.maskFile {
             let isPath = mask.hasPrefix("/") && !mask.hasPrefix("/vsi")
             guard isPath || !mask.contains(where: "/:~".contains), !mask.contains("..") else {
