@@ -12,6 +12,7 @@ import sys
 import unittest
 import warnings
 from pathlib import Path
+from unittest import mock
 
 import geopandas
 import numpy as np
@@ -69,6 +70,32 @@ class ThisMachine(unittest.TestCase):
         np.testing.assert_array_equal(data.ndwi[1].values, own)
         with rasterio.open(mosaic.files["ndvi_2024-07-10"]) as file:
             self.assertEqual((data.x[0], data.y[0]), file.xy(0, 0))
+
+    def test_like_takes_what_has_a_grid(self):
+        area = (15.02, 46.92, 15.04, 46.93)
+        first = ab.run(SCENES, crs=3035, resolution=70, bbox=area, out=WORK / "first grid")
+        data = first.to_xarray()
+        with rasterio.open(first.files["ndvi"]) as file:
+            for like in (first, data.ndvi, data.odc.geobox, file):
+                again = ab.run(SCENES, like=like, out=WORK / "same grid")
+                self.assertEqual(again.to_xarray().odc.geobox, data.odc.geobox)
+                np.testing.assert_array_equal(pixels(again.files["ndvi"]), pixels(first.files["ndvi"]))
+        with self.assertRaisesRegex(ab.ArbutusError, "like has no grid"):
+            ab.run(SCENES, like=np.zeros((2, 2)))
+
+    def test_a_plan_and_the_values_at_points_are_frames(self):
+        plan = ab.plan(SCENES, each="date")
+        self.assertEqual(sorted(plan.date.dt.day), [10, 20, 30])
+        self.assertEqual((set(plan.tile), len(plan.attrs["periods"])), ({"33TWM"}, 3))
+        with self.assertRaisesRegex(ab.ArbutusError, "unknown index"):
+            ab.plan(SCENES, index="nvdi")
+        mosaic = ab.run(SCENES, each="date", index=["ndvi", "ndwi"], out=WORK / "dates")
+        frame = mosaic.series([15.033, 0], [46.927, 0])
+        self.assertEqual(len(frame), 2 * 3 * 2)
+        self.assertTrue(frame[frame.point == 1].value.isna().all())
+        place = geopandas.points_from_xy([15.033], [46.927], crs=4326).to_crs(32633)
+        wanted = mosaic.to_xarray().ndwi.sel(x=place.x[0], y=place.y[0], method="nearest")
+        np.testing.assert_array_equal(frame.query("point == 0 and index == 'ndwi'").value, wanted)
 
     def test_a_result_keeps_its_pixels_when_its_folder_gets_others(self):
         first = ab.run(SCENES, select="min", out=WORK / "twice")
@@ -252,6 +279,14 @@ class OnACluster(unittest.TestCase):
         with self.assertWarnsRegex(UserWarning, "^left out 2 of 3 scenes"):
             self.lab.submit(SCENES, datetime="2024-07-10").wait()
 
+    def test_a_job_is_fetched_and_its_scenes_are_found(self):
+        job = self.lab.submit(SCENES)
+        there = job.wait().to_xarray()
+        np.testing.assert_array_equal(job.fetch(WORK / "fetched").to_xarray().ndvi, there.ndvi)
+        with mock.patch.dict(os.environ, ARBUTUS_NODES=self.lab.nodes[0]):
+            found = ab.search(stac="nodes", bbox=(15.02, 46.92, 15.03, 46.93), datetime="2024-07")
+        self.assertEqual(list(found.query("tile == '33TWM'").date.dt.day), [30, 20, 10])
+
     def test_a_pixel_over_time_has_reasons(self):
         job = self.lab.submit(SCENES, index=["ndvi", "ndwi"])
         data = job.wait().to_xarray()
@@ -298,4 +333,4 @@ class OnACluster(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1], verbosity=2)
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ._errors import ArbutusError
+from ._local import answer as program_answer
 from ._mosaic import Mosaic
 from ._progress import Progress
 from ._request import Names, Options, Scenes, dumps, fields
@@ -96,6 +97,8 @@ class Client:
             )
         request["scenes"] = [_on_nodes(path) for path in request["scenes"]]
         if "like" in request:
+            if not isinstance(request["like"], str):
+                raise ArbutusError("nodes take like as the path of a raster; save it below their scene roots")
             request["like"] = _on_nodes(request["like"])
         if "layers" in request:
             request["layers"] = {name: _on_nodes(path) for name, path in request["layers"].items()}
@@ -158,6 +161,16 @@ class Job:
             warnings.warn(f"job {self.id} has gaps: {status.get('message')}", stacklevel=2)
         return _JobMosaic(self)
 
+    def fetch(self, folder: str | os.PathLike[str]) -> Mosaic:
+        """Downloads and verifies the files of the finished job. Call it again to resume. Needs the program.
+
+        Raises:
+            ArbutusError: The job has no files, or they cannot be had; the message says why.
+        """
+        access = {"ARBUTUS_NODES": ",".join(self.client.nodes), "ARBUTUS_TOKEN": self.client.token or ""}
+        program_answer("fetch", self.id, f"--out={os.path.expanduser(folder)}", variables=access)
+        return Mosaic(folder)
+
     def cancel(self) -> None:
         """Cancels the job. Use `arbutus resume` to continue it."""
         self.client.ask(f"/jobs/{self.id}", method="DELETE")
@@ -174,7 +187,8 @@ class Job:
         scenes = [value | scene for scene in answer["scenes"] for value in scene["values"]]
         for value in answer["mosaics"]:  # ndvi_2024-07, which has no scene there if there is a gap
             value["index"] = value["index"].removesuffix(f"_{value.get('period')}")
-            value.setdefault("date", value.get("period"))
+            first = value.get("period", "").partition("_")[0]
+            value.setdefault("date", first if first[:1].isdigit() else None)  # month-07 has none
         columns = ["date", "index", "value", "reason", "scene"]
         frame = pandas.DataFrame(scenes or answer["mosaics"]).reindex(columns=columns)
         frame["date"] = pandas.to_datetime(frame["date"], format="ISO8601", utc=True).dt.tz_convert(None)

@@ -5,15 +5,18 @@ from __future__ import annotations
 import json
 import os
 import shutil
+import subprocess
 import sys
 import warnings
-from contextlib import suppress
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from subprocess import PIPE, Popen
 from tempfile import TemporaryDirectory, TemporaryFile
 from typing import TYPE_CHECKING, Any
 
 from ._errors import ArbutusError
+from ._grids import empty_raster
 from ._mosaic import Mosaic
 from ._progress import Progress
 from ._request import Names, Options, Scenes, dumps, fields
@@ -76,30 +79,62 @@ def run(
     Raises:
         ArbutusError: The program failed; the message says why and what to do.
     """
-    request = fields(scenes, {"index": index, **options})
     given = {"out": os.fspath(out), "threads": threads, "memory": memory, "store": store, "config": config}
     words = [
         f"--{name}={os.path.expanduser(str(value))}" for name, value in given.items() if value is not None
     ]
     words += ["--verify-inputs"] if verify_inputs else []
+    with written(scenes, {"index": index, **options}) as request:
+        call("run", "--request", "-", *words, text=request, progress=progress)
+    return Mosaic(out)
+
+
+@contextmanager
+def written(scenes: Scenes, options: Mapping[str, Any]) -> Iterator[str]:
+    """A request as JSON. Its STAC items and a given grid are files meanwhile."""
+    request = fields(scenes, options)
     with TemporaryDirectory(prefix="arbutus-") as folder:
         for number, scene in enumerate(request["scenes"]):
             if not isinstance(scene, str):
                 request["scenes"][number] = f"{folder}/item-{number}.json"
                 Path(request["scenes"][number]).write_text(dumps(scene), encoding="utf-8")
-        call("run", "--request", "-", *words, text=dumps(request), progress=progress)
-    return Mosaic(out)
+        if not isinstance(request.get("like", ""), str):
+            Path(folder, "like.vrt").write_text(empty_raster(request["like"]), encoding="utf-8")
+            request["like"] = f"{folder}/like.vrt"
+        yield dumps(request)
+
+
+def _environment() -> dict[str, str]:
+    # The data of this Python's GDAL and PROJ, as conda names them, may be too new for those of the program.
+    foreign = [name for name in _DATA if os.environ.get(name, "").startswith(sys.prefix + os.sep)]
+    return {name: value for name, value in os.environ.items() if name not in foreign}
+
+
+def _failure(lines: list[str], code: int) -> ArbutusError:
+    reason = "\n".join(line.strip().removeprefix("arbutus: ") for line in lines)
+    return ArbutusError(
+        reason.replace("cannot read request from stdin: ", "") or f"arbutus ended with {code}"
+    )
+
+
+def answer(*words: str, text: str = "", variables: Mapping[str, str] | None = None) -> Any:
+    """Runs a command of the program that answers in JSON."""
+    command, own = [program(), *words, "--json"], {**_environment(), **(variables or {})}
+    done = subprocess.run(command, input=text, capture_output=True, encoding="utf-8", env=own)
+    if done.returncode not in (0, 3):
+        raise _failure(done.stderr.splitlines(), done.returncode)
+    for line in done.stderr.splitlines():
+        if done.returncode == 3 or line.startswith("arbutus: warning: "):
+            warnings.warn(line.removeprefix("arbutus: ").removeprefix("warning: "), stacklevel=3)
+    return json.loads(done.stdout)
 
 
 def call(*words: str, text: str = "", progress: bool = False) -> None:
     """Runs a command of the program, which reads `text`."""
-    # The data of this Python's GDAL and PROJ, as conda names them, may be too new for those of the program.
-    foreign = [name for name in _DATA if os.environ.get(name, "").startswith(sys.prefix + os.sep)]
-    own = {name: value for name, value in os.environ.items() if name not in foreign}
     bar, doubts = Progress(progress), list[str]()
     with TemporaryFile("w+", encoding="utf-8") as said:
         command = [program(), *words, "--json-lines"]
-        child = Popen(command, stdin=PIPE, stdout=PIPE, stderr=said, encoding="utf-8", env=own)
+        child = Popen(command, stdin=PIPE, stdout=PIPE, stderr=said, encoding="utf-8", env=_environment())
         assert child.stdin and child.stdout
         try:
             with suppress(BrokenPipeError), child.stdin as stdin:  # it may have ended, and says why below
@@ -119,11 +154,7 @@ def call(*words: str, text: str = "", progress: bool = False) -> None:
             child.stdout.close()
         if code not in (0, 3):
             said.seek(0)
-            lines = [*(f"warning: {doubt}" for doubt in doubts), *said.read().splitlines()]
-            reason = "\n".join(line.strip().removeprefix("arbutus: ") for line in lines)
-            raise ArbutusError(
-                reason.replace("cannot read request from stdin: ", "") or f"arbutus ended with {code}"
-            )
+            raise _failure([*(f"warning: {doubt}" for doubt in doubts), *said.read().splitlines()], code)
     if code == 3:
         doubts.append("some tasks failed; provenance.json names the gaps")
     for doubt in doubts:

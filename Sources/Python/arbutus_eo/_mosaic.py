@@ -93,6 +93,37 @@ class Mosaic:
         with rasterio.Env(**options):
             return dataset(self.item, rasters, order, chunks)
 
+    def series(self, lon: Any, lat: Any) -> pandas.DataFrame:
+        """Returns the values at one or many points: a row for each point, date and index.
+
+        `lon` and `lat` are degrees, or lists of them; `point` counts them from 0. A point outside the mosaic
+        has no values. Needs what `to_xarray` needs.
+        """
+        import numpy
+        import pyproj
+        import xarray
+
+        data = self.to_xarray(chunks=512)
+        grid, east, north = data.odc.geobox, numpy.atleast_1d(lon), numpy.atleast_1d(lat)
+        if east.shape != north.shape or east.ndim != 1:
+            raise ArbutusError(
+                f"lon has {east.size} values and lat {north.size}; give one of each for a point"
+            )
+        place = pyproj.Transformer.from_crs(4326, grid.crs.to_wkt(), always_xy=True).transform(east, north)
+        pixels = numpy.floor(
+            [(place[1] - grid.affine.f) / grid.affine.e, (place[0] - grid.affine.c) / grid.affine.a]
+        )
+        is_inside = ((pixels >= 0) & (pixels < [[grid.height], [grid.width]])).all(axis=0)
+        chosen = (
+            xarray.DataArray(numpy.where(is_inside, own, 0).astype(int), dims="point") for own in pixels
+        )
+        values = data.isel(dict(zip(grid.dims, chosen))).where(xarray.DataArray(is_inside, dims="point"))
+        frame = (
+            values.to_array("index").to_dataframe("value", dim_order=["point", "time", "index"]).reset_index()
+        )
+        frame = frame.rename(columns={"time": "date"}).set_index("date")
+        return frame[[name for name in ("point", "period", "index", "value") if name in frame]]
+
     def table(self, fields: Any = None, field_id: str | None = None) -> pandas.DataFrame:
         """Returns a row for each index, date and field, with the columns of the manual's page on tables.
 

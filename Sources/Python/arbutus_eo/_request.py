@@ -42,7 +42,7 @@ class Options(TypedDict, total=False):
     step: str
     fill: str
     layer: Names | Mapping[str, Path]
-    like: Path
+    like: Any
     mask: str | Iterable[int]
     mask_file: str
     mask_kind: str
@@ -77,9 +77,7 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
     if "layer" in request:
         layers = _expressions(request.pop("layer"))
         request["layers"] = {one["name"]: os.path.expanduser(one.get("formula", "")) for one in layers}
-    if "like" in request:
-        if not isinstance(request["like"], (str, os.PathLike)):
-            raise ArbutusError(f"like takes the path of a raster, not a {type(request['like']).__name__}")
+    if isinstance(request.get("like"), (str, os.PathLike)):
         request["like"] = os.path.expanduser(request["like"])
     if "select" in request:
         request["select"] = ",".join(_list(request["select"]))
