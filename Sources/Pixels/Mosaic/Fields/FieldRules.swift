@@ -44,7 +44,7 @@ extension MosaicPlan {
     /// Days from the first to the last of a table's row, as ISO 8601 writes them; empty where no scene has a
     /// date.
     public func days(ofMosaic number: Int) -> (from: String, to: String) {
-        let scenes = periods?[number].scenes.map { self.scenes[$0] } ?? scenes
+        let scenes = ownScenes(ofMosaic: number).map { self.scenes[$0] }
         let dates = scenes.compactMap(\.acquired).compactMap(CivilDate.init(secondsSince1970:))
             .map { $0.text(.date) }
         let acquired = (dates.min() ?? "", dates.max() ?? "")
