@@ -189,7 +189,6 @@ extension Trial {
         #expect(sentence { try trial.job() }.contains("scene bare has no cloud cover"))
         trial.request.select = .count
         trial.request.range = nil
-        trial.request.expressions = []
         #expect(
             try trial.job().plan.indices[0].range
                 == ValueRange(low: 0, high: Double(trial.request.scenes.count)))
