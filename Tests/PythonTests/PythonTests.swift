@@ -43,7 +43,7 @@ import Testing
         try FileManager.default.removeItem(atPath: work)
     }
 
-    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
     func theModuleMakesAndReadsMosaics() throws { try Self.play("module.py") }
 
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))

@@ -214,7 +214,8 @@ class ThisMachine(unittest.TestCase):
     def test_editors_know_every_option(self):
         schema = subprocess.run([PROGRAM, "run", "--print-request-schema"], capture_output=True, check=True)
         names = set(json.loads(schema.stdout)["properties"]) | {"expression", "stac", "collection", "limit"}
-        names -= {"indices", "expressions", "scenes", "search", "found", "sheet"}
+        names.add("layer")
+        names -= {"indices", "expressions", "layers", "scenes", "search", "found", "sheet"}
         from arbutus_eo._request import Options
 
         self.assertEqual(set(Options.__annotations__), names)

@@ -141,7 +141,7 @@ import Testing
             let wrong = try await check(formula("nir / rot"))
             #expect(wrong.0 == 400 && wrong.1.contains("unknown band"))
             #expect(try await check("\"mask_buffer\": 20000").0 == 400)
-            #expect(try await check("\"select\": \"count\"").1.contains("range"))
+            #expect(try await check("\"fill\": \"linear:60\"").1.contains("needs periods"))
             #expect(try await check("\"select\": \"count\", \"range\": [0, 10]").0 == 204)
         }
     }

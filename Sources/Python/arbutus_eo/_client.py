@@ -101,7 +101,7 @@ class Client:
                 raise ArbutusError("nodes take like as the path of a raster; save it below their scene roots")
             request["like"] = _on_nodes(request["like"])
         if "layers" in request:
-            request["layers"] = {name: _on_nodes(path) for name, path in request["layers"].items()}
+            request["layers"] = {name: _on_nodes(os.fspath(path)) for name, path in request["layers"].items()}
         for name in ("clip", "fields"):
             path = request.get(name)
             if isinstance(path, str) and os.path.exists(path):
