@@ -165,60 +165,6 @@ ARB_KERNEL(void, arb_sen,
            (const float *const *planes, const double *years, size_t count, float *out, size_t n, void *scratch),
            (planes, years, count, out, n, scratch))
 
-// Weiszfeld's iteration from the mean, with longer steps (Ostresh 1978) and the rule of Vardi and Zhang (2000) where
-// it meets an observation. A pixel stops when its step is below a millionth of its brightness.
-enum { ROUNDS = 2000 };
-#define STRETCH 1.5f
-#define TOLERANCE 1e-6f
-
-ARB_BODY void approach(const floats *samples, size_t count, size_t depth, floats *centre, keys *is_moving) {
-  floats size = 0.0f;
-  for (size_t b = 0; b < depth; b++) size += centre[b] * centre[b];
-  const floats least = size * (TOLERANCE * TOLERANCE) + 1e-30f;
-  for (int round = 0; round < ROUNDS && __builtin_reduce_or(*is_moving); round++) {
-    floats pull[ARB_GEOMEDIAN_BANDS], weights = 0.0f, met = 0.0f, force = 0.0f;
-    for (size_t b = 0; b < depth; b++) pull[b] = 0.0f;
-    for (const floats *own = samples; own < samples + count * (depth + 1); own += depth + 1) {
-      floats square = 0.0f;
-      for (size_t b = 0; b < depth; b++) square += (own[b] - centre[b]) * (own[b] - centre[b]);
-      floats weight = square > least ? own[depth] / __builtin_elementwise_sqrt(square) : 0.0f;
-      met += square > least ? 0.0f : own[depth];
-      weights += weight;
-      for (size_t b = 0; b < depth; b++) pull[b] += (own[b] - centre[b]) * weight;
-    }
-    for (size_t b = 0; b < depth; b++) force += pull[b] * pull[b];
-    *is_moving &= force > met * met;
-    floats factor = (met > 0 ? 1 - met / __builtin_elementwise_sqrt(force) : STRETCH) / weights;
-    for (size_t b = 0; b < depth; b++) centre[b] = *is_moving ? centre[b] + pull[b] * factor : centre[b];
-    *is_moving &= force * factor * factor > least / 16;
-  }
-}
-
-ARB_BODY void arb_geomedian_body(const float *const *bands, size_t count, size_t depth, float *const *out, size_t n,
-                                 void *scratch) {
-  for (size_t base = 0; base < n; base += LANES) {
-    floats *samples = (floats *)scratch, centre[ARB_GEOMEDIAN_BANDS], known = 0.0f;
-    size_t kept = 0;
-    for (size_t b = 0; b < depth; b++) centre[b] = 0.0f;
-    for (size_t p = 0; p < count; p++) {
-      floats *own = samples + kept * (depth + 1);
-      keys has = -1;
-      for (size_t b = 0; b < depth; b++) has &= AT(bands[p * depth + b]) == AT(bands[p * depth + b]);
-      if (!__builtin_reduce_or(has)) continue;
-      for (size_t b = 0; b < depth; b++) centre[b] += own[b] = has ? AT(bands[p * depth + b]) : 0.0f;
-      known += own[depth] = has ? (floats)1.0f : (floats)0.0f;
-      kept++;
-    }
-    for (size_t b = 0; b < depth; b++) centre[b] /= known;
-    keys is_moving = known > 2;
-    approach(samples, kept, depth, centre, &is_moving);
-    for (size_t b = 0; b < depth; b++) AT(out[b]) = known > 0 ? centre[b] : NAN;
-  }
-}
-ARB_KERNEL(void, arb_geomedian,
-           (const float *const *bands, size_t count, size_t depth, float *const *out, size_t n, void *scratch),
-           (bands, count, depth, out, n, scratch))
-
 void arb_fill_linear(float *rows, const double *days, size_t count, double gap, size_t n) {
   for (float *pixel = rows; pixel < rows + n; pixel++)
     for (size_t next = 0, last = count; next < count; next++) {
