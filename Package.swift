@@ -54,7 +54,10 @@ let package = Package(
         .target(name: "ObjectStorage", dependencies: ["Raster", "CGDAL"]),
         .target(name: "Gazetteer", dependencies: ["Mosaic", "Raster", "CGDAL"]),
         .target(
-            name: "Scenes", dependencies: ["Mosaic", "Raster", "Vectors", "Archives", "Cipher", "Threads"]),
+            name: "Scenes",
+            dependencies: ["Mosaic", "Raster", "Vectors", "Archives", "Cipher", "Threads", "Yams"],
+            exclude: ["Profiles"], plugins: ["EmbedProfiles"]),
+        .plugin(name: "EmbedProfiles", capability: .buildTool()),
         .target(
             name: "Sample", dependencies: ["Mosaic", "Raster", "Scenes", "CGDAL"], swiftSettings: optimized),
         .target(name: "Engine", dependencies: ["Mosaic", "Raster", "Blobs", "Scenes", "Vectors", "Threads"]),
@@ -205,6 +208,7 @@ let groups = [
     "Share": ["Entries", "ShareNode", "ShareWeb", "DataShare"],
     "Support": [
         "HTTP", "Threads", "Sodium", "Cipher", "CCurl", "CGDAL", "CISAL", "COpenSSL", "CPostgres", "CSodium",
+        "EmbedProfiles",
     ],
 ]
 for target in package.targets {

@@ -16,7 +16,8 @@ struct Arbutus: ParsableCommand {
             """,
         version: "arbutus \(ArbutusVersion.string)",
         subcommands: [
-            RunCommand.self, PlanCommand.self, SearchCommand.self, ScenesCommand.self, ExplainCommand.self,
+            RunCommand.self, PlanCommand.self, SearchCommand.self, ScenesCommand.self, ProductsCommand.self,
+            ExplainCommand.self,
             TableCommand.self, SampleCommand.self,
             SimulateCommand.self, StoreCommand.self, NodeCommand.self, SubmitCommand.self, JobsCommand.self,
             JobCommand.self,

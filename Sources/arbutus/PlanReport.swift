@@ -33,6 +33,8 @@ struct PlanReport: Codable {
     var scenes: [Scene]
     /// Of the scenes, in the mosaic's CRS.
     var extents: [Bounds]
+    /// As what the scenes and their masks were read.
+    var readAs: [ReadingCount]?
     /// What the scenes' readers noticed.
     var warnings: [String]
 
@@ -58,7 +60,7 @@ struct PlanReport: Codable {
         estimate = JobEstimate(job, finished: finished, threads: threads)
         scenes = plan.scenes.map(\.withoutSecrets)
         extents = plan.extents
-        warnings = plan.warnings
+        (readAs, warnings) = (plan.readings, plan.warnings)
     }
 
     /// The report as tables.
@@ -75,6 +77,9 @@ struct PlanReport: Codable {
         )
         table.add("extent", Self.shown(grid.bounds))
         if let fields { table.add("fields", "\(fields), in one table per index") }
+        for (place, line) in (readAs ?? []).flatMap(\.lines).enumerated() {
+            table.add(place == 0 ? "read as" : "", Terminal.printable(line))
+        }
         table.add("indices", indices.joined(separator: ", "))
         for output in outputs ?? [] { table.add("", Terminal.printable(output)) }
         table.add("selection", select.rawValue)
@@ -134,7 +139,10 @@ struct PlanReport: Codable {
 
     private static func product(_ scene: Scene) -> String {
         let baseline = scene.baseline.map { String(format: "%05.2f", $0) }
-        return ([scene.sensor.rawValue] + [scene.level, scene.tile, baseline].compactMap { $0 })
+        let isUsual = scene.sensor != .plain && scene.pass == nil
+        return
+            ([isUsual ? scene.sensor.rawValue : scene.reading?.product ?? "plain"]
+            + [scene.level, scene.tile, baseline].compactMap { $0 })
             .joined(separator: " ")
     }
 

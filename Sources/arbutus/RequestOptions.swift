@@ -52,7 +52,7 @@ struct RequestOptions: ParsableArguments {
         help: ArgumentHelp(
             "Indices, separated by commas (default: ndvi): "
                 + (SpectralIndex.builtInNames + [SpectralIndex.trueColour]).joined(separator: ", ")
-                + ", or bands as reflectance: red, nir, ….",
+                + ", or bands: red, nir, …, and any other that the scenes have.",
             valueName: "name"),
         completion: .list(SpectralIndex.builtInNames + SpectralIndex.reflectanceNames))
     var indices: [String] = []
@@ -69,6 +69,14 @@ struct RequestOptions: ParsableArguments {
         parsing: .unconditional,
         help: ArgumentHelp("Band numbers of a multi-band raster: red=1,nir=2.", valueName: "name=number,…"))
     var bands: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "What the scenes are, where their names do not tell: a name from arbutus products, or a "
+                + "profile of your own.",
+            valueName: "name|file.yaml"),
+        completion: .file(extensions: ["yaml", "yml"]))
+    var product: String?
 
     @OptionGroup(title: "Search")
     var search: SearchOptions
@@ -196,6 +204,11 @@ struct RuleOptions: ParsableArguments {
     )
     var offset: String?
 
+    @Option(
+        parsing: .unconditional,
+        help: ArgumentHelp("Factor of bands that declare none, such as 0.0001.", valueName: "factor"))
+    var scale: String?
+
     @Option(help: ArgumentHelp("How to treat negative reflectance (default: zero).", valueName: "rule"))
     var clamp: ClampRule?
 
@@ -261,6 +274,7 @@ extension RequestOptions {
         if !expressions.isEmpty { request.expressions = try expressions.map(ArgumentText.expression) }
         if !(scenes + moreScenes).isEmpty { request.scenes = scenes + moreScenes }
         if let bands { request.bands = try ArgumentText.bands(bands) }
+        request.product = try (product ?? request.product).map(ProfileFile.product)
         request.area = try area.box.area() ?? request.area
         request.clip = area.clip ?? request.clip
         request.crs = area.crs ?? request.crs
@@ -288,6 +302,10 @@ extension RuleOptions {
             request.maskBuffer = try ArgumentText.number(maskBuffer, option: "--mask-buffer", unit: "metres")
         }
         if let offset { request.offset = try ArgumentText.number(offset, option: "--offset", unit: "DN") }
+        if let scale {
+            request.scale = try ArgumentText.number(
+                scale, option: "--scale", unit: "values for each stored one")
+        }
         request.clamp = clamp ?? request.clamp
         request.resampling = resampling ?? request.resampling
         request.averaging = averaging ?? request.averaging

@@ -13,6 +13,9 @@ enum SummaryPrinter {
         if !summary.products.isEmpty { lines.append(pixels(summary.products)) }
         var facts = Table([.left, .left])
         facts.add("size", "\(summary.columns) × \(summary.rows) pixels, \(summary.crs)")
+        for (place, line) in (summary.readAs ?? []).flatMap(\.lines).enumerated() {
+            facts.add(place == 0 ? "read as" : "", Terminal.printable(line))
+        }
         facts.add("tasks", tasks(summary))
         facts.add("time", Quantity.duration(summary.seconds))
         facts.add("read", Quantity.bytes(summary.bytesRead))

@@ -135,7 +135,7 @@ import Testing
         (request.fields, request.fieldID) = ("f", "i")
         request.each = .month
         (request.maskFile, request.maskKind) = ("m", .flags)
-        request.offset = 1
+        (request.offset, request.scale, request.product) = (1, 2, "plain")
         request.crs = "EPSG:4326"
         request.resolution = 1
         request.colormap = .grey

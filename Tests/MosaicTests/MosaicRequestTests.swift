@@ -101,7 +101,7 @@ import Testing
         request.mask = .classes([3, 8])
         (request.maskFile, request.maskKind) = ("{scene}_mask.tif", .flags)
         request.maskBuffer = 60
-        request.offset = -1000
+        (request.offset, request.scale, request.product) = (-1000, 0.0001, "plain")
         request.clamp = .keep
         request.resampling = .cubic
         request.averaging = .wavelet
@@ -149,9 +149,9 @@ import Testing
         #expect(
             unreadable(#"{"indexes": ["ndvi"]}"#)
                 == "the request has an unknown key \"indexes\"; use title, indices, expressions, "
-                + "scenes, search, found, datetime, max_cloud, bands, bbox, clip, fields, field_id, select, "
-                + "each, months, where, step, fill, layers, like, "
-                + "mask, mask_file, mask_kind, mask_buffer, offset, clamp, resampling, averaging, "
+                + "scenes, search, found, datetime, max_cloud, product, bands, bbox, clip, fields, field_id, "
+                + "select, each, months, where, step, fill, layers, like, "
+                + "mask, mask_file, mask_kind, mask_buffer, offset, scale, clamp, resampling, averaging, "
                 + "crs, resolution, colormap, range, png, overlay, provenance, on_error, sheets, sheet")
         #expect(
             unreadable(#"{"expressions": [{"name": "a", "formula": "nir", "unit": 1}]}"#)

@@ -66,18 +66,24 @@ import Testing
             (54_596, 10), (0, 0),
         ]
         for (sample, scl) in landsat {
-            #expect(QualityFlags.qaPixel.classes[sample] == scl, "\(sample)")
+            #expect(QualityFlags.qaPixel.sclClass(sample) == scl, "\(sample)")
         }
         let hls = [(255, 0), (0, 5), (2, 9), (4, 8), (8, 3), (16, 11), (32, 6), (192, 5), (194, 9), (1, 10)]
-        for (sample, scl) in hls { #expect(QualityFlags.fmask.classes[sample] == scl, "\(sample)") }
+        for (sample, scl) in hls { #expect(QualityFlags.fmask.sclClass(sample) == scl, "\(sample)") }
         let first = [(1, 0), (66, 5), (68, 6), (72, 3), (80, 11), (96, 9), (834, 10)]
-        for (sample, scl) in first { #expect(QualityFlags.pixelQA.classes[sample] == scl, "\(sample)") }
+        for (sample, scl) in first { #expect(QualityFlags.pixelQA.sclClass(sample) == scl, "\(sample)") }
     }
 
     @Test func aClassIsNamedByWhatItWasMadeOf() {
-        #expect(CloudMask.describe(8, flags: .fmask) == "8 near cloud")
-        #expect(CloudMask.describe(5, flags: .qaPixel) == "5 clear")
-        #expect(CloudMask.describe(5, flags: nil) == "5 bare")
-        #expect(CloudMask.describe(200, flags: nil) == "200 unknown")
+        #expect(CloudMask.describe(8, isDecoded: true) == "8 near cloud")
+        #expect(CloudMask.describe(5, isDecoded: true) == "5 clear")
+        #expect(CloudMask.describe(5, isDecoded: false) == "5 bare")
+        #expect(CloudMask.describe(200, isDecoded: false) == "200 unknown")
+    }
+}
+
+extension QualityFlags {
+    fileprivate func sclClass(_ sample: Int) -> Int {
+        Int(coding.classes[Int(coding.ranks(in: nil)[sample])])
     }
 }

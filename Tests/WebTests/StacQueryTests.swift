@@ -22,7 +22,7 @@ struct StacQueryTests {
         }
         let get = try query.next(after: 7, "http://vm1:8480/stac/search", isPost: false)
         #expect(get["method"]?.text == "GET")
-        check(try StacQuery(URI(try #require(get["href"]?.text)).queryParameters))
+        check(try StacQuery(query: URI(try #require(get["href"]?.text)).query ?? ""))
         let post = try query.next(after: 7, "http://vm1:8480/stac/search", isPost: true)
         #expect(post["method"]?.text == "POST")
         #expect(post["href"]?.text == "http://vm1:8480/stac/search")

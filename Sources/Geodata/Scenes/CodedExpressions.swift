@@ -1,24 +1,17 @@
 import Mosaic
 import Raster
 
-/// Expressions may name bands by their codes, which are read as those of Sentinel-2 and Landsat 8 and 9. In
-/// some scenes they mean others: on Landsat 5, `SR_B4` is another band, and to many programs `b4` is the
-/// fourth band of a file.
+/// Where a scene has no codes of its own, those in expressions are read as Sentinel-2's. But to many programs
+/// `b4` is the fourth band of a file.
 enum CodedExpressions {
-    /// - Throws: `SceneError` when an expression names a code that is, or may be, another band of the scene.
+    /// - Throws: `SceneError` when an expression names a code that may be another band of the scene.
     static func check(_ expressions: [NamedExpression], on draft: SceneDraft) throws {
         for expression in expressions {
             let words = expression.formula.split { !$0.isASCII || !$0.isLetter && !$0.isNumber && $0 != "_" }
             for code in words.map({ String($0) }) {
-                guard let read = Satellite.sentinel2.band(code) ?? Satellite.landsat8.band(code) else {
-                    continue
-                }
-                if let satellite = draft.about.satellite, let meant = satellite.band(code), meant != read {
-                    throw SceneError(
-                        "expression \(expression.name) uses \(code), which means \(read), but "
-                            + "\(meant) in scene \(draft.address.onOneLine) (\(satellite.title)); use the "
-                            + "common name \(meant)")
-                }
+                guard let read = Product.sentinel2.band(code), !draft.has(code.lowercased()),
+                    !draft.about.profile.isDescribed, draft.about.product?.band(code) ?? read == read
+                else { continue }
                 guard let match = code.wholeMatch(of: compiled(/[Bb]([1-9][0-9]?)/)),
                     let number = Int(match.1),
                     let other = try draft.band(number, insteadOf: read, called: code)

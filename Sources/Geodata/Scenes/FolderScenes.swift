@@ -5,14 +5,31 @@ import Raster
 enum FolderScenes {
     /// - Throws: `NoScene` for a folder without a raster that has no product's name; `SceneError` or
     ///   `RasterError` when it cannot be read or no band is found.
-    static func drafts(folder outer: String, called address: String, in files: SceneFiles) throws
+    static func drafts(
+        folder outer: String, called address: String, in files: SceneFiles,
+        _ wishes: ReadingWishes = ReadingWishes()
+    ) throws
         -> [SceneDraft]
     {
         let folder = try unwrapped(outer, in: files)
-        let names = try BandFolder.names(in: folder, files)
-        if let item = try ItemScenes.item(in: folder, names: names, files) {
+        let names = try BandFolder.names(in: folder, files).filter {
+            !wishes.isMask(SourceAddress.join(folder, $0))
+        }
+        // An order has many scenes in one folder, each with an item.
+        let described = try DescribedScenes(wishes: wishes, files: files).drafts(
+            of: names, in: folder, called: address)
+        if described.count <= 1, let item = try ItemScenes.item(in: folder, names: names, files, wishes) {
             return [try ItemScenes.draft(item, in: folder, files: files, called: address)]
         }
+        guard described.isEmpty else { return described }
+        return try drafts(of: names, in: folder, called: address, files, wishes)
+    }
+
+    /// By the codes and common names of bands in the names of the files.
+    private static func drafts(
+        of names: [String], in folder: String, called address: String, _ files: SceneFiles,
+        _ wishes: ReadingWishes
+    ) throws -> [SceneDraft] {
         let rasters = names.filter(BandFileName.isRaster)
         let others = names.filter { !BandFileName.isRaster($0) }
         guard !rasters.isEmpty else {
@@ -22,19 +39,25 @@ enum FolderScenes {
             throw !SourceAddress.isLocal(folder) || ProductFolder.isMeant(SourceAddress.name(of: folder))
                 ? SceneError(sentence) : NoScene(address, sentence)
         }
-        let owner = try BandOwner(files: rasters, in: files.names(above: folder), called: address)
-        let bands = BandFolder.bandFiles(rasters, sensor: owner.sensor, satellite: owner.satellite)
+        let owner =
+            try wishes.product.map(BandOwner.init(requested:))
+            ?? BandOwner(files: rasters, in: files.names(above: folder), called: address)
+        let bands = BandFolder.bandFiles(
+            wishes.product?.isDescribed == true ? [] : rasters, sensor: owner.sensor,
+            satellite: owner.satellite)
         guard bands.contains(where: { $0.1.band != BandFileName.classification }) else {
             if let raw = rasters.first(where: { LandsatProduct([$0]) == .level1 }) {
-                throw SceneError(LandsatProduct.refusal(of: raw, in: address))
+                throw SceneError(LandsatProduct.refusal(of: raw, in: address), isAboutBands: true)
             }
             throw SceneError(
                 "cannot read scene \(address.onOneLine): the file names do not say which bands "
                     + "they are (\(rasters.prefix(4).map(\.onOneLine).joined(separator: ", "))); "
                     + "rename the files to B04.tif or red.tif, or give a raster as the scene, with "
-                    + "`bands`")
+                    + "`bands`; to use plain numbers, name them as the files do: "
+                    + "`indices=\(PlainScenes.name(of: rasters[0]))`", isAboutBands: true)
         }
-        return try groups(bands).map { group in
+        let (scenes, unread) = (groups(bands), Set(rasters).subtracting(bands.map(\.0)).sorted())
+        return try scenes.map { group in
             // The classification's name tells nothing of reflectance.
             let spectral = group.files.first { $0.1.band != BandFileName.classification } ?? group.files[0]
             let names = files.names(above: SourceAddress.join(folder, spectral.0))
@@ -42,6 +65,15 @@ enum FolderScenes {
             if let told = try LandsatMetadata.beside(spectral.0, among: others, in: folder, files) {
                 draft.about.acquired = told.acquired ?? draft.about.acquired
                 draft.about.cloudCover = told.cloudCover
+            }
+            try CodeDoubt.check(draft, in: files)
+            // Other bands of the scene, such as its aerosol.
+            for name in unread
+            where scenes.count == 1 || NamedDate.ofFile([name]) == NamedDate.ofFile([spectral.0]) {
+                guard let word = PlainScenes.word(in: BandFileName.stem(name), wishes)?.word,
+                    draft.band(meant: word) == nil, BandWords.usualBands(of: word).count != 1
+                else { continue }
+                draft.sources[word] = SceneDraft.Source(address: SourceAddress.join(folder, name))
             }
             return draft
         }

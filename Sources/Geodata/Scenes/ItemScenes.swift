@@ -8,7 +8,8 @@ enum ItemScenes {
     ///
     /// - Throws: `RasterError` or `SceneError` when the file cannot be read or holds no item.
     static func drafts(
-        file path: String, called address: String, in files: SceneFiles = SceneFiles()
+        file path: String, called address: String, in files: SceneFiles = SceneFiles(),
+        _ wishes: ReadingWishes = ReadingWishes()
     ) throws -> [SceneDraft] {
         let json = try files.json(path)
         let folder = SourceAddress.folder(of: path)
@@ -19,14 +20,14 @@ enum ItemScenes {
             }
             let names = try Self.names(in: folder, files)
             return try features.map { feature in
-                let item = try StacItem(feature, called: path)
+                let item = try StacItem(feature, called: path, wishes)
                 let own = ownFolder(of: feature, item, listedIn: folder, files)
                 return try draft(
                     item, in: own ?? folder, files: files, called: address,
                     isAlone: own != nil || features.count == 1, beside: own == nil ? names : nil)
             }
         }
-        return [try draft(StacItem(json, called: path), in: folder, files: files, called: address)]
+        return [try draft(StacItem(json, called: path, wishes), in: folder, files: files, called: address)]
     }
 
     /// The folder of an item's self link, where its files are and not beside the list that holds it: relative
@@ -59,7 +60,9 @@ enum ItemScenes {
     /// The item in a folder of bands, by the folder's name or alone; nil when there is none with a band.
     ///
     /// - Throws: `SceneError` when there are several and none has the folder's name.
-    static func item(in folder: String, names: [String], _ files: SceneFiles) throws -> StacItem? {
+    static func item(in folder: String, names: [String], _ files: SceneFiles, _ wishes: ReadingWishes) throws
+        -> StacItem?
+    {
         var found: [(name: String, item: StacItem)] = []
         for name in names
         where name.lowercased().hasSuffix(".json") || name.lowercased().hasSuffix(".geojson") {
@@ -67,7 +70,8 @@ enum ItemScenes {
             let json = try files.json(
                 path, remedy: "restore the file, or move it elsewhere if it is not the scene's item")
             // A mosaic's own item may lie here, when the scene's folder was its output folder.
-            if StacItem.hasBands(json) { found.append((name, try StacItem(json, called: path))) }
+            guard json["properties"]?["processing:software"]?["arbutus"] == nil else { continue }
+            if let item = try? StacItem(json, called: path, wishes) { found.append((name, item)) }
         }
         let own = SourceAddress.name(of: folder)
         if let match = found.first(where: { $0.name == "\(own).json" || $0.item.about.id == own }) {
@@ -100,14 +104,16 @@ enum ItemScenes {
             let path = try choice?.path ?? files.address(of: SourceAddress.resolve(place.href, in: folder))
             draft.sources[band] = SceneDraft.Source(
                 address: path, number: place.number,
-                evidence: evidence(item, band, place, files.names(above: path)))
+                evidence: evidence(item, band, place, files.names(above: path)), mask: item.mask(of: band))
         }
         if item.about.sensor == .landsat, !draft.sources.values.contains(where: \.isLocal),
             let raw = names.first(where: { BandFileName.isRaster($0) && LandsatProduct([$0]) == .level1 })
         {
             throw SceneError(LandsatProduct.refusal(of: raw, in: address))
         }
-        if isAlone { addUnlisted(names, folder: folder, of: item, to: &draft) }
+        if isAlone, !item.about.profile.isDescribed {
+            addUnlisted(names, folder: folder, of: item, to: &draft)
+        }
         // The flag speaks of Earth Search's own COGs; the original JP2 files are as ESA made them.
         for (band, source) in draft.sources
         where SourceAddress.name(of: source.address).lowercased().hasSuffix(".jp2") {
@@ -132,7 +138,7 @@ enum ItemScenes {
         let known = listed.filter { $0.key != BandFileName.classification }.map(\.value.evidence)
         let common = known.first.flatMap { first in known.allSatisfy { $0 == first } ? first : nil }
         let unlisted = BandFolder.bandFiles(
-            names.filter(BandFileName.isRaster), sensor: draft.about.sensor, satellite: item.about.satellite)
+            names.filter(BandFileName.isRaster), sensor: draft.about.sensor, satellite: item.about.product)
         for (band, file) in BandFolder.finest(unlisted) where listed[band] == nil {
             let isClassification = band == BandFileName.classification
             draft.sources[band] = SceneDraft.Source(
@@ -164,8 +170,10 @@ enum ItemScenes {
         guard places[0].number == 1,
             let name = names.first(where: {
                 BandFileName.isRaster($0)
-                    && BandFileName($0, sensor: item.about.sensor, satellite: item.about.satellite)?.band
-                        == band
+                    && (item.about.profile.isDescribed
+                        ? NameWords($0).range(of: NameWords(places[0].assetKey)) != nil
+                        : BandFileName($0, sensor: item.about.sensor, satellite: item.about.product)?.band
+                            == band)
             })
         else { return nil }
         // An original JP2 belongs to the asset of the originals, where the item has one.
@@ -188,7 +196,7 @@ enum ItemScenes {
         let isOld = named.landsat == .collection1
         return RadiometryEvidence(
             isOffsetApplied: item.isOffsetApplied == true, itemScale: place.scale,
-            itemOffset: place.offset, isItemFloat: place.isFloat,
+            itemOffset: place.offset, itemNodata: place.nodata, isItemFloat: place.isFloat,
             baseline: item.about.baseline ?? named.baseline,
             landsat: item.about.sensor != .landsat ? nil : isLevel1 ? .level1 : isOld ? .collection1 : nil)
     }

@@ -6,8 +6,11 @@ extension Acquisition {
     /// - Parameter names: of a file and of the folders above it, nearest first (`PathNames`).
     init(id: String, of owner: BandOwner, named names: [String]) {
         self.init(id: id, sensor: owner.sensor)
-        let own = names.first.map { Satellite.named(in: $0) } ?? []
-        satellite = owner.satellite ?? (own.count == 1 ? own.first : nil)
+        let own = names.first.map { Product.named(in: $0) } ?? []
+        product = owner.satellite ?? (own.count == 1 && own.first?.sensor == sensor ? own.first : nil)
+        let isNamed = names.enumerated().contains { !Product.named(in: $1, isLoose: $0 < 2).isEmpty }
+        evidence = owner.isRequested ? .request : isNamed || sensor == .earthDaily ? .name : .bandCodes
+        if evidence == .bandCodes, sensor == .plain { evidence = .none }
         switch sensor {
         case .sentinel2:
             let product = ProductName(nearest: names)

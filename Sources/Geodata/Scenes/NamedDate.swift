@@ -9,7 +9,21 @@ enum NamedDate {
     static func ofFile(_ names: [String]) -> Double? {
         for name in names.prefix(2) {
             let days = Set(
-                name.matches(of: compiled(/[0-9]+(?:[-_][0-9]{2}(?![0-9]))*/)).compactMap { day($0.output) })
+                name.matches(of: compiled(/[0-9]+(?:[-_.][0-9]{2}(?![0-9]))*/)).compactMap { day($0.output) }
+                    + name.matches(of: compiled(/(?:doy|[._]A)((?:19|20)[0-9]{5})(?![0-9])/))
+                    .compactMap { calendar($0.1).flatMap(Timestamp.seconds) })
+            if !days.isEmpty { return days.count == 1 ? days.first : nil }
+        }
+        return nil
+    }
+
+    /// The first day of the one month or year in such a name: `rain_2024-07.tif`, `cover_2024.tif`. Series
+    /// of plain numbers are named so, and scenes of satellites are not.
+    static func ofPeriod(_ names: [String]) -> Double? {
+        let form = compiled(/(?:^|[^0-9])(19[5-9][0-9]|20[0-9]{2})(?:[-_.]?(0[1-9]|1[0-2]))?(?![0-9])/)
+        for name in names.prefix(2) {
+            let days = Set(
+                name.matches(of: form).compactMap { valid(year: $0.1, month: $0.2 ?? "01", day: "01") })
             if !days.isEmpty { return days.count == 1 ? days.first : nil }
         }
         return nil
@@ -17,7 +31,7 @@ enum NamedDate {
 
     /// `20240703`, `2024-07-03` or `2024_07_03`, perhaps with more behind it.
     private static func day(_ digits: Substring) -> Double? {
-        let form = compiled(/((?:19|20)[0-9]{2})([-_]?)([0-9]{2})([-_]?)([0-9]{2})(?:[-_].*)?/)
+        let form = compiled(/((?:19|20)[0-9]{2})([-_.]?)([0-9]{2})([-_.]?)([0-9]{2})(?:[-_.].*)?/)
         guard let match = digits.wholeMatch(of: form), match.2 == match.4 else { return nil }
         return valid(year: match.1, month: match.3, day: match.5)
     }

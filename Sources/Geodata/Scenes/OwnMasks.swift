@@ -9,6 +9,8 @@ struct OwnMasks {
     private let pattern: String
     private let kind: MaskKind?
     private let hidden: [Int]?
+    /// Of the mask in a scene's own file, where the request says it.
+    private let number: Int?
     private let files: SceneFiles
 
     /// nil when the request brings none.
@@ -17,54 +19,135 @@ struct OwnMasks {
     init?(of request: MosaicRequest, _ owners: SceneOwners, _ ledger: SceneFiles.Ledger) throws {
         guard let address = request.maskFile, request.mask != .none else { return nil }
         let place = try owners.place(of: address)
-        (pattern, kind) = (place.path, request.maskKind)
+        (pattern, kind, number) = (place.path, request.maskKind, request.bands[BandName.classification])
         files = SceneFiles(on: place.disk, ledger)
         hidden = if case .classes(let numbers) = request.mask { numbers } else { nil }
     }
 
-    /// The mask of a scene.
+    /// Gives a scene its mask, and says as what that is read.
     ///
     /// - Throws: `SceneError` when there is none, when it lies elsewhere, or when nobody can tell what its
     ///   numbers say; `RasterError` when it cannot be read.
-    func band(of scene: Scene, _ draft: SceneDraft) throws -> Band {
+    func apply(to scene: inout Scene, _ draft: SceneDraft) throws {
         let (files, address) = try file(of: draft)
         let info: RasterInfo
         do { info = try files.info(address) } catch {
             throw SceneError("cannot mask clouds in scene \(draft.address.onOneLine): \(error)")
         }
-        let kinds = info.bands.map { MaskKind(naming: $0.description ?? "") }
+        try checkPlace(info.grid, of: scene, draft, address)
+        let isScene = draft.sources.values.contains { $0.address == info.file.address }
+        let named = try place(in: info, isScene: isScene, draft)
+        let stored = info.bands[named ?? 0]
+        var seen: [Double]?
+        func look() throws -> [Double] {
+            seen =
+                try seen ?? files.open(address).look(band: stored.number, side: 512).values.filter(\.isFinite)
+            return seen ?? []
+        }
+        // The name of a scene says nothing of its mask.
+        let own = isScene ? "" : SourceAddress.name(of: address).replacing(draft.about.id, with: "")
+        let names = [stored.description ?? "", own, isScene ? "" : SourceAddress.name(of: address)]
+        let found: (band: Band, title: String, evidence: SceneReading.Evidence)
+        if let decoding = try decoding(of: names, info, stored, draft, look) {
+            found = (
+                try decoding.band(stored.number, of: info, for: draft.address), decoding.mask.title,
+                decoding.evidence
+            )
+        } else {
+            found = try band(stored, of: info, called: names, look)
+        }
+        if named == nil, info.bands.count > 1, found.band.coding?.bands.contains(where: { $0 != nil }) != true
+        {
+            scene.warnings.append(
+                "its mask has \(info.bands.count) bands, and none is named as one; using the first")
+        }
+        scene.classification = found.band
+        scene.reading?.mask = found.title
+        scene.reading?.maskEvidence = found.evidence
+    }
+
+    /// The place of the band that is the mask; nil where nothing tells.
+    ///
+    /// - Parameter isScene: the file holds the scene's bands, too.
+    private func place(in info: RasterInfo, isScene: Bool, _ draft: SceneDraft) throws -> Int? {
+        if isScene, let number, number <= info.bands.count { return number - 1 }
+        let names = info.bands.map { $0.description ?? "" }
+        let masks = draft.about.profile.masks + Product.builtIn.flatMap(\.masks)
         // Cloud Score+ has two bands, and its authors advise the second one, cs_cdf.
-        let place =
-            info.bands.firstIndex { $0.description?.lowercased() == "cs_cdf" }
-            ?? kinds.firstIndex { $0 != nil } ?? 0
-        let stored = info.bands[place]
-        let name = kinds[place].flatMap { _ in stored.description } ?? SourceAddress.name(of: address)
+        let found =
+            names.firstIndex { $0.lowercased() == "cs_cdf" }
+            ?? names.firstIndex {
+                MaskKind(naming: $0) != nil || NameWords($0).longest(of: masks, \.names) != nil
+            }
+            ?? names.firstIndex {
+                NameWords($0).words.contains(where: ["mask", "cloud", "clouds", "qa"].contains)
+            }
+        guard found == nil, isScene else { return found }
+        throw SceneError(
+            "cannot mask clouds in scene \(draft.address.onOneLine): the mask is its own file, and no band of "
+                + "it is named as one; add its number to `bands` as \(BandName.classification)=N")
+    }
+
+    /// As the mask of a product, where the request or a name says that it is one.
+    private func decoding(
+        of names: [String], _ info: RasterInfo, _ stored: RasterInfo.Band, _ draft: SceneDraft,
+        _ look: () throws -> [Double]
+    ) throws -> MaskDecoding? {
+        guard hidden == nil, kind?.title == nil,
+            kind != nil || !names.prefix(2).contains(where: { MaskKind(naming: $0) != nil })
+        else { return nil }
+        let isUDM2 = info.bands.prefix(3).map { $0.description?.lowercased() } == ["clear", "snow", "shadow"]
+        for name in kind.map({ [$0.rawValue] })
+            ?? (isUDM2 ? [MaskKind.udm2.rawValue] : Array(names.prefix(2)))
+        {
+            let found = try MaskDecoding(
+                naming: name, for: draft.about.profile, evidence: kind == nil ? .name : .request
+            ) {
+                (try look(), stored.nodata)
+            }
+            guard let found else { continue }
+            // What was made of such a mask keeps its name.
+            let isOpen =
+                kind == nil && info.bands.count == 1 && stored.nodata != 0 && found.mask.coding == nil
+            return try isOpen && Set(look()).subtracting([255]) == [0, 1] ? nil : found
+        }
+        return nil
+    }
+
+    /// As numbers to hide, classes or scores.
+    private func band(
+        _ stored: RasterInfo.Band, of info: RasterInfo, called names: [String], _ look: () throws -> [Double]
+    ) throws -> (band: Band, title: String, evidence: SceneReading.Evidence) {
         // Tools write 0 as no data, though it is what they call clear.
         let tagged = stored.nodata == 0 ? nil : stored.nodata
-        var nodata = tagged ?? (stored.sample == .uint8 && hidden?.contains(255) != true ? 255 : nil)
-        let numbers: MaskNumbers
-        if let hidden {
-            numbers = .hidden(hidden)
-        } else {
-            let look = try files.open(address).look(band: place + 1, side: 512).values
-            // Fill often has no tag.
-            let values = look.filter { $0.isFinite && $0 > -1 && $0 != tagged ?? 255 }
-            let scaled = stored.scale.flatMap { $0 > 0 && $0 < 1 ? 1 / $0 : nil }
-            let unit = stored.sample.isInteger ? scaled ?? MaskKind.unit(naming: name) : nil
-            guard let told = MaskNumbers(kind ?? MaskKind(naming: name), values: values, unit: unit) else {
-                throw doubt(address, values)
-            }
-            numbers = told
-            // Of scores that fill a byte, 255 is the clearest.
-            if case .clear(let least) = told, least > 100 { nodata = tagged }
-        }
-        try checkPlace(info.grid, of: scene, draft, address)
         var band = Band(
-            file: info.file, number: place + 1, grid: info.grid, sample: stored.sample, nodata: nodata,
+            file: info.file, number: stored.number, grid: info.grid, sample: stored.sample,
+            nodata: tagged ?? (stored.sample == .uint8 && hidden?.contains(255) != true ? 255 : nil),
             zero: .value,
             radiometry: Radiometry(scale: 1, offset: 0, origin: .assumed))
+        if let hidden {
+            band.maskNumbers = .hidden(hidden)
+            let place = info.bands.count > 1 ? " of band \(stored.number)" : ""
+            return (band, "hiding \(hidden.map { "\($0)" }.joined(separator: ","))\(place)", .request)
+        }
+        let name = names.first { MaskKind(naming: $0) != nil } ?? names[2]
+        let told = kind ?? MaskKind(naming: name)
+        // Fill often has no tag.
+        let values = try look().filter { $0 > -1 && $0 != tagged ?? 255 }
+        let scaled = stored.scale.flatMap { $0 > 0 && $0 < 1 ? 1 / $0 : nil }
+        let unit = stored.sample.isInteger ? scaled ?? MaskKind.unit(naming: name) : nil
+        // There 1 is what stays.
+        let isTurned = names.prefix(2).contains {
+            NameWords($0).words.contains(where: ["clear", "valid", "usable"].contains)
+        }
+        guard told != nil || !isTurned, let numbers = MaskNumbers(told, values: values, unit: unit) else {
+            throw doubt(info.file.address, values)
+        }
+        // Of scores that fill a byte, 255 is the clearest.
+        if case .clear(let least) = numbers, least > 100 { band.nodata = tagged }
         band.maskNumbers = numbers
-        return band
+        let guessed: MaskKind = values.max() ?? 0 > 1 ? .omnicloudmask : .flags
+        return (band, (told ?? guessed).title ?? "", kind != nil ? .request : told != nil ? .name : .numbers)
     }
 
     /// A pattern that is no absolute path is looked up beside the scene, in its folder, and in the current

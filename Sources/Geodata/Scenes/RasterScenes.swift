@@ -1,95 +1,69 @@
 import Mosaic
 import Raster
 
-/// A single raster as a scene: bands by `bands`, by their descriptions, or by the file's own name.
-enum RasterScenes {
-    /// - Throws: `SceneError` when nothing tells which band is which.
-    static func draft(
-        _ info: RasterInfo, bands: [String: Int], files: SceneFiles, called address: String
-    ) throws -> SceneDraft {
-        let path = info.file.address
-        let name = SubdatasetName(path)?.variable ?? SourceAddress.name(of: path)
+/// A single file as a scene, or as one for each of its dates: bands by `bands`, by their descriptions, or by
+/// the file's own name.
+struct RasterScenes {
+    /// Of the request: band name → band number. In a file of several rasters it counts these.
+    let bands: [String: Int]
+    let wishes: ReadingWishes
+    let files: SceneFiles
+
+    /// - Throws: `SceneError` when nothing tells which band is which; `RasterError` when it cannot be read.
+    func drafts(_ path: String, called address: String) throws -> [SceneDraft] {
+        let described = try DescribedScenes(wishes: wishes, files: files, bands: bands)
+            .drafts(ofFile: path, called: address)
+        guard described.isEmpty else { return described }
+        let raster = try RasterContents(path, in: files)
+        do {
+            return try raster.steps(of: draft(raster, called: address))
+        } catch let error as SceneError where error.isAboutBands {
+            // A preview has bands, too.
+            guard !NoScene.isStray(path, in: files),
+                let plain = PlainScenes.draft(of: raster, wishes, files, called: address)
+            else { throw error }
+            return try raster.steps(of: plain)
+        }
+    }
+
+    /// By the names that bands of reflectance have.
+    private func draft(_ raster: RasterContents, called address: String) throws -> SceneDraft {
+        let labels = raster.layers.map(\.label)
+        if let product = wishes.product, product.isDescribed {
+            throw SceneError(
+                "cannot read scene \(address.onOneLine): its name and its bands are not those of "
+                    + "\(product.title) (\(product.bandNames.joined(separator: ", "))); assign them with `bands`",
+                isAboutBands: product.bands.isEmpty)
+        }
         let stack = try StackBands(
-            info, in: files.names(above: path), isNamed: !bands.isEmpty, called: address)
-        var draft = stack.draft(id: stem(name), called: address)
-        var numbers: [String: Int] = [:]
-        if !bands.isEmpty {
-            numbers = try checked(bands, count: info.bands.count, address)
-        } else if !stack.numbers.isEmpty {
-            numbers = stack.numbers
-        } else if stack.owner.sensor == .earthDaily, info.bands.count >= 4 {
-            numbers = ["blue": 1, "green": 2, "red": 3, "nir": 4]
+            labels, in: files.names(above: raster.path), isNamed: !bands.isEmpty, as: wishes.product,
+            called: address)
+        var draft = stack.draft(id: raster.stem, called: address)
+        var numbers = bands.isEmpty ? stack.numbers : bands
+        if numbers.isEmpty, stack.owner.sensor == .earthDaily, labels.count >= 4 {
+            for band in Product.earthDaily.bands { numbers[band.name] = band.number }
             draft.warnings.append("the bands have no names; assuming blue, green, red and nir in this order")
-        } else {
-            let count = info.bands.count == 1 ? "its band" : "its \(info.bands.count) bands"
-            throw SceneError(
-                "cannot read scene \(address.onOneLine): nothing names \(count); assign them by "
-                    + "number: `bands=red=1,nir=2`")
         }
-        let evidence = stack.evidence
-        for (band, number) in numbers {
-            draft.sources[band] = SceneDraft.Source(address: path, number: number, evidence: evidence)
-        }
+        guard !numbers.isEmpty else { throw unnamed(raster, address) }
+        draft.sources = try raster.sources(numbers, called: address)
+        for name in draft.sources.keys { draft.sources[name]?.evidence = stack.evidence }
+        if bands.isEmpty { try CodeDoubt.check(draft, in: files) }
+        let own = PlainScenes.sources(in: raster, wishes, byNumber: false)
+        draft.sources.merge(own.filter { draft.about.product?.band($0.key) == nil }) { known, _ in known }
+        draft.otherBands = labels.map { NameWords($0).identifier }.filter(BandWords.isName)
         return draft
     }
 
-    /// The scene of a file that holds its bands as rasters of their own: `bands=red=1` is the first.
-    ///
-    /// - Throws: `SceneError` when nothing tells which band is which.
-    static func draft(
-        _ members: [SubdatasetName], of path: String, bands: [String: Int], files: SceneFiles,
-        called address: String
-    ) throws -> SceneDraft {
-        let name = SourceAddress.name(of: path)
-        let names = members.map(\.variable)
-        let stack = try StackBands(
-            names, in: files.names(above: path), isNamed: !bands.isEmpty, called: address)
-        var draft = stack.draft(id: stem(name), called: address)
-        let numbers = bands.isEmpty ? stack.numbers : try checked(bands, count: members.count, address)
-        guard !numbers.isEmpty else {
-            let shown = names.prefix(8).enumerated().map { "\($0 + 1) \($1.onOneLine)" }
-            throw SceneError(
-                "cannot read scene \(address.onOneLine): it contains \(members.count) rasters "
-                    + "(\(shown.joined(separator: ", "))\(names.count > 8 ? ", …" : "")) without band "
-                    + "names; assign them by number: `bands=red=1,nir=2`")
-        }
-        for (band, number) in numbers.sorted(by: { $0.key < $1.key }) {
-            let member = members[number - 1]
-            draft.sources[band] = SceneDraft.Source(
-                address: member.moved(to: path), evidence: stack.evidence)
-            let layers = try files.info(member.moved(to: path)).bands.count
-            guard layers > 1 else { continue }
-            draft.warnings.append(
-                "\(member.variable.onOneLine) has \(layers) layers, probably one per date; using the first")
-        }
-        return draft
-    }
-
-    private static func checked(_ bands: [String: Int], count: Int, _ address: String) throws -> [String: Int]
-    {
-        var result: [String: Int] = [:]
-        for (name, number) in bands.sorted(by: { $0.key < $1.key }) {
-            let lower = name.lowercased()
-            guard
-                let band = lower == BandFileName.classification
-                    ? lower : BandName.common(name, sensor: .sentinel2)
-            else {
-                throw SceneError(
-                    "`bands` has an unknown band \(name.quoted); use "
-                        + "\((BandName.common + [BandFileName.classification]).joined(separator: ", "))")
-            }
-            guard (1...count).contains(number) else {
-                throw SceneError(
-                    "cannot read scene \(address.onOneLine): `bands` assigns band \(number) to "
-                        + "\(name), but the file has \(count); correct `bands`")
-            }
-            result[band] = number
-        }
-        return result
-    }
-
-    private static func stem(_ name: String) -> String {
-        guard let dot = name.lastIndex(of: "."), dot != name.startIndex else { return name }
-        return String(name[..<dot])
+    private func unnamed(_ raster: RasterContents, _ address: String) -> SceneError {
+        let names = raster.layers.map(\.label)
+        let shown = names.prefix(8).enumerated().map { "\($0 + 1) \($1.onOneLine)" }.joined(separator: ", ")
+        let count = names.count == 1 ? "its band" : "its \(names.count) bands"
+        let reason =
+            names.allSatisfy(\.isEmpty)
+            ? "nothing names \(count)"
+            : "it has no band with a name of reflectance, but \(shown)\(names.count > 8 ? ", …" : "")"
+        return SceneError(
+            "cannot read scene \(address.onOneLine): \(reason); assign them by number: `bands=red=N,nir=N`, "
+                + PlainScenes.offer(raster), isAboutBands: true)
     }
 }

@@ -5,7 +5,7 @@ import Raster
 /// between bands.
 struct SceneAssembler {
     let request: MosaicRequest
-    /// Common names of the bands that the job reads; nil for all that are there.
+    /// Names of the bands that the job reads; nil for all that are there.
     let needed: Set<String>?
     var masks: OwnMasks?
 
@@ -14,7 +14,7 @@ struct SceneAssembler {
 
     /// Addresses of the files that the job reads of a scene.
     func files(of draft: SceneDraft) -> [String] {
-        let sources = withFallback(draft)
+        let sources = sources(of: draft)
         let classes = request.mask == .none ? [] : [BandFileName.classification]
         return ((needed ?? []).sorted() + classes).compactMap { sources[$0]?.address }
     }
@@ -22,19 +22,20 @@ struct SceneAssembler {
     /// - Throws: `SceneError` or `RasterError` when a band is missing or unreadable, or bands do not fit.
     func assemble(_ draft: SceneDraft) throws -> Scene {
         try CodedExpressions.check(request.expressions, on: draft)
-        var scene = Scene(
-            id: draft.about.id, sensor: draft.about.sensor, level: draft.about.level,
-            acquired: draft.about.acquired, cloudCover: draft.about.cloudCover, tile: draft.about.tile,
-            datatake: draft.about.datatake, baseline: draft.about.baseline, bands: [:],
-            warnings: draft.warnings)
-        let sources = withFallback(draft)
+        var scene = draft.about.scene
+        scene.warnings = draft.warnings
+        let sources = sources(of: draft)
         let names = try wanted(draft, sources).sorted()
         if names.contains("nir"), draft.sources["nir"] == nil, draft.about.sensor == .sentinel2 {
-            scene.warnings.append("it has no B08; using B8A (nir08, 20 m) as nir")
+            scene.warnings.append(
+                draft.has("nir08")
+                    ? "it has no B08; using B8A (nir08, 20 m) as nir"
+                    : "it has no B8A, which is adjusted to Landsat; using B08 as nir")
         }
         var look = PixelSample()
         do {
-            look = try PixelSample(at: sources.filter { names.contains($0.key) }, of: draft)
+            look = try PixelSample(
+                at: sources.filter { names.contains($0.key) && isJudged($0.key, draft) }, of: draft)
         } catch let error as RasterError {
             // Whether holes end the job is for its tasks to say.
             scene.warnings.append(
@@ -42,20 +43,7 @@ struct SceneAssembler {
         }
         for name in names { scene.bands[name] = try band(name, sources[name]!, draft, look) }
         if request.offset == nil { try look.correct(&scene, called: draft.address) }
-        if let masks {
-            scene.classification = try masks.band(of: scene, draft)
-        } else if request.mask != .none {
-            guard !draft.lostClassification else {
-                throw SceneError(
-                    "cannot mask clouds in scene \(draft.address.onOneLine): the classification "
-                        + "file (SCL) listed in its XML is missing; restore it, or use `mask=none`")
-            }
-            if let source = sources[BandFileName.classification], needed != nil || source.isLocal {
-                scene.classification = try band(BandFileName.classification, source, draft)
-            } else {
-                scene.warnings.append("it has no scene classification (SCL), so its clouds are not masked")
-            }
-        }
+        try mask(&scene, draft)
         try check(scene, draft)
         if draft.lostOffsets, request.offset == nil {
             scene.warnings.append(
@@ -98,18 +86,56 @@ struct SceneAssembler {
         return found
     }
 
-    /// Landsat and EarthDaily call their near infrared nir08; it stands for nir where there is no other, as
-    /// B8A does in products of Sentinel-2 at 20 m.
-    private func withFallback(_ draft: SceneDraft) -> [String: SceneDraft.Source] {
-        var sources = draft.sources
-        switch draft.about.sensor {
-        case .plain: return sources
-        case .sentinel2 where needed?.contains("nir") != true: return sources
-        default: break
+    /// Gives a scene the request's mask, or its own.
+    private func mask(_ scene: inout Scene, _ draft: SceneDraft) throws {
+        if let masks { return try masks.apply(to: &scene, draft) }
+        guard request.mask != .none else { return }
+        guard !draft.lostClassification else {
+            throw SceneError(
+                "cannot mask clouds in scene \(draft.address.onOneLine): the classification "
+                    + "file (SCL) listed in its XML is missing; restore it, or use `mask=none`")
         }
-        guard sources["nir"] == nil else { return sources }
-        sources["nir"] = sources["nir08"]
+        guard let source = draft.sources[BandName.classification], needed != nil || source.isLocal else {
+            let profile = draft.about.profile
+            if profile.isDescribed, let mask = profile.masks.first {
+                scene.warnings.append("it has no mask (\(mask.title)), so its clouds are not masked")
+            } else if !profile.isDescribed,
+                scene.bands.values.contains(where: { $0.radiometry.keepsSign != true }) || profile != .plain
+            {
+                scene.warnings.append("it has no scene classification (SCL), so its clouds are not masked")
+            }
+            return
+        }
+        let info = try info(BandName.classification, source, draft)
+        let stored = info.bands[source.number - 1]
+        // Stacks of bands have one sample type for all.
+        guard stored.sample.isInteger || info.bands.count > 1 || info.variable != nil || source.mask != nil
+        else {
+            throw SceneError(
+                "cannot read scene \(draft.address.onOneLine): the scene classification "
+                    + "\(source.address.onOneLine) has \(stored.sample.rawValue) samples instead of "
+                    + "classes; restore it, or use `mask=none`")
+        }
+        let decoding = try draft.decoding(of: source, info)
+        scene.classification = try decoding.band(source.number, of: info, for: draft.address)
+        scene.reading?.mask = decoding.mask.title
+        scene.reading?.maskEvidence = decoding.evidence
+    }
+
+    /// A scene's bands, also under the words that the job has for them: codes, and `nir` where another band
+    /// stands for it.
+    private func sources(of draft: SceneDraft) -> [String: SceneDraft.Source] {
+        var sources = draft.sources
+        for word in needed ?? (draft.about.sensor == .sentinel2 ? [] : ["nir"]) {
+            if let name = draft.band(meant: word) { sources[word] = draft.sources[name] }
+        }
         return sources
+    }
+
+    /// Whether a band is reflectance of which names and samples have to tell how it is stored.
+    private func isJudged(_ word: String, _ draft: SceneDraft) -> Bool {
+        let name = draft.band(meant: word) ?? word
+        return BandName.common.contains(name) && draft.about.profile[name]?.scale == nil
     }
 
     private func wanted(_ draft: SceneDraft, _ sources: [String: SceneDraft.Source]) throws -> Set<String> {
@@ -131,9 +157,7 @@ struct SceneAssembler {
         return needed
     }
 
-    private func band(
-        _ name: String, _ source: SceneDraft.Source, _ draft: SceneDraft, _ look: PixelSample = PixelSample()
-    ) throws -> Band {
+    private func info(_ name: String, _ source: SceneDraft.Source, _ draft: SceneDraft) throws -> RasterInfo {
         let info: RasterInfo
         do {
             info = try draft.files.info(source.address)
@@ -147,20 +171,24 @@ struct SceneAssembler {
                     + "should have \(name) as band \(source.number), but has \(info.bands.count); "
                     + "restore the file")
         }
-        let stored = info.bands[source.number - 1]
-        let isClassification = name == BandFileName.classification
-        // Stacks of bands have one sample type for all.
-        if isClassification, !stored.sample.isInteger, info.bands.count == 1 {
-            throw SceneError(
-                "cannot read scene \(draft.address.onOneLine): the scene classification "
-                    + "\(source.address.onOneLine) has \(stored.sample.rawValue) samples instead of "
-                    + "classes; restore it, or use `mask=none`")
+        return info
+    }
+
+    private func band(_ name: String, _ source: SceneDraft.Source, _ draft: SceneDraft, _ look: PixelSample)
+        throws -> Band
+    {
+        let info = try info(name, source, draft)
+        guard isJudged(name, draft) else {
+            let profile = draft.about.profile[draft.band(meant: name) ?? name]
+            if source.evidence.landsat == .level1, profile != nil {
+                throw SceneError(LandsatProduct.refusal(of: source.name, in: draft.address))
+            }
+            return try StatedNumbers(request: request, source: source, profile: profile, draft: draft).band(
+                name, info)
         }
+        let stored = info.bands[source.number - 1]
         let isCounted = stored.sample.isInteger ? true : look.together[name].map { $0.kind == .counted }
-        let radiometry =
-            try isClassification
-            ? Radiometry(scale: 1, offset: 0, origin: .assumed)
-            : self.radiometry(source, draft, stored, isCounted: isCounted, look.together[name])
+        let radiometry = try radiometry(source, draft, stored, isCounted: isCounted, look.together[name])
         if stored.sample.isInteger, stored.sample.bytes <= 2, !(abs(radiometry.offset) <= Self.maxOffset) {
             throw SceneError(
                 "cannot use scene \(draft.address.onOneLine): its metadata specifies an "
@@ -171,23 +199,20 @@ struct SceneAssembler {
         // NaN and infinities are never valid samples, nodata value or not. Satellites count no 0, which their
         // files keep for pixels without data, also as floats.
         let isFloatNumber = !stored.sample.isInteger && isCounted == true && draft.about.sensor != .plain
-        let named = stored.nodata.flatMap { $0.isFinite ? $0 : nil } ?? (isFloatNumber ? 0 : nil)
+        let named =
+            stored.nodata.flatMap { $0.isFinite ? $0 : nil } ?? draft.about.profile[name]?.nodata
+            ?? (isFloatNumber ? 0 : nil)
         let fill = look.bands[name]?.fill
-        let flags = isClassification ? try draft.flags(source, info) : nil
-        let companions = isClassification ? [] : UnnamedFill.companions(of: source, info, in: draft)
-        let zero =
-            isClassification
-            ? flags.map { _ in .value }
-            : ZeroMeaning(
-                sensor: draft.about.sensor, sample: stored.sample, nodata: named ?? fill,
-                isOffsetTaken: draft.mayLackOffset(radiometry),
-                hasMask: stored.hasMask && !draft.names(info.alpha, in: source),
-                bandCount: info.bands.count + companions.count)
+        let companions = UnnamedFill.companions(of: source, info, in: draft)
+        let zero = ZeroMeaning(
+            sensor: draft.about.sensor, sample: stored.sample, nodata: named ?? fill,
+            isOffsetTaken: draft.mayLackOffset(radiometry),
+            hasMask: stored.hasMask && !draft.names(info.alpha, in: source),
+            bandCount: info.bands.count + companions.count)
         var band = Band(
             file: info.file, number: source.number, grid: info.grid, sample: stored.sample,
-            nodata: fill ?? named
-                ?? (isClassification || stored.nodata != nil ? nil : stored.sample.usualFill),
-            zero: zero, flags: flags, radiometry: radiometry)
+            nodata: fill ?? named ?? (stored.nodata != nil ? nil : stored.sample.usualFill), zero: zero,
+            radiometry: radiometry)
         if zero == .fill, !companions.isEmpty { band.companions = companions }
         return band
     }
@@ -209,9 +234,13 @@ struct SceneAssembler {
                 if request.offset ?? 0 == 0 { evidence.landsat = .collection1 }
             }
         }
-        let radiometry = evidence.decide(
+        var radiometry = evidence.decide(
             sensor: sensor, sample: stored.sample, isCounted: isCounted, fileScale: stored.scale,
             fileOffset: stored.offset, option: request.offset)
+        let isDeclared = ![evidence.itemScale ?? 1, stored.scale ?? 1].allSatisfy { $0 == 1 }
+        if let scale = request.scale, sensor == .plain, !isDeclared {
+            radiometry = Radiometry(scale: scale, offset: request.offset ?? 0, origin: .scaleOption)
+        }
         if radiometry.origin == .option, isCounted == true { try OffsetOption.check(radiometry, of: sensor) }
         return radiometry
     }
@@ -223,7 +252,7 @@ struct SceneAssembler {
                 "cannot use scene \(draft.address.onOneLine): its bands differ in size: "
                     + "\(difference); restore the files or remove the scene from the job")
         }
-        guard let classification = scene.classification, classification.maskNumbers == nil,
+        guard let classification = scene.classification, masks == nil,
             let any = grids.min(by: { $0.key < $1.key })
         else {
             return
@@ -251,8 +280,13 @@ struct SceneAssembler {
             let scale = scene.bands[assumed[0]]!.radiometry.scale
             warnings.append(
                 "the scale of \(assumed.joined(separator: ", ")) is unknown; assuming "
-                    + "reflectance = DN × \(scale)"
+                    + "reflectance = DN × \(scale) (`scale` sets it)"
                     + (scale == 1e-4 ? "; Sentinel-2 of baseline 04.00 and later needs `offset=-1000`" : ""))
+        }
+        if request.scale != nil, request.scale != 1,
+            !bands.contains(where: { $0.value.radiometry.scale == request.scale })
+        {
+            warnings.append("`scale` has no effect, because its files or its product declare another")
         }
         let floats = bands.filter { !$0.value.sample.isInteger }
         if let offset = request.offset, offset != 0, !floats.isEmpty {

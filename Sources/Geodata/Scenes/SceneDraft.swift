@@ -1,12 +1,13 @@
 import Mosaic
+import Raster
 
 /// What names and metadata tell of an acquisition.
 struct Acquisition: Equatable {
     /// A name to show: the product's, the item's or the folder's.
     var id: String
     var sensor: Scene.Sensor
-    /// Whose band numbers it has, where that is known.
-    var satellite: Satellite?
+    /// What it is, where more than its sensor is known.
+    var product: Product?
     /// `L1C`, `L2A`, …
     var level: String?
     /// Seconds since 1970, UTC.
@@ -25,6 +26,32 @@ struct Acquisition: Equatable {
     var baseline: Double?
     /// Whether it is Theia's `SRE`, which is not corrected for slopes, as `FRE` of the same acquisition is.
     var isUncorrected = false
+    /// Why it is taken for its product.
+    var evidence = SceneReading.Evidence.metadata
+
+    /// Its product, or the one that has the numbers of its sensor.
+    var profile: Product {
+        if let product { return product }
+        switch sensor {
+        case .sentinel2: return .sentinel2
+        case .landsat: return .landsat8
+        case .earthDaily: return .earthDaily
+        case .plain: return .plain
+        }
+    }
+
+    /// The scene that it is, without bands.
+    var scene: Scene {
+        var scene = Scene(
+            id: id, sensor: sensor, level: level, acquired: acquired, cloudCover: cloudCover, tile: tile,
+            datatake: datatake, baseline: baseline, bands: [:])
+        let isOpen = product == nil && sensor == .landsat
+        scene.reading = SceneReading(
+            product: isOpen ? "landsat" : profile.name, title: isOpen ? "Landsat" : profile.title,
+            evidence: profile == .plain && evidence != .request ? .none : evidence)
+        scene.pass = profile.isDescribed ? profile.passes?.rule : nil
+        return scene
+    }
 
     /// A number that can be a percentage; metadata say NaN and −1 for what they do not know.
     static func percent(_ value: Double) -> Double? { (0...100).contains(value) ? value : nil }
@@ -41,6 +68,8 @@ struct SceneDraft: Equatable {
         /// The band's number in its file, from 1.
         var number = 1
         var evidence = RadiometryEvidence()
+        /// Of a classification that its product's profile names.
+        var mask: Product.Mask?
 
         /// Read from this machine's disks rather than over a network.
         var isLocal: Bool { SourceAddress.isLocal(address) }
@@ -55,7 +84,7 @@ struct SceneDraft: Equatable {
     var footprint: Footprint?
     /// Whether a search found it, rather than that somebody named it.
     var isFound = false
-    /// By common band name, and `scl` for the classification.
+    /// By band name, and `scl` for the classification.
     var sources: [String: Source] = [:]
     /// Whether the product's metadata should list offsets and list none.
     var lostOffsets = false
@@ -64,4 +93,34 @@ struct SceneDraft: Equatable {
     /// Bands that the product lists and whose files are gone, by common name.
     var lostBands: [String] = []
     var warnings: [String] = []
+    /// What else its bands are called.
+    var otherBands: [String] = []
+    /// Of what one file gives: what it has in common with the other files of its scene.
+    var whole: String?
+
+    /// The same with the parts of each scene together. Of two files with one band the later name counts, as
+    /// that of a newer processing.
+    static func joined(_ parts: [SceneDraft]) -> [SceneDraft] {
+        var (all, places) = ([SceneDraft](), [String: Int]())
+        for part in parts {
+            let key = part.whole.map { "\($0) \(part.about.acquired ?? 0)" }
+            guard let place = key.flatMap({ places[$0] }) else {
+                if let key { places[key] = all.count }
+                all.append(part)
+                continue
+            }
+            var (scene, other) = all[place].hasBands ? (all[place], part) : (part, all[place])
+            for (name, source) in other.sources.sorted(by: { $0.key < $1.key }) {
+                let both = [scene.sources[name], source].compactMap(\.self).sorted { $0.address < $1.address }
+                scene.sources[name] = both.last
+                guard both[0].address != both[both.count - 1].address else { continue }
+                scene.warnings.append(
+                    "ignoring \(both[0].name.onOneLine), because \(both[1].name.onOneLine) has the same band")
+            }
+            other.warnings.removeAll(where: scene.warnings.contains)
+            scene.warnings += other.warnings
+            all[place] = scene
+        }
+        return all
+    }
 }

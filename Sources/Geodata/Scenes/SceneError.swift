@@ -2,5 +2,12 @@
 public struct SceneError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 
-    public init(_ description: String) { self.description = description }
+    /// Whether it is the names of its bands that are not understood: they may still be plain numbers.
+    let isAboutBands: Bool
+
+    public init(_ description: String) { self.init(description, isAboutBands: false) }
+
+    init(_ description: String, isAboutBands: Bool) {
+        (self.description, self.isAboutBands) = (description, isAboutBands)
+    }
 }

@@ -17,6 +17,8 @@ final class SceneFiles: Equatable, Sendable {
 
         fileprivate let state: Mutex<State>
         fileprivate let fence: SceneFence
+        /// The sorted names in folders, by disk and path.
+        fileprivate let folders = Mutex<[String: [String]]>([:])
         private let found: FoundFiles?
 
         /// - Parameters:
@@ -76,6 +78,21 @@ final class SceneFiles: Equatable, Sendable {
 
     /// - Throws: `RasterError` when it is no folder or cannot be read.
     func list(_ folder: String) throws -> [String] { try VirtualFile.list(access(folder)) }
+
+    /// The names in a folder that begin so. It is listed once for all the scenes in it; one that cannot be
+    /// listed has none.
+    func names(in folder: String, beginning start: String) -> [String] {
+        let key = "\(disk?.node ?? "") \(folder)"
+        let all =
+            ledger.folders.withLock { $0[key] } ?? ((try? list(folder.isEmpty ? "." : folder)) ?? []).sorted()
+        ledger.folders.withLock { $0[key] = all }
+        var (low, high) = (0, all.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if all[middle] < start { low = middle + 1 } else { high = middle }
+        }
+        return Array(all[low...].prefix { $0.hasPrefix(start) })
+    }
 
     /// - Throws: `RasterError` when the file cannot be opened.
     func start(_ address: String, bytes count: Int) throws -> [UInt8] {

@@ -6,6 +6,7 @@ struct SceneFinder {
     /// Of the request: common band name → band number.
     let bands: [String: Int]
     let files: SceneFiles
+    var wishes = ReadingWishes()
 
     typealias Found = (drafts: [SceneDraft], strays: [NoScene])
 
@@ -67,14 +68,38 @@ struct SceneFinder {
         }
         if !products.isEmpty { return (try products.flatMap { try $0.drafts() }, []) }
         do {
-            return (try FolderScenes.drafts(folder: path, called: address, in: files), [])
+            return (try FolderScenes.drafts(folder: path, called: address, in: files, wishes), [])
+        } catch let error as SceneError where error.isAboutBands {
+            return try series(in: inner, called: address) ?? { throw error }()
         } catch let stray as NoScene {
+            if let found = try series(in: inner, called: address) { return found }
             guard depth > 0, SourceAddress.isLocal(path) else { throw stray }
             let found = try scenes(in: inner, called: address, depth: depth - 1)
             guard !found.drafts.isEmpty else { throw stray }
             return found
         }
     }
+
+    /// The scenes of a folder whose files are no bands of one scene, but each a scene or a part of one; nil
+    /// when none of them has a band that is known or wanted.
+    private func series(in folder: String, called address: String) throws -> Found? {
+        let names = try BandFolder.names(in: folder, files).filter { name in
+            (BandFileName.isRaster(name) || name.lowercased().hasSuffix(".nc"))
+                && !wishes.isMask(SourceAddress.join(folder, name))
+        }
+        var found: Found = ([], [])
+        for name in PlainScenes.wanted(among: names, wishes) {
+            let own = SourceAddress.join(address, name)
+            do {
+                found.drafts += try rasters.drafts(SourceAddress.join(folder, name), called: own)
+            } catch let error as SceneError where error.isAboutBands {
+                found.strays.append(NoScene(own, error.description))
+            }
+        }
+        return found.drafts.contains(where: \.hasBands) ? found : nil
+    }
+
+    private var rasters: RasterScenes { RasterScenes(bands: bands, wishes: wishes, files: files) }
 
     /// The scenes of a folder that holds no band itself: one a folder.
     private func scenes(in folder: String, called address: String, depth: Int) throws -> Found {
@@ -105,13 +130,11 @@ struct SceneFinder {
             if SafeProduct.isProductXML(SourceAddress.name(of: path)) {
                 return try SafeProduct.find(at: path, called: address, in: files).flatMap { try $0.drafts() }
             }
-            if try isJson(path) { return try ItemScenes.drafts(file: path, called: address, in: files) }
+            if try isJson(path) {
+                return try ItemScenes.drafts(file: path, called: address, in: files, wishes)
+            }
         }
-        let members = try files.members(of: path)
-        guard members.isEmpty else {
-            return [try RasterScenes.draft(members, of: path, bands: bands, files: files, called: address)]
-        }
-        return [try RasterScenes.draft(files.info(path), bands: bands, files: files, called: address)]
+        return try rasters.drafts(path, called: address)
     }
 
     /// Whether a file that gives no scene was none in the first place.

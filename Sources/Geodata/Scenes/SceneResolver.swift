@@ -56,26 +56,37 @@ public struct SceneResolver: Sendable {
         try resolved(checkingRadiometry: checkingRadiometry).scenes
     }
 
-    /// The same with the warnings that are about none of them.
-    public func resolved(checkingRadiometry: Bool = false) throws -> (scenes: [Scene], warnings: [JobWarning])
-    {
+    /// The same with the warnings that are about none of them, and the codes and indices that are bands under
+    /// this very name.
+    public func resolved(checkingRadiometry: Bool = false) throws -> (
+        scenes: [Scene], warnings: [JobWarning], ownBands: [String]
+    ) {
         var lost = LostScenes()
+        let wishes = try ReadingWishes(request)
         let foundDrafts =
-            try FoundDrafts.drafts(of: request, SceneFiles(on: nil, ledger))
-            + ListedDrafts(request: request, owners: owners, ledger: ledger).drafts(&lost, by: work)
+            try FoundDrafts.drafts(of: request, SceneFiles(on: nil, ledger), wishes)
+            + ListedDrafts(request: request, owners: owners, ledger: ledger, wishes: wishes).drafts(
+                &lost, by: work)
         guard !request.scenes.isEmpty || !foundDrafts.isEmpty else {
             _ = try lost.warning(besides: 0)
             throw SceneError("the job has no scenes; add one with `scenes=PATH`")
         }
         try refuseTwins()
-        let found = try drafts()
-        let chosen = try SceneSelector(request).choose(found.drafts, besides: foundDrafts.count)
-        var drafts = try SceneSelector.needed(chosen.kept + foundDrafts, by: request)
+        let found = try drafts(wishes)
+        let chosen = try SceneSelector(request).choose(
+            SceneSelector.datedByPass(found.drafts), besides: foundDrafts.count)
+        var drafts = try SceneSelector.needed(
+            chosen.kept + SceneSelector.datedByPass(foundDrafts), by: request)
         for index in drafts.indices where !drafts[index].takes(request.bands) {
             drafts[index].warnings.append(
                 "`bands` has no effect here, because it is only for single rasters; the file "
                     + "names say which bands they are")
         }
+        let ownBands = drafts.ownBands(among: wishes.words ?? [])
+        let needed = try needed.map {
+            ownBands.isEmpty ? $0 : try request.reading(own: ownBands).neededBands()
+        }
+        if needed?.isSubset(of: BandName.common) == false { try request.checkWords(among: drafts.bandNames) }
         let masks = try OwnMasks(of: request, owners, ledger)
         if masks != nil {
             for index in drafts.indices { drafts[index].sources[BandFileName.classification] = nil }
@@ -92,8 +103,24 @@ public struct SceneResolver: Sendable {
         return (
             SceneDuplicates.withoutCopies(scenes),
             searched.map { JobWarning(.search, String($0.prefix(500)).onOneLine) }
-                + notes.compactMap { code, text in text.map { JobWarning(code, $0) } }
+                + notes.compactMap { code, text in text.map { JobWarning(code, $0) } },
+            ownBands
         )
+    }
+
+    /// Looks at the names of the scenes on this machine's disk, if a formula has a word that only they
+    /// explain.
+    ///
+    /// - Throws: `RequestError` for a word that means nothing there, and for a product that there is not.
+    public func checkWords() throws {
+        let wishes = try ReadingWishes(request)
+        guard request.search == nil, request.found == nil,
+            try !request.neededBands().isSubset(of: BandName.common),
+            try request.scenes.allSatisfy({ SourceAddress.isLocal(try owners.place(of: $0).path) }),
+            // Planning says what is wrong with scenes, and other nodes may have them.
+            let found = try? drafts(wishes)
+        else { return }
+        try request.checkWords(among: found.drafts.bandNames)
     }
 
     /// The scenes that can be used, with the offsets that their pixels have.
@@ -124,16 +151,19 @@ public struct SceneResolver: Sendable {
     /// What names and metadata tell of the request's scenes, and the addresses that hold none.
     ///
     /// - Throws: `SceneError` when none holds one.
-    private func drafts() throws -> (drafts: [SceneDraft], strays: [NoScene]) {
+    private func drafts(_ wishes: ReadingWishes) throws -> (drafts: [SceneDraft], strays: [NoScene]) {
         var drafts: [SceneDraft] = []
         var strays: [NoScene] = []
-        let paths = try request.scenes.map { try owners.place(of: $0).path }
-        let finds = try work.map(request.scenes, as: .finding, reading: paths) { address in
+        // A pattern such as `scenes/*` catches the masks beside them.
+        let others = request.scenes.filter { !wishes.isMask($0) && $0 != request.maskFile }
+        let addresses = others.isEmpty ? request.scenes : others
+        let paths = try addresses.map { try owners.place(of: $0).path }
+        let finds = try work.map(addresses, as: .finding, reading: paths) { address in
             let place = try owners.place(of: address)
             let files = SceneFiles(on: place.disk, ledger)
             return (
                 files,
-                try SceneFinder(bands: request.bands, files: files).drafts(
+                try SceneFinder(bands: request.bands, files: files, wishes: wishes).drafts(
                     files.address(of: place.path), called: address)
             )
         }
@@ -150,6 +180,22 @@ public struct SceneResolver: Sendable {
                 strays.append(stray)
             }
         }
+        drafts = SceneDraft.joined(drafts)
+        // Beside scenes of reflectance, a finished index is a result and no scene.
+        let hasReflectance = drafts.contains { $0.sources.keys.contains(where: BandName.common.contains) }
+        let isResult = { (draft: SceneDraft) in
+            draft.about.profile == .plain
+                && draft.sources.keys.allSatisfy(SpectralIndex.builtInNames.contains)
+        }
+        let isStray = { (draft: SceneDraft) in
+            !draft.hasBands && draft.whole != nil || hasReflectance && isResult(draft)
+        }
+        strays += drafts.filter(isStray).map {
+            NoScene(
+                $0.address,
+                "cannot use \($0.address.onOneLine): it is a mask; give the scene that it belongs to")
+        }
+        drafts.removeAll(where: isStray)
         if drafts.isEmpty, request.found == nil, let stray = strays.first {
             throw SceneError(stray.description)
         }
@@ -185,6 +231,7 @@ extension SceneDraft {
         bands.allSatisfy { name, number in
             guard let source = sources[name] else { return false }
             return source.number == number || SubdatasetName(source.address) != nil
+                || (try? files.info(source.address).variable) != nil
         }
     }
 }

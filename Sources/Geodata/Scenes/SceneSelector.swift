@@ -41,6 +41,26 @@ struct SceneSelector {
         return (kept, "left out \(left.count) of \(drafts.count) scenes for \(wishes): \(names)")
     }
 
+    /// The same scenes, where those of a pass that crosses midnight in UTC have the day on which it began.
+    static func datedByPass(_ drafts: [SceneDraft]) -> [SceneDraft] {
+        let reach = 2 * Overpass.longest
+        let near = drafts.indices.filter { place in
+            drafts[place].about.acquired.map { abs($0.remainder(dividingBy: 86_400)) < reach } ?? false
+        }
+        let numbers = Overpasses(near.map { drafts[$0].about.scene }).numbers
+        let passes = Dictionary(grouping: near.indices) { numbers[$0] }
+        var dated = drafts
+        for members in passes.values.map({ $0.map { near[$0] } }) {
+            guard let first = members.compactMap({ drafts[$0].about.acquired }).min() else { continue }
+            let day = Timestamp.day(first)
+            for place in members where drafts[place].about.acquired.map(Timestamp.day) != day {
+                dated[place].about.acquired = first
+                dated[place].warnings.append("its pass began before midnight (UTC); it counts for that day")
+            }
+        }
+        return dated
+    }
+
     /// The scenes that can change a result: those of the request's months, and of the periods that its
     /// expressions name. No file of another one is opened.
     ///

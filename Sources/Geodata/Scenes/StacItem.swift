@@ -12,6 +12,7 @@ struct StacItem: Equatable {
         var number: Int
         var scale: Double?
         var offset: Double?
+        var nodata: Double?
         var isFloat: Bool
         /// Better places come first: single bands, then no suffix (`red` before `red_20m` before `red-jp2`).
         var rank: Int
@@ -20,18 +21,12 @@ struct StacItem: Equatable {
     var about: Acquisition
     /// `earthsearch:boa_offset_applied`.
     var isOffsetApplied: Bool?
-    /// Places by common band name (and `scl`), best first.
+    /// Places by band name (and `scl`), best first.
     var places: [String: [Place]]
 
     /// Whether a JSON document is an item at all.
     static func isItem(_ json: Json) -> Bool {
         json["type"]?.string == "Feature" && json["assets"]?.members != nil
-    }
-
-    /// Whether a JSON document is an item with a spectral band that has a known name.
-    static func hasBands(_ json: Json) -> Bool {
-        guard isItem(json), let assets = json["assets"]?.members else { return false }
-        return hasBands(places(assets, named: bandNames(json)))
     }
 
     private static func hasBands(_ places: [String: [Place]]) -> Bool {
@@ -43,38 +38,59 @@ struct StacItem: Equatable {
         (self.about, self.isOffsetApplied, self.places) = (about, isOffsetApplied, places)
     }
 
-    /// - Throws: `SceneError` when it is no item, or it offers no band that has a name.
-    init(_ json: Json, called name: String) throws {
+    /// - Throws: `SceneError` when it is no item, or it offers no band that is known or wanted.
+    init(_ json: Json, called name: String, _ wishes: ReadingWishes = ReadingWishes()) throws {
         guard Self.isItem(json), let assets = json["assets"]?.members else {
             throw SceneError(
                 "cannot read \(name.onOneLine): it is not a STAC item (a Feature with assets); "
                     + "give an item or a folder of bands")
         }
-        let properties = json["properties"]
-        about = Self.acquisition(json, called: name)
-        about.satellite = about.sensor == .landsat ? Self.landsat(json) : nil
+        let bands = ItemBands(assets)
+        let candidates = wishes.product.map { [$0] } ?? Self.described(json)
+        let product = candidates.first { wishes.product != nil || Self.hasBands(bands.places(of: $0)) }
+        about = Self.acquisition(json, of: product?.sensor ?? Self.sensor(json), called: name)
+        if let product {
+            if product.isDescribed { (about.datatake, about.level) = (nil, nil) }
+            about.describe(as: product, product.files.match(about.id))
+            about.evidence = wishes.product == nil ? .metadata : .request
+        } else if about.sensor == .landsat {
+            about.product = Self.landsat(json)
+        }
         isOffsetApplied =
-            properties?[
+            json["properties"]?[
                 first: "earthsearch:boa_offset_applied", "sentinel2:boa_offset_applied",
                 "sentinel:boa_offset_applied"]?.bool
-        // NASA has taken the offset out.
-        if isOffsetApplied == nil, HarmonizedItem(json) != nil { isOffsetApplied = true }
-        places = Self.places(assets, named: Self.bandNames(json))
-        if about.level == nil, about.sensor == .sentinel2, places[BandFileName.classification] != nil {
+        // Codes of an unknown Landsat tell nothing; items usually give the common names besides.
+        let profile = about.profile
+        places = bands.places(of: profile, byCodes: about.product != nil || about.sensor != .landsat)
+        if wishes.words != nil || !Self.hasBands(places) {
+            places.merge(bands.places(wishes).filter { profile.band($0.key) == nil || profile == .plain }) {
+                known, _ in known
+            }
+        }
+        if about.level == nil, profile == .sentinel2, places[BandFileName.classification] != nil {
             about.level = "L2A"
         }
         if !Self.hasBands(places) {
             throw SceneError(
-                "cannot use the item \(about.id) in \(name.onOneLine): none of its assets has a "
-                    + "known band name "
-                    + "(\(assets.prefix(8).map { $0.key.onOneLine }.joined(separator: ", ")))")
+                "cannot use the item \(about.id) in \(name.onOneLine): none of its assets has a known band name "
+                    + "(\(assets.prefix(8).map { $0.key.onOneLine }.joined(separator: ", "))); to use plain "
+                    + "numbers, name them in `indices`")
         }
     }
 
-    private static func acquisition(_ json: Json, called name: String) -> Acquisition {
+    /// How the band of this name is decoded, if it is a mask that the product's profile names.
+    func mask(of band: String) -> Product.Mask? {
+        guard band == BandFileName.classification, about.profile.isDescribed, let place = places[band]?.first
+        else { return nil }
+        return about.profile.mask(named: NameWords(place.assetKey))
+    }
+
+    private static func acquisition(_ json: Json, of sensor: Scene.Sensor, called name: String) -> Acquisition
+    {
         let properties = json["properties"]
         let id = json["id"]?.string.map { $0.onOneLine } ?? SourceAddress.name(of: name)
-        var about = Acquisition(id: id, sensor: sensor(json))
+        var about = Acquisition(id: id, sensor: sensor)
         let product = ProductName(
             properties?[
                 first: "s2:product_uri", "sentinel2:product_title", "s2:product_title",
@@ -100,44 +116,43 @@ struct StacItem: Equatable {
         return about
     }
 
-    private static func sensor(_ json: Json) -> Scene.Sensor {
-        // Landsat's samples are made to be like Sentinel-2's there.
-        if HarmonizedItem(json) != nil { return .sentinel2 }
-        let properties = json["properties"]
-        let name = json["collection"]?.string?.lowercased() ?? ""
-        if name.hasPrefix("ai-ready-mosaics") { return .earthDaily }
-        let platform = [properties?["constellation"]?.string, properties?["platform"]?.string]
-            .compactMap { $0?.lowercased() }.joined(separator: " ").replacing(" ", with: "-")
-        if name.hasPrefix("sentinel-2") || name.hasPrefix("sentinel-s2") || platform.contains("sentinel-2") {
-            return .sentinel2
+    /// Of the products that a profile alone describes, those that an item's collection, platform or id
+    /// speak of.
+    private static func described(_ json: Json) -> [Product] {
+        Product.described.filter {
+            isOf($0, json) || $0.sample == nil && $0.files.match(json["id"]?.string ?? "") != nil
         }
-        if name.hasPrefix("landsat") || platform.contains("landsat") { return .landsat }
-        // Items that tell no platform are called as the product is.
-        guard platform.isEmpty, let id = json["id"]?.string else { return .plain }
-        return Satellite.ofProduct([id])?.sensor ?? .plain
     }
 
-    /// The common names of the item's bands. Codes of an unknown Landsat tell nothing; items usually give the
-    /// common names besides.
-    private static func bandNames(_ json: Json) -> (String) -> String? {
-        if let harmonized = HarmonizedItem(json) { return harmonized.band }
-        let sensor = sensor(json)
-        guard sensor == .landsat else { return { BandName.common($0, sensor: sensor) } }
-        let satellite = landsat(json)
-        return { satellite?.band($0) ?? BandName.common($0, sensor: .plain) }
+    private static func isOf(_ product: Product, _ json: Json) -> Bool {
+        product.collections.match(json["collection"]?.string ?? "") != nil
+            || platforms(json).contains { product.platforms.match($0) != nil }
+    }
+
+    private static func platforms(_ json: Json) -> [String] {
+        ["constellation", "platform"].compactMap { json["properties"]?[$0]?.string }
+    }
+
+    private static func sensor(_ json: Json) -> Scene.Sensor {
+        if let product = ([.earthDaily] + Product.coded).first(where: { isOf($0, json) }) {
+            return product.sensor
+        }
+        // Items that tell no platform are called as the product is.
+        guard platforms(json).isEmpty, let id = json["id"]?.string else { return .plain }
+        return Product.ofProduct([id])?.sensor ?? .plain
     }
 
     /// Which Landsat an item is of, by its platform, instruments and id, its bands and its date.
-    private static func landsat(_ json: Json) -> Satellite? {
+    private static func landsat(_ json: Json) -> Product? {
         let properties = json["properties"]
         let instruments = (properties?["instruments"]?.array ?? []).compactMap(\.string)
         let texts: [String?] = [
             properties?["platform"]?.string, instruments.joined(separator: " "), json["id"]?.string,
         ]
         let year = properties?[first: "datetime", "start_datetime"]?.string.flatMap { Int($0.prefix(4)) }
-        var left: Set<Satellite> = [.landsat7, .landsat8]
+        var left: Set<Product> = [.landsat7, .landsat8]
         let clues =
-            texts.compactMap { $0 }.map { Satellite.named(in: $0, isLoose: true) }
+            texts.compactMap { $0 }.map { Product.named(in: $0, isLoose: true) }
             + [BandCodes((json["assets"]?.members ?? []).map(\.key), in: []).satellites]
             + [left.filter { satellite in year.map(satellite.years.contains) ?? false }]
         for clue in clues where !left.isDisjoint(with: clue) { left.formIntersection(clue) }
@@ -173,72 +188,4 @@ struct StacItem: Equatable {
         }.first
     }
 
-    private static func places(
-        _ assets: [(key: String, value: Json)], named common: (String) -> String?
-    ) -> [String: [Place]] {
-        var result: [String: [Place]] = [:]
-        for (key, asset) in assets {
-            guard let href = asset["href"]?.string, isData(key, asset) else { continue }
-            let described = asset[first: "bands", "eo:bands"]?.array ?? []
-            let raster = asset["raster:bands"]?.array ?? asset["bands"]?.array ?? []
-            let (base, suffix) = splitKey(key)
-            for number in 1...max(1, described.count) {
-                let band = described.indices.contains(number - 1) ? described[number - 1] : nil
-                let own = raster.indices.contains(number - 1) ? raster[number - 1] : nil
-                guard let name = bandName(base, band, isSingle: described.count <= 1, common) else {
-                    continue
-                }
-                let type = (own?["data_type"] ?? asset["data_type"])?.string ?? ""
-                result[name, default: []].append(
-                    Place(
-                        assetKey: key, href: href, number: number,
-                        scale: (own?[first: "scale", "raster:scale"] ?? asset["raster:scale"])?.number,
-                        offset: (own?[first: "offset", "raster:offset"] ?? asset["raster:offset"])?.number,
-                        isFloat: type.hasPrefix("float"), rank: suffix + (described.count > 1 ? 100_000 : 0)))
-            }
-        }
-        return result.mapValues { $0.sorted { ($0.rank, $0.assetKey) < ($1.rank, $1.assetKey) } }
-    }
-
-    /// Pictures, previews and metadata are no bands.
-    private static func isData(_ key: String, _ asset: Json) -> Bool {
-        let roles = (asset["roles"]?.array ?? []).compactMap { $0.string?.lowercased() }
-        let pictures = ["visual", "thumbnail", "overview", "metadata", "tiles"]
-        guard !roles.contains(where: pictures.contains) else { return false }
-        let name = key.lowercased()
-        return !["visual", "preview", "thumbnail", "tci", "rendered"].contains(where: name.hasPrefix)
-    }
-
-    /// `red_20m` → (`red`, 20); `red-jp2` → (`red`, 10000): the suffix as a rank.
-    private static func splitKey(_ key: String) -> (base: String, rank: Int) {
-        var base = key
-        var rank = 0
-        if base.lowercased().hasSuffix("-jp2") {
-            base = String(base.dropLast(4))
-            rank += 10_000
-        }
-        let digits = base.dropLast().suffix(2)
-        if base.utf8.count > 4, base.hasSuffix("m"), base.dropLast(3).hasSuffix("_"),
-            digits.utf8.allSatisfy({ (48...57).contains($0) }), let metres = Int(digits)
-        {
-            base = String(base.dropLast(4))
-            rank += metres
-        }
-        return (base, rank)
-    }
-
-    /// The common name: by the asset's key, the band's name, or its `common_name`, which for red edges is
-    /// vague.
-    private static func bandName(
-        _ key: String, _ band: Json?, isSingle: Bool, _ common: (String) -> String?
-    ) -> String? {
-        if isSingle {
-            if key.lowercased() == BandFileName.classification || QualityFlags(naming: key) != nil {
-                return BandFileName.classification
-            }
-            if let name = common(key) { return name }
-        }
-        let names = [band?["name"]?.string, band?[first: "common_name", "eo:common_name"]?.string]
-        return names.compactMap { $0.flatMap(common) }.first
-    }
 }

@@ -45,7 +45,10 @@ public struct SceneSearch: Sendable {
         }
         let service = try services.service(query.stac)
         let catalogue = try catalogue(service)
-        var reader = ItemReader(required: bands)
+        if SceneService.builtIn.contains(service), query.collections.isEmpty, bands != nil {
+            try request.checkWords(among: ItemReader.usualNames)
+        }
+        var reader = try ItemReader(required: bands, for: request)
         reader.prefersS3 = service.access == .storageKeys
         reader.pays = environment["AWS_REQUEST_PAYER"]?.lowercased() == "requester"
         var filter = SceneFilter()
@@ -70,7 +73,9 @@ public struct SceneSearch: Sendable {
         }
         filter.collections =
             query.collections.isEmpty ? try await collections(of: catalogue) : query.collections
-        let assets = query.collections.isEmpty ? service.assets(of: reader.bands) : []
+        let assets =
+            query.collections.isEmpty && bands?.isSubset(of: BandName.common) != false
+            ? service.assets(of: reader.bands) : []
         let (findings, cloudier) = try await findings(filter, assets, catalogue, reader)
         let chosen = Chosen(filter.choose(findings.scenes), filter)
         guard !chosen.scenes.isEmpty else {

@@ -21,12 +21,13 @@ extension SceneSearch {
         var (scenes, notes): ([FoundScene], [String]) = ([], [])
         var answer: MosaicRequest?
         var failure: (any Error)?
+        let isUsual = try query.collections.allSatisfy(services.service(query.stac).collections.contains)
         for (name, shown) in zip(names, shown) {
             var single = request
             single.search?.stac = name
             single.search?.also = nil
-            // Collections have other names elsewhere.
-            if name != query.stac, try !services.service(name).collections.isEmpty {
+            // Those of Sentinel-2 have other names elsewhere.
+            if name != query.stac, isUsual, try !services.service(name).collections.isEmpty {
                 single.search?.collections = []
             }
             do {

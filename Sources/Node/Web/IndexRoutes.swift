@@ -25,8 +25,13 @@ extension WebServer {
         // One field of a form at a time: whatever is wrong is wrong with that field.
         router.post("processes/mosaic/check") { request, _ in
             var inputs = try await self.inputs(request)
-            if inputs.scenes.isEmpty, inputs.found == nil, inputs.search == nil { inputs.scenes = ["-"] }
-            do { try inputs.validateNew() } catch { throw Problem(.badRequest, "\(error)") }
+            let isBare = inputs.scenes.isEmpty && inputs.found == nil && inputs.search == nil
+            if isBare { inputs.scenes = ["-"] }
+            do {
+                try inputs.validateNew()
+                // Nothing says that there are bands under other names.
+                if isBare, inputs.product == nil { try inputs.checkWords(among: Set(inputs.bands.keys)) }
+            } catch { throw Problem(.badRequest, "\(error)") }
             return Response(status: .noContent)
         }
     }

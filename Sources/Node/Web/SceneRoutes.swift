@@ -8,7 +8,7 @@ extension WebServer {
     func addSceneRoutes(to router: Router<BasicRequestContext>) {
         router.get("scenes") { request, _ in
             var scenes = try await self.node.previews.scenes()
-            if let box = try StacQuery(request.uri.queryParameters).shape?.box {
+            if let box = try StacQuery(query: request.uri.query ?? "").shape?.box {
                 var filter = SceneFilter()
                 filter.area = Area(west: box[0], south: box[1], east: box[2], north: box[3])
                 scenes.scenes = scenes.scenes.filter(filter.admits)

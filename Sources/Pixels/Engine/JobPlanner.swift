@@ -94,14 +94,14 @@ public struct JobPlanner {
     ) throws -> (plan: MosaicPlan, sources: PlanSources) {
         try CoordinateSystem.checkRegister()
         let named = try wantedCRS()
-        let bands = try request.neededBands()
         let resolver = SceneResolver(
-            request: request, needed: bands, owners: owners, found: found, work: work)
+            request: request, needed: try request.neededBands(), owners: owners, found: found, work: work)
         let like = try resolver.likeGrid()
-        let (found, warnings) = try resolver.resolved(checkingRadiometry: checkRadiometry)
+        let (found, warnings, ownBands) = try resolver.resolved(checkingRadiometry: checkRadiometry)
+        var placed = request.reading(own: ownBands)
+        let bands = try placed.neededBands()
         for scene in found { try check(scene, has: bands) }
         var scenes = try request.select.order(found).map { found[$0] }
-        var placed = request
         placed.area = try like.map { try Area(covering: $0.bounds, in: $0.crs) } ?? request.area
         let fields = try JobFields(placed, owners, scenes, bands)
         let request = fields?.request ?? placed
@@ -125,7 +125,7 @@ public struct JobPlanner {
         let largest = fields == nil ? Int.max : JobFields.largestEdge
         let edge = min(largest, Planner.taskEdge(columns: grid.columns, rows: grid.rows))
         try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge)
-        var rules = try rules(grid, clip: area.clip?.text)
+        var rules = try rules(grid, clip: area.clip?.text, ownBands: ownBands)
         rules.layers = try resolver.layers(over: grid)
         var plan = MosaicPlan(
             grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices, rules: rules,
@@ -161,7 +161,8 @@ public struct JobPlanner {
         }
     }
 
-    private func rules(_ grid: Grid, clip: String?) throws -> RenderRules {
+    private func rules(_ grid: Grid, clip: String?, ownBands: [String]) throws -> RenderRules {
+        let request = request.reading(own: ownBands)
         // The numbers of an own mask count as classes, those that the request names among them.
         let mask = request.maskFile == nil ? request.mask : .automatic
         var rules = RenderRules(
@@ -169,6 +170,7 @@ public struct JobPlanner {
             clamp: request.clamp, resampling: request.resampling, averaging: request.averaging, clip: clip,
             provenance: request.provenance, guide: try GuideIndex(of: request))
         rules.condition = try SceneCondition(of: request)
+        rules.ownBands = ownBands.isEmpty ? nil : ownBands
         return rules
     }
 

@@ -78,4 +78,6 @@ public struct JobSummary: Sendable, Codable {
     /// Sentences about sources that could not be read.
     public var failures: [String]
     public var warnings: [String]
+    /// As what the scenes and their masks were read.
+    public var readAs: [ReadingCount]?
 }

@@ -130,7 +130,7 @@ public final class JobRunner: Sendable {
                 + made.products.compactMap(\.emptiness)
                 + made.renamed.map { old, new in
                     "renamed \(old), which arbutus did not write, to \(new) in \(output)"
-                })
+                }, readAs: job.plan.readings)
     }
 }
 

@@ -159,6 +159,7 @@ struct StacItemWriter {
             ],
         ]
         if !plan.grid.crs.name.hasPrefix("EPSG:") { properties["proj:wkt2"] = plan.grid.crs.name }
+        properties["arbutus:read_as"] = plan.readings.isEmpty ? nil : plan.readings.map(Self.members)
         properties["arbutus:where"] = plan.rules.condition?.text
         if let time = plan.rules.time?.sentence, !time.isEmpty { properties["arbutus:time"] = time }
         if let title = job.request.title { properties["title"] = title }
@@ -180,6 +181,15 @@ struct StacItemWriter {
                 ((clouds.reduce(0, +) / Double(clouds.count)) * 100).rounded() / 100
         }
         return properties
+    }
+
+    private static func members(of count: ReadingCount) -> [String: Any] {
+        let own = count.reading
+        let all: [String: Any?] = [
+            "product": own.product, "title": own.title, "evidence": own.evidence.rawValue, "mask": own.mask,
+            "mask_evidence": own.maskEvidence?.rawValue, "scenes": count.scenes,
+        ]
+        return all.compactMapValues { $0 }
     }
 
     /// Which offset and scale the scenes got and why: reflectance = scale · (number + offset).

@@ -114,8 +114,8 @@ extension IndexFormula {
     fileprivate var isOfBands: Bool {
         switch self {
         case .program(let program): !program.usesDates && program.layers.isEmpty
-        case .overTime: false
-        case .normalisedDifference, .reflectance: true
+        case .overTime, .reflectance: false
+        case .normalisedDifference: true
         }
     }
 }
@@ -123,6 +123,6 @@ extension IndexFormula {
 extension Band {
     /// nil for a sample that is no data.
     fileprivate func reflectance(of number: Double, _ clamp: ClampRule) -> Float? {
-        reflectance(of: number).map { clamp == .zero ? max(0, Float($0)) : Float($0) }
+        reflectance(of: number).map { max(radiometry.least(clamp), Float($0)) }
     }
 }

@@ -1,4 +1,5 @@
-/// Band names per sensor, and the common names that scenes and expressions use.
+/// The common names that scenes and expressions use for bands of reflectance, and the codes that expressions
+/// take for them where no product says otherwise.
 ///
 /// Common names follow the STAC eo extension (v1.1, "Common Band Names"), as Earth Search writes them.
 public enum BandName {

@@ -132,6 +132,8 @@ public struct RenderRules: Codable, Hashable, Sendable {
     public var time: TimeRules?
     /// Rasters without a date, by their names; nil without any.
     public var layers: [String: Band]?
+    /// Codes and names of indices that are bands under this very name, sorted; nil without any.
+    public var ownBands: [String]?
 
     public init(
         select: SelectionRule = .first, mask: MaskRule = .automatic, maskBuffer: Double = 0,

@@ -19,7 +19,9 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     /// Percent. Scenes with more clouds are left out, as are those whose clouds nobody has counted; nil:
     /// none.
     public var maxCloud: Double?
-    /// For multi-band rasters: common band name → band number in the file, from 1.
+    /// The name of the product that the scenes are, or a profile in YAML; nil: names and metadata tell.
+    public var product: String?
+    /// For multi-band rasters: band name → band number in the file, from 1.
     public var bands: [String: Int] = [:]
     public var area: Area?
     /// Path of a GeoJSON, GeoPackage, Shapefile or KML file whose polygons cut the mosaic, or GeoJSON itself.
@@ -53,6 +55,8 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     public var maskBuffer: Double = 0
     /// An offset in DN that holds for all scenes and settles every conflict.
     public var offset: Double?
+    /// The factor of bands for which neither file, item nor product has one.
+    public var scale: Double?
     public var clamp: ClampRule = .zero
     public var resampling: Resampling = .bilinear
     /// What larger pixels are made of; nil: of all samples.
@@ -72,6 +76,9 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     public var sheets: Int?
     /// What this job makes of another one's mosaic; nil: a mosaic of its own.
     public var sheet: SheetPart?
+
+    /// What its scenes say of the words in its formulas.
+    var words = BandWords()
 
     public init() {}
 

@@ -1,25 +1,49 @@
+/// Which scenes of a product are one pass.
+public struct PassRule: Codable, Hashable, Sendable {
+    /// Products of the same satellites share it.
+    public let constellation: String
+    /// The longest pass.
+    public let seconds: Double
+
+    public init(constellation: String, seconds: Double) {
+        (self.constellation, self.seconds) = (constellation, seconds)
+    }
+}
+
 /// When which satellite took a scene, as far as the scene tells it: what neighbouring tiles of one pass have
 /// in common.
-struct Overpass: Hashable {
+public struct Overpass: Hashable {
     /// Satellites that are never over one place within an hour, except near the poles.
-    enum Constellation: Hashable { case sentinel2, landsat }
+    struct Constellation: Hashable {
+        let name: String
+
+        static let sentinel2 = Constellation(name: "sentinel-2")
+        static let landsat = Constellation(name: "landsat")
+    }
 
     let constellation: Constellation
     /// `A` of S2A, `8` of Landsat 8; nil: one of the constellation.
     let satellite: Character?
     /// Seconds since 1970, UTC.
     let time: Double
+    /// Tells passes apart where nothing names their satellites.
+    let datatake: String?
+    let longest: Double
 
     /// The longest pass: a Sentinel-2 takes pictures for up to 37 minutes on end, and some catalogues date a
     /// tile by the beginning of that. Another pass comes after 49 minutes at the earliest.
-    static let longest = 45.0 * 60
+    public static let longest = 45.0 * 60
 
     /// nil where nobody can say which scenes belong together: pictures of drones and of satellites that stand
     /// still may follow each other in minutes.
     init?(_ scene: Scene) {
         guard let time = scene.acquired else { return nil }
-        self.time = time
+        (self.time, datatake, longest) = (time, scene.datatake, scene.pass?.seconds ?? Self.longest)
         let named = [scene.datatake, scene.id].lazy.compactMap { $0.flatMap(Self.satellite) }.first
+        if let rule = scene.pass {
+            (constellation, satellite) = (Constellation(name: rule.constellation), named?.satellite)
+            return
+        }
         switch (named?.constellation, scene.sensor) {
         case (let constellation?, _): self.constellation = constellation
         case (nil, .sentinel2): constellation = .sentinel2
@@ -36,7 +60,18 @@ struct Overpass: Hashable {
     var day: Int { Int((time / 86_400).rounded(.down)) }
 
     /// Whether two scenes may be one satellite's.
-    static func agree(_ a: Character?, _ b: Character?) -> Bool { a == nil || b == nil || a == b }
+    func agrees(with other: Overpass) -> Bool {
+        guard satellite == nil, other.satellite == nil else {
+            return satellite == nil || other.satellite == nil || satellite == other.satellite
+        }
+        return datatake == nil || other.datatake == nil || datatake == other.datatake
+    }
+
+    /// The satellite that the first of some names speaks of: `sentinel-2 A`, `landsat 8`.
+    public static func satellite(named names: [String?]) -> String? {
+        let found = names.lazy.compactMap { $0.flatMap(satellite) }.first { $0.satellite != nil }
+        return found.flatMap { own in own.satellite.map { "\(own.constellation.name) \($0)" } }
+    }
 
     /// What a name says: `S2A_MSIL2A_…`, `T33TWM_20230815T095631`, `HLS.L30.T33TWM.…`, `LC08_L2SP_…`,
     /// `LC81910272020218LGN00`, `landsat8_july`.
@@ -78,8 +113,7 @@ public struct Overpasses: Sendable {
 
     private struct Pass {
         let number: Int
-        let satellite: Character?
-        let first: Double
+        let first: Overpass
     }
 
     /// The passes of a plan's scenes.
@@ -94,14 +128,13 @@ public struct Overpasses: Sendable {
             for (number, look) in looks.sorted(by: Self.precedes) {
                 let near = look.isDay ? [look.day] : [look.day - 1, look.day]
                 let fitting = near.flatMap { passes[$0] ?? [] }.filter {
-                    Overpass.agree($0.satellite, look.satellite)
-                        && (look.isDay || look.time - $0.first <= Overpass.longest)
+                    $0.first.agrees(with: look) && (look.isDay || look.time - $0.first.time <= look.longest)
                 }
                 if let pass = fitting.last, !look.isDay || fitting.count == 1 {
                     numbers[number] = pass.number
                 } else {
                     passes[look.day, default: []].append(
-                        Pass(number: number, satellite: look.satellite, first: look.time))
+                        Pass(number: number, first: look))
                 }
             }
         }

@@ -5,6 +5,7 @@ extension MosaicPlan {
     /// - Parameter request: the one that the plan is said to answer.
     /// - Throws: `RequestError` or `PlanError` with the first value that cannot be.
     public func check(answering request: MosaicRequest) throws {
+        let request = request.reading(own: rules.ownBands ?? [])
         try request.validate()
         // Ranges that the request leaves open are the planner's to choose.
         let ranges = Dictionary(indices.map { ($0.name, $0.range) }) { first, _ in first }
@@ -65,7 +66,7 @@ extension MosaicPlan {
         try check(band.grid, "a band of \(owner)")
         guard band.number >= 1, band.radiometry.scale.isFinite, band.radiometry.offset.isFinite,
             band.files.allSatisfy({ !$0.address.isEmpty && !$0.address.utf8.contains(0) }),
-            band.halvings == nil
+            band.halvings == nil, band.coding?.isValid ?? true
         else { throw PlanError("\(owner) has an invalid band") }
     }
 

@@ -6,7 +6,7 @@ extension MosaicRequest {
     public enum CodingKeys: String, CodingKey, CaseIterable {
         case title, indices, expressions, scenes, search, found, datetime
         case maxCloud = "max_cloud"
-        case bands
+        case product, bands
         case area = "bbox"
         case clip, fields
         case fieldID = "field_id"
@@ -16,7 +16,8 @@ extension MosaicRequest {
         case maskFile = "mask_file"
         case maskKind = "mask_kind"
         case maskBuffer = "mask_buffer"
-        case offset, clamp, resampling, averaging, crs, resolution, colormap, range, png, overlay, provenance
+        case offset, scale
+        case clamp, resampling, averaging, crs, resolution, colormap, range, png, overlay, provenance
         case onError = "on_error"
         case sheets, sheet
     }
@@ -39,6 +40,7 @@ extension MosaicRequest {
             query.maxCloud = query.maxCloud ?? maxCloud
             search = query
         }
+        product = try keys.decodeIfPresent(String.self, forKey: .product)
         bands = try keys.decodeIfPresent([String: Int].self, forKey: .bands) ?? bands
         area = try keys.decodeIfPresent(Area.self, forKey: .area)
         clip = try keys.decodeIfPresent(WrittenClip.self, forKey: .clip)?.text
@@ -57,6 +59,7 @@ extension MosaicRequest {
         maskKind = try keys.choice(.maskKind)
         maskBuffer = try keys.decodeIfPresent(Double.self, forKey: .maskBuffer) ?? maskBuffer
         offset = try keys.decodeIfPresent(Double.self, forKey: .offset)
+        scale = try keys.decodeIfPresent(Double.self, forKey: .scale)
         clamp = try keys.choice(.clamp) ?? clamp
         resampling = try keys.choice(.resampling) ?? resampling
         averaging = try keys.choice(.averaging)

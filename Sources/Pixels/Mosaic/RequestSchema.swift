@@ -42,10 +42,11 @@ public enum RequestSchema {
         case .found: found
         case .datetime: datetime
         case .maxCloud: maxCloud
+        case .product: product
         case .bands:
             """
             {"type": "object", "propertyNames": \
-            {"enum": [\(words(BandName.common + [BandName.classification]))]}, \
+            {"pattern": "^[a-z_][a-z0-9_]{0,39}$"}, \
             "additionalProperties": {"type": "integer", "minimum": 1, "maximum": 65535}}
             """
         case .area:
@@ -73,6 +74,7 @@ public enum RequestSchema {
         case .maskKind: maskKind
         case .maskBuffer: maskBuffer
         case .offset: offset
+        case .scale: scale
         case .clamp: choice(ClampRule.self)
         case .resampling: choice(Resampling.self)
         case .averaging: averaging
@@ -148,6 +150,15 @@ public enum RequestSchema {
 
     private static let offset =
         #"{"type": ["number", "null"], "minimum": -65535, "maximum": 65535, "description": "DN"}"#
+
+    private static let scale = """
+        {"type": ["number", "null"], "description": "Factor of bands that declare none"}
+        """
+
+    private static let product = """
+        {"type": ["string", "null"], "minLength": 1, "maxLength": \(MosaicRequest.maxProfileBytes), \
+        "description": "What the scenes are: the name of a product, or the text of a profile in YAML"}
+        """
 
     private static let maskFile = """
         {"type": ["string", "null"], "minLength": 1, "examples": ["{scene}_mask.tif"], "description": \

@@ -91,13 +91,20 @@ extension MosaicRequest {
         }
     }
 
+    /// Bytes of a profile that is written in the request, at most.
+    public static let maxProfileBytes = 32 << 10
+
     private func checkBands() throws {
+        if let product, !(1...Self.maxProfileBytes).contains(product.utf8.count) {
+            throw RequestError(
+                "`product` is empty, or longer than \(Self.maxProfileBytes >> 10) KiB; give a name or a profile"
+            )
+        }
         for (name, number) in bands.sorted(by: { $0.key < $1.key }) {
-            let known = BandName.common + [BandName.classification]
-            guard known.contains(name) else {
+            guard BandWords.isName(name) else {
                 throw RequestError(
-                    "`bands` has an unknown band \(RequestError.quoted(name)); use "
-                        + known.joined(separator: ", "))
+                    "`bands` has the name \(RequestError.quoted(name)), which no expression can use; use "
+                        + "red, nir, \(BandName.classification), or up to 40 of a-z, 0-9 and _")
             }
             guard (1...65535).contains(number) else {
                 throw RequestError(
@@ -144,6 +151,10 @@ extension MosaicRequest {
             throw RequestError(
                 "`offset` \(RequestError.shown(offset)) is out of range; use -65535 to 65535 digital numbers"
             )
+        }
+        if let scale, !Float(scale).isNormal {
+            throw RequestError(
+                "`scale` \(RequestError.shown(scale)) is no factor; use one such as 0.0001")
         }
         if let resolution, !(resolution > 0 && resolution <= 1_000_000) {
             throw RequestError(

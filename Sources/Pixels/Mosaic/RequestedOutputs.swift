@@ -31,10 +31,10 @@ struct RequestedOutputs {
     /// - Throws: `RequestError` for an unknown name, a name unfit for a file, a formula that cannot be read.
     init(_ request: MosaicRequest) throws {
         self.request = request
-        scope = ExpressionScope(layers: request.layers?.keys.sorted() ?? [])
+        scope = ExpressionScope(layers: request.layers?.keys.sorted() ?? [], words: request.words)
         let total = request.indices.count + request.expressions.count
         try Self.check(count: total)
-        all = try (total == 0 ? ["ndvi"] : request.indices).map(Self.builtIn)
+        all = try (total == 0 ? ["ndvi"] : request.indices).map { try Self.builtIn($0, request.words) }
         for expression in request.expressions {
             try Self.check(name: expression.name)
             let parsed = try ExpressionParser.parse(expression.formula, in: scope)
@@ -45,6 +45,9 @@ struct RequestedOutputs {
                     isOwn: true))
         }
     }
+
+    /// Those that scenes may have bands for.
+    var words: Set<String> { Set(all.flatMap(\.planes).flatMap(\.words)) }
 
     /// Whether the outputs are made of all dates of a pixel together.
     private var isOverTime: Bool {
@@ -64,7 +67,7 @@ struct RequestedOutputs {
     func guide() throws -> (formula: IndexFormula, named: Named)? {
         guard let name = request.select.guide else { return nil }
         do {
-            let named = try all.first { $0.isOwn && $0.name == name } ?? Self.builtIn(name)
+            let named = try all.first { $0.isOwn && $0.name == name } ?? Self.builtIn(name, request.words)
             guard named.planes.count == 1, !named.hasStatistic else {
                 throw RequestError("\(name) has no order; use an index or a band")
             }
@@ -149,6 +152,7 @@ struct RequestedOutputs {
 
     private static func meaning(of input: IndexFormula) -> ValueMeaning {
         if case .reflectance(let bands) = input {
+            guard BandName.common.contains(bands[0]) else { return ValueMeaning() }
             // What most land has; snow and clouds are brighter.
             let high = BandName.visible.contains(bands[0]) ? 0.3 : 0.5
             return ValueMeaning(range: ValueRange(low: 0, high: high), colormap: .grey)
@@ -160,10 +164,10 @@ struct RequestedOutputs {
 
     // MARK: Names
 
-    private static func builtIn(_ written: String) throws -> Named {
+    private static func builtIn(_ written: String, _ words: BandWords) throws -> Named {
         let name = written.lowercased()
         func planes(_ names: [String]) throws -> [ParsedExpression] {
-            try names.map { try ExpressionParser.parse($0, in: ExpressionScope()) }
+            try names.map { try ExpressionParser.parse($0, in: ExpressionScope(words: words)) }
         }
         if name == SpectralIndex.trueColour {
             let bands = ["red", "green", "blue"]
@@ -177,14 +181,21 @@ struct RequestedOutputs {
                 basicColormap: .grey)
         }
         guard let known = BuiltInIndex.named(name) else {
+            let isBand = words.known?.contains(name) ?? true
+            if isBand, BandWords.isName(name), !reservedNames.contains(name) {
+                return Named(
+                    name: name, title: name, text: name, planes: try planes([name]), basicColormap: .viridis)
+            }
+            let own = (words.known ?? []).subtracting(BandName.common).sorted()
             throw RequestError(
                 "unknown index \(RequestError.quoted(written)); use "
-                    + (SpectralIndex.builtInNames + [SpectralIndex.trueColour]).joined(separator: ", ")
+                    + (SpectralIndex.builtInNames + [SpectralIndex.trueColour] + own).joined(separator: ", ")
                     + ", a band by its common name (\(BandName.common.joined(separator: ", "))), or define "
                     + "your own: `expressions=NAME=EXPR`")
         }
         return Named(
-            name: name, title: known.title, text: known.formula, planes: try planes([name]),
+            name: name, title: known.title, text: words.own.contains(name) ? name : known.formula,
+            planes: try planes([name]),
             basicColormap: known.basicColormap, ownColormap: known.ownColormap)
     }
 

@@ -21,7 +21,7 @@ public struct Radiometry: Codable, Hashable, Sendable {
     /// Which rule of Radiometry.md gave the numbers; `plan` shows it.
     public enum Origin: String, Codable, Sendable {
         case productMetadata, offsetAlreadyApplied, rasterBands, processingBaseline, earthDaily
-        case fileScaleAndOffset, option, assumed
+        case fileScaleAndOffset, option, assumed, profile, scaleOption, plain
 
         /// Why a band has its offset, for people.
         public var reason: String {
@@ -34,6 +34,9 @@ public struct Radiometry: Codable, Hashable, Sendable {
             case .fileScaleAndOffset: "specified by the file"
             case .option: "set by `offset`"
             case .assumed: "assumed"
+            case .profile: "specified by the product's profile"
+            case .scaleOption: "set by `scale`"
+            case .plain: "plain numbers, as stored"
             }
         }
     }
@@ -42,6 +45,11 @@ public struct Radiometry: Codable, Hashable, Sendable {
     /// Added to the DN before scaling; −1000 for Sentinel-2 products of baseline 04.00 and later.
     public var offset: Double
     public var origin: Origin
+    /// True for numbers that are no reflectance: `clamp` leaves them alone.
+    public var keepsSign: Bool?
+
+    /// The lowest value that it gives under a rule.
+    public func least(_ clamp: ClampRule) -> Float { clamp == .zero && keepsSign != true ? 0 : -.infinity }
 
     public init(scale: Double, offset: Double, origin: Origin) {
         self.scale = scale
@@ -76,6 +84,8 @@ public struct Band: Codable, Hashable, Sendable {
     public var flags: QualityFlags?
     /// Of a mask that the user brought: what its numbers say.
     public var maskNumbers: MaskNumbers?
+    /// Of a classification that a product's profile describes.
+    public var coding: MaskCoding?
     public var radiometry: Radiometry
     /// How often columns and rows were halved. Set while a task is rendered, and nil in plans (`halved`).
     public var halvings: Int?
@@ -157,7 +167,7 @@ public struct Band: Codable, Hashable, Sendable {
 
 /// What one acquisition offers a mosaic: spectral bands by their common names and, perhaps, a classification.
 public struct Scene: Codable, Hashable, Sendable {
-    /// Whose band names and radiometry apply.
+    /// Whose ways of storing reflectance apply, where no profile states the numbers.
     public enum Sensor: String, Codable, Sendable { case sentinel2, landsat, earthDaily, plain }
 
     /// A name to show: the product's, the item's or the folder's.
@@ -174,7 +184,7 @@ public struct Scene: Codable, Hashable, Sendable {
     public var datatake: String?
     /// Processing baseline as a number: 5.09.
     public var baseline: Double?
-    /// Spectral bands by common name (`red`, `nir`, …; see `BandName`).
+    /// Bands by common name (`red`, `nir`, …; see `BandName`), or by the word that the request has for them.
     public var bands: [String: Band]
     /// The Sentinel-2 scene classification (SCL), uint8 classes 0 to 11, or the quality flags that other
     /// sensors have in its place.
@@ -183,6 +193,10 @@ public struct Scene: Codable, Hashable, Sendable {
     public var warnings: [String]
     /// Why the radiometry is another than names and metadata say; nil where it is theirs.
     public var radiometryNote: String?
+    /// As what it was read; nil in plans of earlier releases.
+    public var reading: SceneReading?
+    /// Which scenes are one pass with it; nil: its sensor and its name tell.
+    public var pass: PassRule?
 
     public init(
         id: String, sensor: Sensor, level: String? = nil, acquired: Double? = nil, cloudCover: Double? = nil,

@@ -76,6 +76,7 @@ extension MosaicPlan {
             bytes.append(guide.text)
             bytes.append(guide.canMaskSnow)
         }
+        if let own = rules.ownBands { bytes.append("own bands \(own)") }
         if let condition = rules.condition { bytes.append("where \(condition.text)") }
         if let time = rules.time, isOverTime {
             bytes.append("\(time.sentence), each \(time.each?.rawValue ?? "")")
@@ -131,6 +132,8 @@ extension MosaicPlan {
         }
         if let flags = band.flags { bytes.append("flags are \(flags.rawValue)") }
         if let numbers = band.maskNumbers { bytes.append("numbers are \(numbers)") }
+        if let coding = band.coding { bytes.append("coded \(coding.text)") }
+        if band.radiometry.keepsSign == true { bytes.append("keeps its sign") }
     }
 
     /// Addresses of the files that hold these bands of any scene.

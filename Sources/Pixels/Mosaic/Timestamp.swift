@@ -31,7 +31,7 @@ public enum Timestamp {
 
     /// Days from 1970-01-01 in the Gregorian calendar, with years that begin in March (H. Hinnant,
     /// "chrono-Compatible Low-Level Date Algorithms", days_from_civil).
-    static func days(_ year: Int, _ month: Int, _ day: Int) -> Int {
+    public static func days(_ year: Int, _ month: Int, _ day: Int) -> Int {
         let y = month <= 2 ? year - 1 : year
         let era = (y >= 0 ? y : y - 399) / 400
         let yearOfEra = y - era * 400

@@ -33,6 +33,8 @@ public struct RasterInfo: Hashable, Sendable {
     public var alpha: Int?
     /// GDAL's `IMAGE_STRUCTURE` metadata: `COMPRESSION`, `INTERLEAVE`, `PREDICTOR` where the driver tells.
     public var structure: [String: String]
+    /// Of a variable of a NetCDF file: its name, and what its bands count.
+    public var variable: NetCDFVariable?
 }
 
 extension Dataset {
@@ -64,7 +66,7 @@ extension Dataset {
             file: try sourceFile(after: headers), driver: driver, grid: try grid(in: system(directory)),
             bands: try (1...bandCount).map(describeBand),
             alpha: alpha,
-            structure: StringList.dictionary(structure))
+            structure: StringList.dictionary(structure), variable: try variable())
     }
 
     /// Whether a block holds one of several bands; formats without blocks of their own say nothing.
@@ -123,6 +125,7 @@ extension Dataset {
 
     private func ownSystem() throws -> System {
         guard let reference = GDALGetSpatialRef(handle) else {
+            if hasAxesInDegrees { return (.wgs84, true) }
             let hint =
                 GDALGetGCPCount(handle) > 0 ? " (only ground control points: rectify it with gdalwarp)" : ""
             throw RasterError(

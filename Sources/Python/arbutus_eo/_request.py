@@ -23,6 +23,7 @@ class Options(TypedDict, total=False):
 
     title: str
     expression: Names | Mapping[str, str]
+    product: Path
     bands: Mapping[str, int]
     stac: Names
     collection: Names
@@ -48,6 +49,7 @@ class Options(TypedDict, total=False):
     mask_kind: str
     mask_buffer: float
     offset: float
+    scale: float
     clamp: str
     resampling: str
     averaging: str
@@ -90,7 +92,8 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
             search["stac"], *others = _list(search["stac"])
             search |= {"also": others} if others else {}
         request["search"] = search
-    for name, read in {"bbox": _numbers, "datetime": _dates, "crs": _system}.items():
+    readers = {"bbox": _numbers, "datetime": _dates, "crs": _system, "product": _product}
+    for name, read in readers.items():
         if name in request:
             request[name] = read(request[name])
     for name in {"clip", "fields"} & set(request):
@@ -135,6 +138,18 @@ def _dates(value: Any) -> str:
     moment = value.astimezone(timezone.utc) if value.tzinfo else value
     is_day = value.tzinfo is None and moment.time() == time()
     return moment.strftime("%Y-%m-%d" if is_day else "%Y-%m-%dT%H:%M:%SZ")
+
+
+def _product(product: Path) -> str:
+    """A name, or the text of a profile: nodes need no file of it."""
+    text = os.fspath(product)
+    if not text.lower().endswith((".yaml", ".yml")) or "\n" in text:
+        return text
+    try:
+        with open(os.path.expanduser(text), encoding="utf-8-sig") as file:
+            return file.read()
+    except (OSError, UnicodeError) as error:
+        raise ArbutusError(f"cannot read the profile {text}: {error}") from None
 
 
 def _system(crs: Any) -> str:

@@ -8,7 +8,7 @@ import Mosaic
 /// nothing: exports hold what their maker chose.
 struct BandCodes {
     /// Those that the names could be of. One: it is that. None: the names have no codes, as `red` and `nir`.
-    private(set) var satellites: Set<Satellite> = []
+    private(set) var satellites: Set<Product> = []
     /// What was taken for granted, when it was.
     private(set) var assumption: String?
 
@@ -19,15 +19,17 @@ struct BandCodes {
     init(_ names: [String], context: [String]? = nil, in places: [String]) {
         let words = (context ?? names).map(Self.words)
         let codes = Set(
-            names.flatMap(Self.words).filter { $0.wholeMatch(of: compiled(/(SR_)?B[0-9]{1,2}A?|SCL/)) != nil }
+            names.flatMap(Self.words).filter {
+                $0.wholeMatch(of: compiled(/(S[RT]_)?B[0-9]{1,2}A?|SCL/)) != nil
+            }
         )
         guard !codes.isEmpty else { return }
-        let isReflectance = codes.contains { $0.hasPrefix("SR_") }
-        satellites = isReflectance ? [.landsat7, .landsat8] : Set(Satellite.allCases)
+        let isReflectance = codes.contains { $0.hasPrefix("SR_") || $0.hasPrefix("ST_") }
+        satellites = isReflectance ? [.landsat7, .landsat8] : Set(Product.coded)
         for owners in words.compactMap(Self.owners) { narrow(to: owners) }
-        for name in names { narrow(to: Satellite.named(in: name)) }
+        for name in names { narrow(to: Product.named(in: name)) }
         for (index, place) in places.enumerated() {
-            narrow(to: Satellite.named(in: place, isLoose: index == 0))
+            narrow(to: Product.named(in: place, isLoose: index == 0))
         }
         let years = places.prefix(1).flatMap(Self.years) + names.flatMap(Self.years)
         if !years.isEmpty {
@@ -49,7 +51,7 @@ struct BandCodes {
         }
     }
 
-    private mutating func narrow(to others: Set<Satellite>) {
+    private mutating func narrow(to others: Set<Product>) {
         let common = satellites.intersection(others)
         if !common.isEmpty { satellites = common }
     }
@@ -72,18 +74,10 @@ struct BandCodes {
     }
 
     /// The satellites that have a band of such a name; nil when it says nothing.
-    private static func owners(_ words: [String]) -> Set<Satellite>? {
-        if words.contains(where: { $0.wholeMatch(of: compiled(/B0[0-9]|B8A|B12|SCL|QA[126]0|CLDPRB/)) != nil }
-        ) {
-            return [.sentinel2]
-        }
-        if words.contains("SR_B6") || words.contains("ST_B10") { return [.landsat8] }
-        if words.contains("AEROSOL"), words.contains("QA") || words.contains("SR") { return [.landsat8] }
-        if words.contains(where: ["ST_B6", "VCID", "OPACITY"].contains) { return [.landsat7] }
-        if words.contains("QA"), words.contains("PIXEL") || words.contains("RADSAT") {
-            return [.landsat7, .landsat8]
-        }
-        return words.contains(where: ["B9", "B10", "B11"].contains) ? [.sentinel2, .landsat8] : nil
+    private static func owners(_ words: [String]) -> Set<Product>? {
+        let all = words + zip(words, words.dropFirst()).map { "\($0)_\($1)" }
+        let owners = Product.coded.filter { product in all.contains { product.marks.match($0) != nil } }
+        return owners.isEmpty ? nil : Set(owners)
     }
 
     /// The years in a name: `2005`, `20050715`.

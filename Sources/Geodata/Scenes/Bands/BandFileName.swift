@@ -31,7 +31,7 @@ struct BandFileName: Equatable {
     /// nil when the name holds no band of that sensor.
     ///
     /// - Parameter satellite: which Landsat counts the bands, where the file's own name does not say it.
-    init?(_ fileName: String, sensor: Scene.Sensor, satellite: Satellite? = nil) {
+    init?(_ fileName: String, sensor: Scene.Sensor, satellite: Product? = nil) {
         var stem = Self.stem(fileName)
         if let mark = stem.firstMatch(of: compiled(/(?: - Copy| copy)?(?: ?\([0-9]+\))?$/)), !mark.0.isEmpty {
             isCopy = true
@@ -45,6 +45,13 @@ struct BandFileName: Equatable {
             prefix = (base + (flags == .qaPixel ? ["SR"] : [])).joined(separator: "_")
             return
         }
+        let code = tokens.suffix(2).joined(separator: "_")
+        if sensor == .landsat, code.uppercased().hasPrefix("ST_"),
+            let own = Product.landsat8[code] ?? Product.landsat7[code]
+        {
+            (band, prefix) = (own.name, (tokens.dropLast(2) + ["SR"]).joined(separator: "_"))
+            return
+        }
         let isMask = tokens.contains {
             ["MSK", "MASK", "QA", "DETFOO", "QUALIT", "ST"].contains($0.uppercased())
         }
@@ -55,13 +62,9 @@ struct BandFileName: Equatable {
             resolution = metres
             tokens.removeLast()
         }
-        let named = Satellite.named(in: stem)
+        let named = Product.named(in: stem)
         let own = named.count == 1 && named != [.sentinel2] ? named.first : satellite
-        let isHarmonised = stem.uppercased().hasPrefix("HLS.L30")
-        guard
-            let (found, index) = isHarmonised
-                ? Self.findHarmonised(in: tokens) : Self.find(in: tokens, sensor: sensor, satellite: own)
-        else { return nil }
+        guard let (found, index) = Self.find(in: tokens, sensor: sensor, satellite: own) else { return nil }
         band = found
         if resolution == nil {
             resolution = fileName.split(separator: "/").dropLast().last.flatMap {
@@ -81,7 +84,7 @@ struct BandFileName: Equatable {
     }
 
     private static func find(
-        in tokens: [String], sensor: Scene.Sensor, satellite: Satellite?
+        in tokens: [String], sensor: Scene.Sensor, satellite: Product?
     ) -> (String, Int)? {
         for index in tokens.indices.reversed() {
             let token = tokens[index]
@@ -91,24 +94,15 @@ struct BandFileName: Equatable {
             if sensor == .landsat {
                 let isReflectance = index > 0 && tokens[index - 1].uppercased() == "SR"
                 if let band = landsat(token, isReflectance: isReflectance, satellite) { return (band, index) }
-            } else if let band = BandName.common(token, sensor: sensor) {
+            } else if let band = (sensor == .sentinel2 ? Product.sentinel2 : .plain).band(token) {
                 return (band, index)
             }
         }
         return nil
     }
 
-    /// NASA's HLS counts Landsat's bands as Landsat does, and writes them as Sentinel-2's.
-    private static func findHarmonised(in tokens: [String]) -> (String, Int)? {
-        guard let last = tokens.indices.last, let code = tokens[last].wholeMatch(of: compiled(/B0([1-7])/))
-        else {
-            return nil
-        }
-        return Satellite.landsat8.band("B\(code.1)").map { ($0, last) }
-    }
-
     /// Landsat's level 1 has `B4`; only `SR_B4`, and in Collection 1 `sr_band4` or `SRB4`, is reflectance.
-    private static func landsat(_ token: String, isReflectance: Bool, _ satellite: Satellite?) -> String? {
+    private static func landsat(_ token: String, isReflectance: Bool, _ satellite: Product?) -> String? {
         if BandName.common.contains(token.lowercased()) { return token.lowercased() }
         let code = BandCodes.words(isReflectance ? "SR_\(token)" : token).first { $0.hasPrefix("SR_B") }
         return code.flatMap { satellite?.band($0) }

@@ -28,7 +28,7 @@ enum BandFolder {
 
     /// The files whose names say their band.
     static func bandFiles(
-        _ names: [String], sensor: Scene.Sensor, satellite: Satellite? = nil
+        _ names: [String], sensor: Scene.Sensor, satellite: Product? = nil
     ) -> [(String, BandFileName)] {
         names.compactMap { name in
             BandFileName(name, sensor: sensor, satellite: satellite).map { (name, $0) }

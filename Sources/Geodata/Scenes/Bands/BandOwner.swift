@@ -5,11 +5,18 @@ import Raster
 struct BandOwner: Equatable {
     var sensor: Scene.Sensor
     /// nil where each file's own name says which Landsat it is of, and where bands have common names.
-    var satellite: Satellite?
+    var satellite: Product?
     /// What was taken for granted, for the reader to check.
     var warnings: [String] = []
 
+    /// Whether the request says so.
+    var isRequested = false
+
     init(sensor: Scene.Sensor) { self.sensor = sensor }
+
+    init(requested product: Product) {
+        (sensor, satellite, isRequested) = (product.sensor, product.sharesCodes ? product : nil, true)
+    }
 
     /// The owner of a folder's files.
     ///
@@ -17,7 +24,7 @@ struct BandOwner: Equatable {
     /// - Throws: `SceneError` when their names could be several satellites' and nothing else tells.
     init(files: [String], in places: [String], called address: String) throws {
         let names = files.map(BandFileName.stem)
-        let own = names.map { Satellite.named(in: $0) }
+        let own = names.map { Product.named(in: $0) }
         let decided = Set(own.filter { $0.count == 1 }.joined())
         let codes = BandCodes(zip(names, own).filter { $0.1.count != 1 }.map(\.0), in: places)
         if !decided.isEmpty {
@@ -31,15 +38,15 @@ struct BandOwner: Equatable {
             throw SceneError(
                 "cannot read scene \(address.onOneLine): names such as \(example.onOneLine) "
                     + "could mean bands of "
-                    + Self.remedy(codes.satellites, folder: address))
+                    + Self.remedy(codes.satellites, folder: address), isAboutBands: true)
         }
         self.init(codes, in: places)
     }
 
     /// Of names that one satellite's bands have, or that say the colour.
     init(_ codes: BandCodes, in places: [String]) {
-        satellite = codes.satellites.count == 1 ? codes.satellites.first : Satellite.ofProduct(places)
-        let named = places.first.map { Satellite.named(in: $0) } ?? []
+        satellite = codes.satellites.count == 1 ? codes.satellites.first : Product.ofProduct(places)
+        let named = places.first.map { Product.named(in: $0) } ?? []
         let isLandsat = !named.isEmpty && !named.contains(.sentinel2)
         sensor = satellite?.sensor ?? (isLandsat ? .landsat : .plain)
         if let assumption = codes.assumption, let satellite {
@@ -47,11 +54,11 @@ struct BandOwner: Equatable {
         }
     }
 
-    private static func remedy(_ satellites: Set<Satellite>, folder: String) -> String {
+    private static func remedy(_ satellites: Set<Product>, folder: String) -> String {
         guard !satellites.contains(.sentinel2) else {
             return
                 "Sentinel-2 or Landsat; rename the files to B04.tif (Sentinel-2), SR_B4.tif "
-                + "(Landsat) or red.tif"
+                + "(Landsat) or red.tif, or set `product`"
         }
         var bare = folder
         while bare.hasSuffix("/") { bare.removeLast() }

@@ -55,29 +55,6 @@ extension SceneDraft {
         sources.values.contains { $0.address == source.address && $0.number == number }
     }
 
-    /// What the numbers of the scene's classification say; nil when they are SCL classes.
-    ///
-    /// - Throws: `RasterError` when only its samples could tell and cannot be read.
-    func flags(_ source: Source, _ info: RasterInfo) throws -> QualityFlags? {
-        let stored = info.bands[source.number - 1]
-        let name = stored.description ?? ""
-        let named =
-            QualityFlags(naming: name) ?? (info.bands.count > 1 ? nil : QualityFlags(naming: source.name))
-        if named == .fmask, !isHLS(source) {
-            let look = try files.open(source.address).look(band: source.number, side: 256)
-            let values = look.values.filter { $0.isFinite && $0 >= 0 && $0 < 65_536 }.map { Int($0) }
-            return .formOfFmask(Dictionary(grouping: values) { $0 }.mapValues(\.count), nodata: stored.nodata)
-        }
-        guard named == nil, info.bands.count > 1 else { return named }
-        // No Landsat product has an SCL.
-        return about.sensor == .landsat && name.lowercased() != BandFileName.classification ? .qaPixel : nil
-    }
-
-    /// Whether a file is of Harmonized Landsat and Sentinel-2, by its own name, its scene's or a folder's.
-    private func isHLS(_ source: Source) -> Bool {
-        (files.names(above: source.address) + [about.id]).contains { $0.uppercased().hasPrefix("HLS") }
-    }
-
     /// Leaves out quality flags that lie elsewhere while the bands are here: scenes without them were read
     /// before flags were, also where there is no network.
     mutating func dropFlagsElsewhere() {
@@ -92,7 +69,7 @@ extension SceneDraft {
 
 extension SceneDraft.Source {
     /// What the band's file, or its raster in that, is called.
-    fileprivate var name: String { SubdatasetName(address)?.variable ?? SourceAddress.name(of: address) }
+    var name: String { SubdatasetName(address)?.variable ?? SourceAddress.name(of: address) }
 
     /// The address as the item has it.
     fileprivate var shown: String {

@@ -27,6 +27,11 @@ struct MissingBands {
                 + "; download it again, or remove the scene"
         }
         let drop = "remove the scene or choose another index"
+        if let own = draft.sources.keys.sorted().first(where: { $0 != BandName.classification }),
+            !draft.about.profile.bandNames.contains(where: missing.contains), draft.about.profile.isDescribed
+        {
+            return "choose what it has, such as `indices=\(own)`"
+        }
         let address = try draft.files.address(of: SourceAddress.virtualPath(draft.address))
         guard let source = draft.sources.values.min(by: { $0.address < $1.address }) else { return drop }
         if source.address == address { return try remedyOfRaster(source.address) ?? drop }
@@ -47,9 +52,10 @@ struct MissingBands {
         let others = bands.filter { !known.values.contains($0.number) }
         guard others.count >= missing.count else { return nil }
         let names = others.prefix(8).map { "\($0.number) (\($0.description?.onOneLine ?? "no name"))" }
-        let example = known.filter { $0.key != BandFileName.classification }
-            .merging(zip(missing, others.map(\.number))) { $1 }
+        // Which of the others is the missing one, only the user knows.
+        let pairs = known.filter { $0.key != BandFileName.classification }.sorted { $0.value < $1.value }
+        let option = pairs.map { "\($0.key)=\($0.value)" } + missing.map { "\($0)=N" }
         return "its other bands are \(names.joined(separator: ", ")); assign them by number: "
-            + (StackBands.option(example) ?? "`bands=red=1,nir=2`")
+            + "`bands=\(option.joined(separator: ","))`"
     }
 }

@@ -13,45 +13,44 @@ struct StackBands {
     private let labels: [String]
 
     /// - Parameters:
+    ///   - labels: what the bands are called, in their order.
     ///   - places: the names of the file and of the folders above.
     ///   - isNamed: whether the user says which band is which; only the meaning of their numbers is left to
     ///     find out then.
+    ///   - product: what the user says that it is.
     /// - Throws: `SceneError` when the descriptions are codes that mean other bands on another satellite.
-    init(_ info: RasterInfo, in places: [String], isNamed: Bool, called address: String) throws {
-        try self.init(
-            info.bands.map { $0.description ?? "" }, in: places, isNamed: isNamed, called: address)
-    }
-
-    /// The same of a file that holds its bands as rasters of their own.
-    ///
-    /// - Parameter labels: what the bands are called, in their order.
-    init(_ labels: [String], in places: [String], isNamed: Bool, called address: String) throws {
+    init(_ labels: [String], in places: [String], isNamed: Bool, as product: Product?, called address: String)
+        throws
+    {
         self.labels = labels
         self.places = places
         let coded = labels.filter { Self.code($0) != nil }
         let codes = BandCodes(coded, context: labels, in: places)
         owner = BandOwner(codes, in: places)
-        if places.contains(where: { $0.contains("ai-ready-mosaics") }) {
+        if places.contains(where: { Product.earthDaily.files.match($0) != nil }) {
             owner = BandOwner(sensor: .earthDaily)
         }
+        if let product { owner = BandOwner(requested: product) }
         guard !isNamed else {
             owner.warnings = []
             let isReflectance = coded.contains { $0.uppercased().hasPrefix("SR_") }
-            if owner.sensor == .plain, isReflectance { owner.sensor = .landsat }
+            if owner.sensor == .plain, isReflectance, product == nil { owner.sensor = .landsat }
             return
         }
-        guard codes.satellites.count <= 1 else { throw Self.doubt(labels, codes.satellites, address) }
+        guard codes.satellites.count <= 1 || product != nil else {
+            throw Self.doubt(labels, codes.satellites, address)
+        }
         numbers = Self.numbers(labels, of: owner.satellite)
         if numbers.isEmpty, labels.count == 1 { readFileName() }
         if numbers.isEmpty, LandsatProduct(Array(places.prefix(1))) == .level1 {
-            throw SceneError(LandsatProduct.refusal(of: places[0], in: address))
+            throw SceneError(LandsatProduct.refusal(of: places[0], in: address), isAboutBands: true)
         }
     }
 
     /// A single band may have no description, and its file a name that says it.
     private mutating func readFileName() {
         let name = BandFileName.stem(places[0])
-        let file = BandOwner(BandCodes([name], in: places), in: places)
+        let file = owner.isRequested ? owner : BandOwner(BandCodes([name], in: places), in: places)
         guard let band = BandFileName(places[0], sensor: file.sensor, satellite: file.satellite)?.band else {
             return
         }
@@ -71,19 +70,19 @@ struct StackBands {
         RadiometryEvidence(named: places, bands: labels, sensor: owner.sensor)
     }
 
-    private static func doubt(_ labels: [String], _ satellites: Set<Satellite>, _ address: String)
+    private static func doubt(_ labels: [String], _ satellites: Set<Product>, _ address: String)
         -> SceneError
     {
-        let choices = Satellite.allCases.filter(satellites.contains).compactMap { satellite in
+        let choices = Product.coded.filter(satellites.contains).compactMap { satellite in
             option(numbers(labels, of: satellite)).map { "\($0) (\(satellite.title))" }
         }
         let shown = labels.filter { !$0.isEmpty }.prefix(8).map(\.onOneLine).joined(separator: ", ")
         return SceneError(
             "cannot read scene \(address.onOneLine): the satellite of its bands \(shown) is "
-                + "unknown; assign the bands: \(choices.joined(separator: " or "))")
+                + "unknown; assign the bands: \(choices.joined(separator: " or "))", isAboutBands: true)
     }
 
-    private static func numbers(_ labels: [String], of satellite: Satellite?) -> [String: Int] {
+    private static func numbers(_ labels: [String], of satellite: Product?) -> [String: Int] {
         var numbers: [String: Int] = [:]
         for (index, label) in labels.enumerated() {
             let band = code(label).map { satellite?.band($0) } ?? name(label)
@@ -106,7 +105,7 @@ struct StackBands {
 
     /// The code that a description begins with: `SR_B4`, `B8_median`, `B4, central wavelength 665 nm`.
     private static func code(_ label: String) -> String? {
-        unreduced(label).uppercased().wholeMatch(of: compiled(/((?:SR_)?B[0-9]{1,2}A?)(?:[ ,(:].*)?/))
+        unreduced(label).uppercased().wholeMatch(of: compiled(/((?:S[RT]_)?B[0-9]{1,2}A?)(?:[ ,(:].*)?/))
             .map { String($0.1) }
     }
 

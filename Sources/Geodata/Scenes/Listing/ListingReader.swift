@@ -174,7 +174,8 @@ extension FoundScene {
     /// What names and metadata tell of a scene on a disk.
     fileprivate init(_ about: Acquisition) {
         self.init(id: about.id, collection: ListedCollection(about).rawValue, sensor: about.sensor)
-        (satellite, level) = (about.satellite?.rawValue, about.level)
+        name(about.product)
+        level = about.level
         datetime = about.acquired.flatMap { SceneTime(Timestamp.text($0)) }
         (cloudCover, tile, datatake, strip) = (about.cloudCover, about.tile, about.datatake, about.strip)
         (generated, baseline) = (about.generated, about.baseline)

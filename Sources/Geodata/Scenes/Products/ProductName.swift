@@ -1,5 +1,5 @@
 /// What the name of a Sentinel-2 product, granule, data strip or datatake says, in ESA's naming of any age
-/// ("Sentinel-2 Products Specification Document", section 3.4), or that of a tile of NASA's HLS.
+/// ("Sentinel-2 Products Specification Document", section 3.4).
 struct ProductName: Equatable {
     /// `S2A`.
     var satellite: String?
@@ -15,10 +15,6 @@ struct ProductName: Equatable {
     var strip: String?
 
     init(_ name: String) {
-        guard !name.hasPrefix("HLS.") else {
-            readHarmonised(name)
-            return
-        }
         for token in name.split(whereSeparator: { $0 == "_" || $0 == "/" }) { read(token) }
     }
 
@@ -42,18 +38,6 @@ struct ProductName: Equatable {
             baseline = baseline ?? above.baseline
             strip = strip ?? above.strip
             if times.isEmpty, above.satellite != nil { times = above.times }
-        }
-    }
-
-    /// `HLS.S30.T33TWM.2020218T100601.v2.0`: the 218th day of 2020.
-    private mutating func readHarmonised(_ name: String) {
-        for token in name.split(separator: ".").prefix(4) {
-            switch Self.shape(token) {
-            case "A99AAA": tile = String(token.dropFirst())
-            case "9999999", "9999999A999999":
-                if let day = NamedDate.calendar(token.prefix(7)) { times.append(day + token.dropFirst(7)) }
-            default: break
-            }
         }
     }
 

@@ -98,7 +98,7 @@ struct SafeMetadata: Equatable {
 
     /// The radiometry of a band by ESA's name. Since baseline 04.00 every product lists an offset for each
     /// band; one that does not has lost it.
-    func radiometry(of band: String) -> RadiometryEvidence.Product {
+    func radiometry(of band: String) -> RadiometryEvidence.Metadata {
         .init(quantification: quantification, offset: offsets.isEmpty && !lostOffsets ? 0 : offsets[band])
     }
 

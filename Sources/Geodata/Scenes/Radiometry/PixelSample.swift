@@ -52,8 +52,14 @@ struct PixelSample {
     func correct(_ made: inout Scene, called address: String) throws {
         var changes: [String: [String]] = [:]
         for (name, band) in made.bands.sorted(by: { $0.key < $1.key }) {
+            guard let numbers = together[name], band.radiometry.origin != .scaleOption else { continue }
+            let isOther =
+                band.grid.metres ?? 30 < Product.landsat8.finest * 5 || made.reading?.evidence == .request
+                || CodeDoubt.sensor(namedIn: [SourceAddress.name(of: band.file.address), made.id]) != nil
             guard
-                let right = try together[name]?.correction(of: band.radiometry, made.sensor, in: address)
+                let right = try numbers.correction(
+                    of: band.radiometry, made.sensor, mayBeLandsat: made.sensor == .landsat || !isOther,
+                    in: address)
             else { continue }
             made.bands[name]?.radiometry = right
             changes["\(right.words), not \(band.radiometry.words)", default: []].append(name)

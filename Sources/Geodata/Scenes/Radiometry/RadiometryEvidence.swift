@@ -5,17 +5,18 @@ import Mosaic
 struct RadiometryEvidence: Equatable {
     /// The product's own XML: quantification (10000) and offset in DN for this band; nil when it should list
     /// offsets and does not.
-    struct Product: Equatable {
+    struct Metadata: Equatable {
         var quantification: Double
         var offset: Double?
     }
 
-    var product: Product?
+    var product: Metadata?
     /// The item says that the offset is in the samples already (`earthsearch:boa_offset_applied`).
     var isOffsetApplied = false
     /// `raster:bands` of the item: reflectance = scale · DN + offset.
     var itemScale: Double?
     var itemOffset: Double?
+    var itemNodata: Double?
     /// Whether the item describes floating-point samples.
     var isItemFloat = false
     /// The processing baseline, by the item or the product's name.

@@ -120,7 +120,8 @@ struct RadiometryGuard: Sendable {
 
     /// Whether the metadata, and not the user, say of a band that 1000 was added.
     static func isQuestionable(_ band: Band) -> Bool {
-        band.radiometry.offset == -1000 && band.radiometry.origin != .option
+        band.radiometry.offset == -1000 && band.radiometry.keepsSign != true
+            && ![.option, .scaleOption, .profile].contains(band.radiometry.origin)
     }
 
     /// Whether nothing says what was added to a band's digital numbers.
@@ -135,7 +136,8 @@ struct RadiometryGuard: Sendable {
         case .processingBaseline: "its processing baseline implies"
         case .earthDaily: "an EarthDaily mosaic has"
         case .fileScaleAndOffset: "the file's own metadata specifies"
-        case .option, .offsetAlreadyApplied, .assumed: "Arbutus assumes"
+        case .profile: "its product's profile specifies"
+        case .option, .offsetAlreadyApplied, .assumed, .scaleOption, .plain: "Arbutus assumes"
         }
     }
 }

@@ -61,18 +61,23 @@ struct SceneNumbers: Equatable {
 
     /// The radiometry that the numbers have, where `claimed` would give values that no land has.
     ///
+    /// - Parameter mayBeLandsat: whether names and the size of the pixels allow it.
     /// - Returns: nil when `claimed` can be.
     /// - Throws: `RasterError` when they are reflectance in no usual unit.
-    func correction(of claimed: Radiometry, _ sensor: Scene.Sensor, in address: String) throws
+    func correction(
+        of claimed: Radiometry, _ sensor: Scene.Sensor, mayBeLandsat: Bool = true, in address: String
+    ) throws
         -> Radiometry?
     {
         let isTooLowForLandsat = sensor == .landsat && claimed.offset < -5000 && isInTenThousandths
-        guard !fits(claimed) || isTooLowForLandsat || isLandsat(claimed, sensor) else { return nil }
+        guard !fits(claimed) || isTooLowForLandsat || mayBeLandsat && isLandsat(claimed, sensor) else {
+            return nil
+        }
         var found = Radiometry(scale: 1, offset: 0, origin: .assumed)
         switch kind {
         case .reflectance: break
         case .percent: found.scale = 0.01
-        case .counted where lowest >= 7000 && typical >= 12_000 && sensor != .sentinel2:
+        case .counted where lowest >= 7000 && typical >= 12_000 && sensor != .sentinel2 && mayBeLandsat:
             (found.scale, found.offset) = (2.75e-5, -0.2 / 2.75e-5)
         case .counted where highest > 30_000: found.scale = 1 / 65_535
         case .counted:
@@ -86,7 +91,7 @@ struct SceneNumbers: Equatable {
             guard brightest(claimed) > Self.maxReflectance else { return nil }
             throw RasterError(
                 "cannot use scene \(address.onOneLine): its numbers, about \(shown(typical)) in the "
-                    + "brightest band, are reflectance in no usual unit; convert them to reflectance, for "
+                    + "brightest band, are reflectance in no usual unit; set `scale`, or convert them to reflectance, for "
                     + "example with "
                     + "gdal_translate -ot Float32 -scale 0 MAXIMUM 0 1", .damaged)
         }

@@ -12,7 +12,7 @@ enum UnnamedFill {
             !sample.isInteger || draft.about.sensor == .plain, isPart(info, of: info.grid, sample)
         else { return [] }
         let others = draft.sources.filter { name, other in
-            name != BandFileName.classification && other.address != source.address
+            BandName.common.contains(name) && other.address != source.address
                 && other.isLocal == source.isLocal
         }
         return Set(others.values.map(\.address)).sorted().compactMap { address in

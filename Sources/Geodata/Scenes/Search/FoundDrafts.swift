@@ -5,16 +5,19 @@ import Raster
 enum FoundDrafts {
     /// - Parameter files: takes down the signatures that the request has.
     /// - Throws: `SceneError` when the request wants scenes found and nobody has looked for them.
-    static func drafts(of request: MosaicRequest, _ files: SceneFiles) throws -> [SceneDraft] {
+    static func drafts(of request: MosaicRequest, _ files: SceneFiles, _ wishes: ReadingWishes) throws
+        -> [SceneDraft]
+    {
         guard request.search == nil || request.found != nil else {
             throw SceneError("the search was not run before planning; this is a bug in Arbutus")
         }
-        return try (request.found ?? []).filter { $0.address == nil }.map { try draft($0, files) }
+        return try (request.found ?? []).filter { $0.address == nil }.map {
+            try draft($0.item(as: wishes.product), $0.id, files)
+        }
     }
 
-    private static func draft(_ scene: FoundScene, _ files: SceneFiles) throws -> SceneDraft {
-        let item = scene.item
-        var draft = SceneDraft(address: scene.id, files: files, about: item.about, isFound: true)
+    private static func draft(_ item: StacItem, _ id: String, _ files: SceneFiles) throws -> SceneDraft {
+        var draft = SceneDraft(address: id, files: files, about: item.about, isFound: true)
         for (band, places) in item.places {
             let path = try files.address(of: SourceAddress.virtualPath(places[0].href))
             var evidence = ItemScenes.evidence(item, band, places[0], files.names(above: path))
@@ -23,7 +26,7 @@ enum FoundDrafts {
                 evidence.isOffsetApplied = false
             }
             draft.sources[band] = SceneDraft.Source(
-                address: path, number: places[0].number, evidence: evidence)
+                address: path, number: places[0].number, evidence: evidence, mask: item.mask(of: band))
         }
         return draft
     }

@@ -70,9 +70,10 @@ public enum FoundItems {
         var raster: [String: Any] = [:]
         if let scale = band.scale { raster["scale"] = scale }
         if let offset = band.offset { raster["offset"] = offset }
+        if let nodata = band.nodata { raster["nodata"] = nodata }
         if band.isFloat == true { raster["data_type"] = "float32" }
         if !raster.isEmpty { asset["raster:bands"] = [raster] }
-        if name != BandName.classification { asset["eo:bands"] = [["name": name, "common_name": name]] }
+        if BandName.common.contains(name) { asset["eo:bands"] = [["name": name, "common_name": name]] }
         return asset
     }
 }

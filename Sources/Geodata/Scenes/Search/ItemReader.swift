@@ -1,4 +1,5 @@
-import Mosaic
+public import Mosaic
+import Raster
 
 /// Turns the items of a search into scenes that a job can keep. What a server says is not trusted: items name
 /// files on servers and nothing else.
@@ -13,6 +14,9 @@ public struct ItemReader: Sendable {
     public var pays = false
     /// The API that gives the items; nil: not known.
     var root: APIRoot?
+    private var wishes = ReadingWishes()
+    /// What does in place of `required`: codes and indices as bands under these names.
+    private var requiredAsStored: Set<String>?
 
     /// A reader for a job that needs `bands`; nil: for any job.
     public init(required bands: Set<String>? = nil) {
@@ -21,6 +25,20 @@ public struct ItemReader: Sendable {
         let witnesses = OffsetEvidence.visible.keys + ["nir", "nir08", BandName.classification]
         self.bands = bands.map { $0.union(witnesses) }
     }
+
+    /// The same for the job of a request, whose words and product count.
+    ///
+    /// - Throws: `RequestError` for a product that there is not.
+    public init(required bands: Set<String>?, for request: MosaicRequest) throws {
+        self.init(required: bands)
+        wishes = try ReadingWishes(request)
+        requiredAsStored = try bands.map { _ in try request.reading(own: wishes.words ?? []).neededBands() }
+        if bands == nil { wishes.words = nil }
+    }
+
+    /// What formulas may call the bands of Sentinel-2, which a search finds unless it names collections.
+    public static let usualNames = Set(
+        Product.sentinel2.bands.flatMap(\.names).map(\.identifier) + ["aot", "wvp"])
 
     /// An item that gives no scene.
     struct LeftOut: Error {
@@ -35,20 +53,27 @@ public struct ItemReader: Sendable {
             LeftOut(id: json["id"]?.string.map { RequestError.quoted($0) } ?? "an item", reason: reason)
         }
         let item: StacItem
-        do { item = try StacItem(json, called: "item") } catch {
-            throw leftOut("has no band with a known name")
+        do { item = try StacItem(json, called: "item", wishes) } catch {
+            let keys = (json["assets"]?.members ?? []).prefix(8).map(\.key.onOneLine).joined(separator: ", ")
+            throw leftOut("has no band with a known name" + (keys.isEmpty ? "" : " (\(keys))"))
         }
         var scene = FoundScene(
             id: item.about.id, collection: json["collection"]?.string ?? "", sensor: item.about.sensor)
         scene.describe(item, json)
         let links = ItemLinks(item: json, root: root)
-        for (name, places) in item.places where bands?.contains(name) ?? true {
-            if let band = band(places, in: json, links) { scene.bands[name] = band }
+        let meant = required.union(wishes.words ?? []).compactMap {
+            item.about.band(meant: $0) { item.places[$0] != nil }
         }
-        let missing = required.filter {
-            scene.bands[$0] == nil && !($0 == "nir" && scene.bands["nir08"] != nil)
+        for (name, places) in item.places where bands?.contains(name) ?? true || meant.contains(name) {
+            let isOwn = name != BandName.classification && !BandName.common.contains(name)
+            if let band = band(places, isOwn: isOwn, in: json, links) { scene.bands[name] = band }
         }
-        guard missing.isEmpty else {
+        func lacks(_ word: String) -> Bool {
+            item.about.band(meant: word) { scene.bands[$0] != nil } == nil
+                && !(word == "nir" && scene.bands["nir08"] != nil)
+        }
+        let missing = required.filter(lacks)
+        guard missing.isEmpty || requiredAsStored?.contains(where: lacks) == false else {
             let names = missing.sorted().joined(separator: ", ")
             let isNamed = missing.contains { item.places[$0] != nil }
             throw leftOut(isNamed ? "has no file on a server for \(names)" : "has no \(names)")
@@ -58,22 +83,28 @@ public struct ItemReader: Sendable {
 
     /// The best place of a band that a job may read: the first that is reached in the preferred way, else
     /// any.
-    private func band(_ places: [StacItem.Place], in json: Json, _ links: ItemLinks) -> FoundBand? {
+    private func band(_ places: [StacItem.Place], isOwn: Bool, in json: Json, _ links: ItemLinks)
+        -> FoundBand?
+    {
         var spare: FoundBand?
         for place in places {
             let asset = json["assets"]?[place.assetKey]
             let own = links.resolve(place.href)
             var hrefs = [own]
             let others = (asset?["alternate"]?.members ?? []).map(\.value)
-            let sold = StorageTerms(json).sold(among: [asset].compactMap(\.self) + others)
+            let terms = StorageTerms(json)
+            let sold = terms.sold(among: [asset].compactMap(\.self) + others)
             if isInStorage(own) != prefersS3 {
                 hrefs += others.compactMap { $0["href"]?.string }.map(links.resolve)
             }
             for href in hrefs where ServerAddress.isAllowed(href) {
-                var band = FoundBand(place, at: href)
-                band.isSold = sold.isEmpty ? nil : true
+                var band = FoundBand(place, at: href, isOwn: isOwn)
+                let isFree = isInStorage(href) ? !sold.map(links.resolve).contains(href) : terms.isFree(asset)
+                band.isSold = sold.isEmpty || isFree ? nil : true
                 // Who sells the copy in a bucket wants a login for the one at a web server.
-                if pays, !isInStorage(own), let bucket = sold.first(where: ServerAddress.isAllowed) {
+                if pays, !isInStorage(own), !terms.isFree(asset),
+                    let bucket = sold.first(where: ServerAddress.isAllowed)
+                {
                     band.href = bucket
                     return band
                 }
@@ -88,17 +119,19 @@ public struct ItemReader: Sendable {
 }
 
 extension FoundBand {
-    fileprivate init(_ place: StacItem.Place, at href: String) {
+    /// - Parameter isOwn: whether it is no reflectance, where 0 is no data anyway.
+    fileprivate init(_ place: StacItem.Place, at href: String, isOwn: Bool) {
         self.init(asset: place.assetKey, href: href)
         number = place.number == 1 ? nil : place.number
         (scale, offset, isFloat) = (place.scale, place.offset, place.isFloat ? true : nil)
+        nodata = place.nodata.flatMap { $0.isFinite && ($0 != 0 || isOwn) ? $0 : nil }
     }
 }
 
 extension FoundScene {
     fileprivate mutating func describe(_ item: StacItem, _ json: Json) {
         let about = item.about
-        satellite = about.satellite?.rawValue
+        name(about.product)
         level = about.level
         datetime = json["properties"]?[first: "datetime", "start_datetime"]?.string.flatMap(SceneTime.init)
         (cloudCover, tile, datatake, strip) = (about.cloudCover, about.tile, about.datatake, about.strip)
@@ -108,21 +141,35 @@ extension FoundScene {
         period = DateRange(of: json).flatMap { ($0.end ?? 0) - ($0.start ?? 0) > 3600 ? $0 : nil }
     }
 
-    /// The item that this scene was, as far as it was kept.
-    var item: StacItem {
-        var about = Acquisition(id: id, sensor: sensor)
-        about.satellite = satellite.flatMap(Satellite.init(rawValue:))
+    /// Takes down its product.
+    mutating func name(_ own: Product?) {
+        satellite = own.flatMap { $0.sharesCodes ? $0.name.filter { $0 != "-" } : nil }
+        product = own.flatMap { $0.isDescribed ? $0.name : nil }
+    }
+
+    /// What names and metadata told of it.
+    ///
+    /// - Parameter requested: the product that a request says it is.
+    func about(as requested: Product? = nil) -> Acquisition {
+        var about = Acquisition(id: id, sensor: requested?.sensor ?? sensor)
+        about.product = requested ?? (product ?? satellite).flatMap(Product.named)
+        about.evidence = requested == nil ? .metadata : .request
         (about.level, about.acquired, about.cloudCover) = (level, acquired, cloudCover)
         (about.tile, about.datatake, about.strip) = (tile, datatake, strip)
         (about.generated, about.baseline) = (generated, baseline)
+        return about
+    }
+
+    /// The item that this scene was, as far as it was kept.
+    func item(as requested: Product? = nil) -> StacItem {
         let places = bands.mapValues { band in
             [
                 StacItem.Place(
                     assetKey: band.asset, href: band.href, number: band.number ?? 1, scale: band.scale,
-                    offset: band.offset, isFloat: band.isFloat ?? false, rank: 0)
+                    offset: band.offset, nodata: band.nodata, isFloat: band.isFloat ?? false, rank: 0)
             ]
         }
-        return StacItem(about: about, isOffsetApplied: isOffsetApplied, places: places)
+        return StacItem(about: about(as: requested), isOffsetApplied: isOffsetApplied, places: places)
     }
 }
 

@@ -6,6 +6,7 @@ struct ListedDrafts {
     let request: MosaicRequest
     let owners: SceneOwners
     let ledger: SceneFiles.Ledger
+    let wishes: ReadingWishes
 
     /// In the order in which they were found. One that a user also named is not there twice.
     ///
@@ -39,7 +40,7 @@ struct ListedDrafts {
     private func drafts(at address: String) throws -> [SceneDraft] {
         let place = try owners.place(of: address)
         let files = SceneFiles(on: place.disk, ledger)
-        let found = try SceneFinder(bands: [:], files: files).drafts(
+        let found = try SceneFinder(bands: [:], files: files, wishes: wishes).drafts(
             files.address(of: place.path), called: address)
         return found.drafts.map { draft in
             var draft = draft

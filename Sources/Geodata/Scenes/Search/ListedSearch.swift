@@ -23,7 +23,8 @@ public struct ListedSearch: Sendable {
         guard let query = request.search, request.found == nil else { return Outcome(request: request) }
         var filter = SceneFilter(query, in: area)
         if request.select == .leastCloud { filter.order = .leastCloud }
-        let usable = scenes.filter { $0.has(bands ?? []) }
+        let stored = try bands.map { _ in try request.reading(own: request.namedWords()).neededBands() }
+        let usable = scenes.filter { $0.has(bands ?? []) || $0.has(stored ?? []) }
         filter.collections = try collections(query, filter, usable)
         let candidates = usable.filter { filter.collections.contains($0.collection) }
         let chosen = filter.choose(candidates)
@@ -119,8 +120,10 @@ extension FoundScene {
     /// Those of these bands that it has not.
     fileprivate func lacked(_ bands: Set<String>) -> [String] {
         guard let bandNames else { return [] }
+        let about = about()
         return bands.filter { name in
-            !bandNames.contains(name) && !(name == "nir" && bandNames.contains("nir08"))
+            about.band(meant: name, bandNames.contains) == nil
+                && !(name == "nir" && bandNames.contains("nir08"))
         }.sorted()
     }
 }

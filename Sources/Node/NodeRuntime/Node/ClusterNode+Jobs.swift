@@ -22,10 +22,19 @@ extension ClusterNode: JobService {
         do {
             try request.validateNew()
             if scenes == .shared { try await checkShared(request) }
+            try await checkWords(request)
             let job = id ?? .new()
             let client = Asker.client ?? (scenes == .shared ? "the data share" : nil)
             return (job, try await handIn(request, as: job, client))
         } catch { throw SubmitError(error) }
+    }
+
+    /// Refuses an unknown product, and a word in a formula that the scenes on this node's disk have no band
+    /// for, at once and not as a failed job.
+    private func checkWords(_ request: MosaicRequest) async throws {
+        try await questions.blocking { [shell] in
+            try SceneResolver(request: request, owners: shell.parts.scenes.ownDisk).checkWords()
+        }
     }
 
     /// Makes sure that a request reads only files that nodes share with each other.

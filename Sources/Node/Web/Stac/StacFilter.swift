@@ -94,7 +94,10 @@ indirect enum StacFilter {
         guard given.count == 2, let shape = shapes.first, shapes.count == 1 else {
             throw Problem(.badRequest, "`filter` must compare the property geometry with a GeoJSON geometry")
         }
-        guard let box = shape["bbox"]?.numbers else { return .meets(try GeoShape(shape)) }
+        // A geometry may carry the rectangle around it (RFC 7946, section 5).
+        guard shape["type"] == nil, let box = shape["bbox"]?.numbers else {
+            return .meets(try GeoShape(shape))
+        }
         guard box.count == 4 else { throw Problem(.badRequest, "a bbox in `filter` needs four numbers") }
         return .meets(GeoShape(west: box[0], south: box[1], east: box[2], north: box[3]))
     }

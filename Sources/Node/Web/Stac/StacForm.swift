@@ -9,7 +9,10 @@ struct StacForm {
     private var excluded: [[String]] = []
 
     /// Fields without which no client can read an item.
-    private static let least = ["id", "type", "geometry", "bbox", "links", "assets", "properties.datetime"]
+    private static let least = [
+        "id", "type", "geometry", "bbox", "links", "assets", "properties.datetime",
+        "properties.start_datetime", "properties.end_datetime",
+    ]
 
     init() {}
 

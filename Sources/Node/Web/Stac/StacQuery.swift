@@ -44,10 +44,14 @@ struct StacQuery {
         try self.init(fields)
     }
 
-    init(_ parameters: some Collection<(key: Substring, value: Substring)>) throws {
+    /// - Parameter query: of an address, as it was sent: `%2B` is a plus sign, and `+` mostly is not.
+    init(query: String) throws {
         var fields: [String: JSONValue] = [:]
-        for (key, value) in parameters {
-            let (name, text) = (String(key), String(value))
+        for pair in query.split(separator: "&") {
+            let sides = pair.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map {
+                String($0)
+            }
+            let (name, text) = (sides[0].removingPercentEncoding ?? sides[0], sides.count > 1 ? sides[1] : "")
             guard let kind = Self.known.first(where: { $0.name == name })?.kind else {
                 throw Self.unknown(name)
             }
@@ -66,10 +70,11 @@ struct StacQuery {
     }
 
     /// What a parameter in an address means in JSON.
-    private static func value(of name: String, _ text: String, _ kind: Kind) throws -> JSONValue {
+    private static func value(of name: String, _ sent: String, _ kind: Kind) throws -> JSONValue {
+        let text = sent.removingPercentEncoding ?? sent
         let parts = text.split(separator: ",").map(String.init)
         // Forms write spaces as plus signs; one before a time zone is a plus sign.
-        let plain = text.replacing(/\+(?![0-9]{2}:[0-9]{2})/, with: " ")
+        let plain = sent.replacing(/\+(?![0-9]{2}:[0-9]{2})/, with: " ").removingPercentEncoding ?? text
         let isJSON = plain.drop { $0 == " " }.first.map { "{[".contains($0) } ?? false
         switch kind {
         case .text: return .text(text)

@@ -49,7 +49,8 @@ extension WebServer {
         router.get("stac/collections/:collection/items") { request, context in
             let name = try await self.collection(context, Self.origin(request)).name
             return try await self.find(
-                StacQuery(request.uri.queryParameters), request, "/stac/collections/\(name)/items", in: name)
+                StacQuery(query: request.uri.query ?? ""), request, "/stac/collections/\(name)/items",
+                in: name)
         }
         router.get("stac/collections/:collection/items/:item") { request, context in
             let (origin, id) = (Self.origin(request), try context.parameters.require("item"))
@@ -65,7 +66,7 @@ extension WebServer {
             return try Self.json(item, type: "application/geo+json")
         }
         router.get("stac/search") { request, _ in
-            try await self.find(StacQuery(request.uri.queryParameters), request, "/stac/search")
+            try await self.find(StacQuery(query: request.uri.query ?? ""), request, "/stac/search")
         }
         router.post("stac/search") { request, _ in
             let body = try await self.collect(request)

@@ -5,11 +5,15 @@ struct ParsedExpression {
     var showsSnow = false
     /// The expressions that it names, also through others: `x = nir - red`.
     var definitions: [String] = []
+    /// The codes, built-in indices and unknown words that it names: scenes may have bands of these names.
+    var words: Set<String> = []
 }
 
 /// What an expression may name besides bands, built-in indices and dates.
 struct ExpressionScope {
     var layers: [String] = []
+    /// nil: there are no bands but those with common names.
+    var words: BandWords?
     var expressions: [String: (text: String, parsed: ParsedExpression)] = [:]
 }
 
@@ -229,14 +233,19 @@ struct ExpressionParser {
     private mutating func name(_ word: String, at start: Int) throws {
         let name = word.lowercased()
         let meanings = BandName.meanings(of: word)
-        guard meanings.count < 2 else {
+        guard meanings.count < 2 || isBand(name) else {
             throw scanner.failure(
                 "band \(word) is \(meanings.joined(separator: " or ")), depending on the "
                     + "sensor; use the common name", at: start)
         }
-        if let band = meanings.first {
+        let index = BuiltInIndex.named(name)
+        if index != nil || !meanings.isEmpty && meanings != [name] { parsed.words.insert(name) }
+        if meanings.count > 1 || scope.words?.own.contains(name) == true {
+            parsed.showsSnow = parsed.showsSnow || index?.showsSnow == true
+            try emit(.band(name), at: start)
+        } else if let band = meanings.first {
             try emit(.band(band), at: start)
-        } else if let index = BuiltInIndex.named(name) {
+        } else if let index {
             let terms = try Self.parse(index.formula, in: ExpressionScope()).terms
             parsed.showsSnow = parsed.showsSnow || index.showsSnow
             try emit(.input(terms.sceneFormula(presence: nil)), at: start)
@@ -247,17 +256,28 @@ struct ExpressionParser {
         } else if let (text, earlier) = scope.expressions[name], !Self.words.contains(name) {
             for term in earlier.terms { try emit(term, at: start) }
             parsed.showsSnow = parsed.showsSnow || earlier.showsSnow
+            parsed.words.formUnion(earlier.words)
             for line in earlier.definitions + ["\(name) = \(text)"] where !parsed.definitions.contains(line) {
                 parsed.definitions.append(line)
             }
+        } else if isBand(name) {
+            parsed.words.insert(name)
+            try emit(.band(name), at: start)
         } else {
             throw scanner.failure(unknown(word), at: start)
         }
     }
 
+    /// Whether the scenes have a band of this name, or may have.
+    private func isBand(_ name: String) -> Bool {
+        guard let words = scope.words, BandWords.isName(name) else { return false }
+        return words.known?.contains(name) ?? true
+    }
+
     private func unknown(_ word: String) -> String {
         let own =
             BuiltInIndex.all.map(\.name) + ["doy", "year"] + scope.layers + scope.expressions.keys.sorted()
+            + (scope.words?.known ?? []).subtracting(BandName.common).sorted()
         let proposal = Self.proposal(for: word, among: BandName.common + own).map { $0 + " Or " } ?? ""
         return "unknown band \(RequestError.quoted(word)); \(proposal)use "
             + BandName.common.joined(separator: ", ") + ", or sensor names such as B04 or SR_B4, or "

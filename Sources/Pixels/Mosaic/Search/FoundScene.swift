@@ -8,6 +8,8 @@ public struct FoundScene: Codable, Hashable, Sendable {
     public var sensor: Scene.Sensor
     /// Whose band numbers it has, where that is known.
     public var satellite: String?
+    /// The name of its profile, where neither `sensor` nor `satellite` tells.
+    public var product: String?
     /// `L2A`, …
     public var level: String?
     /// The time of the acquisition, as the catalogue writes it.
@@ -41,7 +43,7 @@ public struct FoundScene: Codable, Hashable, Sendable {
     public var bandNames: [String]?
 
     enum CodingKeys: String, CodingKey {
-        case id, collection, service, sensor, satellite, level, datetime, period
+        case id, collection, service, sensor, satellite, product, level, datetime, period
         case cloudCover = "cloud_cover"
         case tile, datatake, strip, generated, baseline
         case isOffsetApplied = "offset_applied"
@@ -113,12 +115,13 @@ public struct FoundBand: Codable, Hashable, Sendable {
     public var number: Int?
     public var scale: Double?
     public var offset: Double?
+    public var nodata: Double?
     public var isFloat: Bool?
     /// Whether it is in a bucket whose reader pays for the transfer, there alone or also.
     public var isSold: Bool?
 
     enum CodingKeys: String, CodingKey {
-        case asset, href, number, scale, offset
+        case asset, href, number, scale, offset, nodata
         case isFloat = "float"
         case isSold = "requester_pays"
     }

@@ -22,9 +22,26 @@ public struct SceneFilter: Hashable, Sendable {
         collections = query.collections
     }
 
-    /// Seconds between pieces of one acquisition: a satellite comes back to a place after an hour and a half
-    /// at the earliest.
-    private static let oneVisit = 120.0
+    /// When which satellite saw a place.
+    private struct Visit {
+        let time: Double
+        let satellite: String?
+
+        /// Seconds between pieces of one acquisition.
+        private static let pieces = 120.0
+
+        init?(_ scene: FoundScene) {
+            guard let time = scene.acquired else { return nil }
+            (self.time, satellite) = (time, Overpass.satellite(named: [scene.datatake, scene.id]))
+        }
+
+        /// Catalogues date a tile by itself or by the beginning of its datatake, up to 13 minutes apart,
+        /// while two satellites may pass within 11. One satellite has one datatake there.
+        func isSame(_ other: Visit) -> Bool {
+            guard let satellite, other.satellite != nil else { return abs(time - other.time) <= Self.pieces }
+            return satellite == other.satellite && abs(time - other.time) <= Overpass.longest
+        }
+    }
 
     /// Whether a scene has the place, date and clouds that are asked for.
     public func admits(_ scene: FoundScene) -> Bool {
@@ -50,10 +67,10 @@ public struct SceneFilter: Hashable, Sendable {
 
     /// Of some scenes those whose acquisition is not among others already.
     public static func fresh(_ scenes: [FoundScene], besides known: [FoundScene]) -> [FoundScene] {
-        let times = Dictionary(grouping: known, by: \.place).mapValues { $0.compactMap(\.acquired) }
+        let visits = Dictionary(grouping: known, by: \.place).mapValues { $0.compactMap(Visit.init) }
         return scenes.filter { scene in
-            guard let time = scene.acquired else { return known.isEmpty }
-            return !times[scene.place, default: []].contains { abs($0 - time) <= oneVisit }
+            guard let visit = Visit(scene) else { return known.isEmpty }
+            return !visits[scene.place, default: []].contains(where: visit.isSame)
         }
     }
 
@@ -84,14 +101,19 @@ public struct SceneFilter: Hashable, Sendable {
     /// baseline differ by seconds; their names and datatakes may differ in more.
     private func visits(_ scenes: [FoundScene]) -> [[FoundScene]] {
         var visits: [[FoundScene]] = []
-        var last = -Double.infinity
+        var last: [Visit?] = []
         for scene in scenes.sorted(by: { ($0.acquired ?? 0, $0.id) < ($1.acquired ?? 0, $1.id) }) {
-            if let time = scene.acquired, time - last <= Self.oneVisit, !visits.isEmpty {
-                visits[visits.count - 1].append(scene)
+            let visit = Visit(scene)
+            // Other satellites may have passed in between.
+            if let place = last.indices.suffix(4).last(where: {
+                last[$0].flatMap { visit?.isSame($0) } == true
+            }) {
+                visits[place].append(scene)
+                last[place] = visit
             } else {
                 visits.append([scene])
+                last.append(visit)
             }
-            last = scene.acquired ?? -.infinity
         }
         return visits
     }

@@ -81,7 +81,10 @@ public final class SourceReader {
     func readClasses(
         _ band: Band, _ window: PixelWindow, into target: UnsafeMutablePointer<UInt8>, stride: Int
     ) throws {
-        guard band.sample == .uint8, band.flags == nil, band.maskNumbers == nil else {
+        if let coding = band.coding ?? band.flags?.coding {
+            return try decode(band, by: coding, window, into: target, stride: stride)
+        }
+        guard band.sample == .uint8, band.maskNumbers == nil else {
             // Stacks of bands have one sample type for all.
             var numbers = [Float](repeating: 0, count: window.count)
             try numbers.withUnsafeMutableBufferPointer {
@@ -97,11 +100,10 @@ public final class SourceReader {
                 }
                 return
             }
-            let classes = band.flags?.classes ?? (0...255).map { UInt8($0) }
             for place in numbers.indices {
                 let value = numbers[place]
                 target[place / window.width * stride + place % window.width] =
-                    value.isNaN ? 0 : value >= 0 && value < Float(classes.count) ? classes[Int(value)] : 255
+                    value.isNaN ? 0 : value >= 0 && value < 256 ? UInt8(value) : 255
             }
             return
         }

@@ -18,6 +18,7 @@ struct DirectDifference {
         func place(_ name: String) -> (band: Band, window: PixelWindow)? {
             guard let sampled = bands[name], sampled.factor == 1, sampled.band.sample == .uint16,
                 sampled.band.zero != .fill, sampled.band.zero != .masked,
+                sampled.band.radiometry.keepsSign != true,
                 let offset = job.offset(in: sampled.grid)
             else { return nil }
             let own = window.offset(x: offset.x, y: offset.y)

@@ -46,11 +46,32 @@ enum IndexKernel {
         out: UnsafeMutablePointer<Float>,
         reason: UnsafeMutablePointer<UInt8>
     ) {
+        guard a.rule.keepsSign != true, b.rule.keepsSign != true else {
+            return signedDifference(a, b, from: start, clamp, count: count, out: out, reason: reason)
+        }
         // The scale cancels; only bands of different scale are brought to reflectance first.
         let same = a.rule.scale == b.rule.scale
         arb_normalised_difference(
             a.plane + start, b.plane + start, out, reason, count, Float(a.rule.offset), Float(b.rule.offset),
             same ? 1 : Float(a.rule.scale), same ? 1 : Float(b.rule.scale), clamp == .zero ? 1 : 0)
+    }
+
+    /// The same of numbers that are no reflectance, whose sum may be below zero.
+    private static func signedDifference(
+        _ a: Input, _ b: Input, from start: Int, _ clamp: ClampRule, count: Int,
+        out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
+    ) {
+        func value(_ input: Input, _ pixel: Int) -> Float {
+            let value = (input.plane[start + pixel] + Float(input.rule.offset)) * Float(input.rule.scale)
+            return value < input.rule.least(clamp) ? 0 : value
+        }
+        for pixel in 0..<count {
+            let (x, y) = (value(a, pixel), value(b, pixel))
+            let result = (x - y) / (x + y)
+            out[pixel] = result.isFinite ? result : .nan
+            reason[pixel] =
+                (x.isNaN || y.isNaN ? Reason.nodata : result.isFinite ? .valid : .undefined).rawValue
+        }
     }
 
     /// (DN + offset) · scale in float32, as a program reads a band.
@@ -59,7 +80,7 @@ enum IndexKernel {
         out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
         let (scale, offset) = (Float(rule.scale), Float(rule.offset))
-        let least: Float = clamp == .zero ? 0 : -.infinity
+        let least = rule.least(clamp)
         for pixel in 0..<count {
             let value = (samples[pixel] + offset) * scale
             out[pixel] = value.isNaN || value > least ? value : least
@@ -72,7 +93,7 @@ enum IndexKernel {
         _ program: IndexProgram, inputs: [Input], _ setting: Setting, clamp: ClampRule, count: Int,
         out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
-        let (chunk, least): (Int, Float) = (512, clamp == .zero ? 0 : -.infinity)
+        let chunk = 512
         let bands = inputs.map { UnsafePointer<Float>?($0.plane) }
         let stack = UnsafeMutablePointer<Float>.allocate(capacity: chunk * (program.stackDepth + 2))
         defer { stack.deallocate() }
@@ -86,7 +107,8 @@ enum IndexKernel {
                 switch operation {
                 case .band(let index):
                     let (plane, rule) = inputs[index]
-                    arb_reflectance(plane + start, Float(rule.offset), Float(rule.scale), least, own, size)
+                    arb_reflectance(
+                        plane + start, Float(rule.offset), Float(rule.scale), rule.least(clamp), own, size)
                 case .difference(let a, let b):
                     difference(
                         inputs[a], inputs[b], from: start, clamp, count: size, out: own, reason: reasons)

@@ -123,7 +123,7 @@ public final class PixelProbe {
             try reader.readClasses(band, place, into: &value, stride: 1)
             finding.classification = value
             finding.className = CloudMask.describe(
-                value, flags: band.maskNumbers == nil ? band.flags : .fmaskClasses)
+                value, isDecoded: band.maskNumbers != nil || band.flags != nil || band.coding != nil)
         }
         return finding
     }

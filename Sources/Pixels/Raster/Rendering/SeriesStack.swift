@@ -76,7 +76,7 @@ final class SeriesStack: @unchecked Sendable {
         for (number, band) in zip(depth..<planes, scene.bands) {
             arb_reflectance(
                 band.samples + first, Float(band.radiometry.offset), Float(band.radiometry.scale),
-                clamp == .zero ? 0 : -.infinity, plane(number, of: entry.date), pixels.count)
+                band.radiometry.least(clamp), plane(number, of: entry.date), pixels.count)
         }
     }
 

@@ -19,10 +19,11 @@ public struct CloudMask: Codable, Hashable, Sendable {
     ]
     /// A class with its name, for people: `9 cloud`.
     ///
-    /// - Parameter flags: what the class was made of; nil: it is SCL's own.
-    public static func describe(_ value: UInt8, flags: QualityFlags?) -> String {
+    /// - Parameter isDecoded: whether the class was made of flags, and is not SCL's own.
+    public static func describe(_ value: UInt8, isDecoded: Bool) -> String {
         let known = classNames.indices.contains(Int(value)) ? classNames[Int(value)] : "unknown"
-        return "\(value) \(flags?.name(of: value) ?? known)"
+        let decoded: [UInt8: String] = isDecoded ? [5: "clear", 8: "near cloud"] : [:]
+        return "\(value) \(decoded[value] ?? known)"
     }
 
     /// Snow or ice.

@@ -8,6 +8,21 @@ public enum MaskKind: String, Codable, CaseIterable, Sendable {
     case s2cloudless
     /// How clear the pixel is: `cs` or `cs_cdf`.
     case cloudscore
+    /// The masks of products, decoded as these are.
+    case scl, fmask, udm2, qa60
+    case qaPixel = "qa_pixel"
+    case pixelQA = "pixel_qa"
+
+    /// For people; nil for the mask of a product, whose profile says it.
+    public var title: String? {
+        switch self {
+        case .flags: "0 clear and 1 hidden"
+        case .omnicloudmask: "OmniCloudMask"
+        case .s2cloudless: "s2cloudless"
+        case .cloudscore: "Cloud Score+"
+        case .scl, .fmask, .udm2, .qa60, .qaPixel, .pixelQA: nil
+        }
+    }
 
     /// Words in the names of files and bands.
     private static let words: [(word: String, kind: MaskKind)] = [
@@ -80,6 +95,7 @@ public enum MaskNumbers: Codable, Hashable, Sendable {
             self = .classes([Self.clear, Self.cloud])
         case .s2cloudless: self = .cloudy(from: Self.cloudProbability * one)
         case .cloudscore: self = .clear(from: Self.clearScore * one)
+        case .scl, .fmask, .udm2, .qa60, .qaPixel, .pixelQA: return nil
         }
     }
 

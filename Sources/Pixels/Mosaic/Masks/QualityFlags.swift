@@ -46,49 +46,45 @@ public enum QualityFlags: String, Codable, CaseIterable, Sendable {
         return counts[0, default: 0] > counts[1, default: 0] ? .fmaskCodes : .fmaskClasses
     }
 
-    /// The SCL class of each sample from 0 to 65535.
-    public var classes: [UInt8] { Self.tables[self, default: []] }
-
-    private static let tables = Dictionary(
-        uniqueKeysWithValues: allCases.map { flags in (flags, (0...65_535).map(flags.sclClass)) })
-
-    /// The SCL class of a sample. Of several flags the one counts that hides most.
-    func sclClass(of sample: Int) -> UInt8 {
-        func has(_ bit: Int) -> Bool { sample >> bit & 1 == 1 }
+    /// For people.
+    public var title: String {
         switch self {
-        case .qaPixel:
-            return Self.first(
-                fill: has(0) || sample == 0, cloud: has(3), cirrus: has(2), shadow: has(4), nearCloud: has(1),
-                snow: has(5),
-                water: has(7))
-        case .pixelQA:
-            return Self.first(
-                fill: has(0) || sample == 0, cloud: has(5), cirrus: has(8) && has(9), shadow: has(3),
-                nearCloud: false,
-                snow: has(4), water: has(2))
-        case .fmask:
-            return Self.first(
-                fill: sample == 255, cloud: has(1), cirrus: has(0), shadow: has(3), nearCloud: has(2),
-                snow: has(4), water: has(5))
-        case .fmaskClasses: return Self.listed([0, Self.clear, 9, 3, 11, 6], sample)
-        case .fmaskCodes: return sample == 255 ? 0 : Self.listed([Self.clear, 6, 3, 11, 9], sample)
+        case .qaPixel: "Landsat's QA_PIXEL"
+        case .pixelQA: "pixel_qa of Landsat's Collection 1"
+        case .fmask: "Fmask as bits"
+        case .fmaskClasses: "Fmask with 1 as clear"
+        case .fmaskCodes: "Fmask with 0 as clear"
         }
     }
 
-    /// An unknown class is one that every mask hides.
-    private static func listed(_ classes: [UInt8], _ sample: Int) -> UInt8 {
-        classes.indices.contains(sample) ? classes[sample] : 255
+    /// What its samples say. Of several flags the one counts that hides most.
+    public var coding: MaskCoding {
+        typealias Flag = MaskCoding.Flag
+        func bits(_ flags: KeyValuePairs<MaskCoding.Meaning, Int>) -> [Flag] {
+            flags.map { Flag($0.key, bits: [$0.value]) }
+        }
+        func listed(_ meanings: [MaskCoding.Meaning]) -> [Flag] {
+            meanings.enumerated().map { Flag($0.element, values: [$0.offset]) }
+        }
+        let (zero, top) = (Flag(.nodata, values: [0]), Flag(.nodata, values: [255]))
+        switch self {
+        case .qaPixel:
+            return MaskCoding(
+                [zero]
+                    + bits([
+                        .nodata: 0, .cloud: 3, .cirrus: 2, .shadow: 4, .nearCloud: 1, .snow: 5, .water: 7,
+                    ]))
+        case .pixelQA:
+            let cirrus = Flag(.cirrus, bits: [8, 9], values: [3])
+            return MaskCoding(
+                [zero] + bits([.nodata: 0, .cloud: 5]) + [cirrus] + bits([.shadow: 3, .snow: 4, .water: 2]))
+        case .fmask:
+            return MaskCoding(
+                [top] + bits([.cloud: 1, .cirrus: 0, .shadow: 3, .nearCloud: 2, .snow: 4, .water: 5]))
+        case .fmaskClasses:
+            return MaskCoding(listed([.nodata, .clear, .cloud, .shadow, .snow, .water]), otherwise: .unknown)
+        case .fmaskCodes:
+            return MaskCoding([top] + listed([.clear, .water, .shadow, .snow, .cloud]), otherwise: .unknown)
+        }
     }
-
-    private static func first(
-        fill: Bool, cloud: Bool, cirrus: Bool, shadow: Bool, nearCloud: Bool, snow: Bool, water: Bool
-    ) -> UInt8 {
-        fill ? 0 : cloud ? 9 : cirrus ? 10 : shadow ? 3 : nearCloud ? 8 : snow ? 11 : water ? 6 : clear
-    }
-
-    /// Land without a flag: a class that masks seldom name.
-    private static let clear: UInt8 = 5
-
-    /// What a class means where flags gave it.
-    func name(of value: UInt8) -> String? { [Self.clear: "clear", 8: "near cloud"][value] }
 }

@@ -1,0 +1,61 @@
+import Mosaic
+
+// Which band of a scene a word of a formula means (Products.md, Names of bands).
+
+extension Acquisition {
+    /// The name under which a scene has the band that a word means; nil where it has none.
+    ///
+    /// - Parameter has: whether it has a band of a name.
+    func band(meant word: String, _ has: (String) -> Bool) -> String? {
+        if has(word), word != BandName.classification { return word }
+        if let own = profile[word] { return [own.name, own.fallback].compactMap(\.self).first(where: has) }
+        // Codes of Sentinel-2 and Landsat are also used for scenes that have none, or those of the other one.
+        guard sensor != .plain || profile == .plain, !SpectralIndex.builtInNames.contains(word) else {
+            return nil
+        }
+        return BandWords.usualBands(of: word).first.flatMap {
+            has($0) ? $0 : $0 == word ? nil : band(meant: $0, has)
+        }
+    }
+
+    /// Whether a code or the name of a built-in index means a band of its own here, and not what it usually
+    /// does.
+    func hasOwnMeaning(_ word: String, _ has: (String) -> Bool) -> Bool {
+        let usual = BandWords.usualBands(of: word)
+        guard SpectralIndex.builtInNames.contains(word) else {
+            guard let name = usual.first else { return false }
+            return has(word)
+                || profile[word].map { $0.name != name } ?? (sensor == .plain && profile != .plain)
+        }
+        return has(word) && (profile[word] != nil || usual.contains { band(meant: $0, has) == nil })
+    }
+}
+
+extension SceneDraft {
+    func has(_ name: String) -> Bool { sources[name] != nil }
+
+    /// Whether it has more than a mask.
+    var hasBands: Bool { sources.keys.contains { $0 != BandName.classification } }
+
+    /// The name in `sources` of the band that a word means.
+    func band(meant word: String) -> String? { about.band(meant: word, has) }
+}
+
+extension [SceneDraft] {
+    /// Of some words those that are bands under this very name, sorted. An index is taken as it is stored
+    /// only where all scenes have it.
+    func ownBands(among words: Set<String>) -> [String] {
+        words.sorted().filter { word in
+            contains { $0.about.hasOwnMeaning(word, $0.has) }
+                && (!SpectralIndex.builtInNames.contains(word) || allSatisfy { $0.has(word) })
+        }
+    }
+
+    /// All that formulas may call their bands.
+    var bandNames: Set<String> {
+        let described = Set(map(\.about.profile)).flatMap(\.bands).flatMap(\.names).map(\.identifier)
+        return Set(flatMap { $0.sources.keys + $0.otherBands } + described).subtracting([
+            BandName.classification
+        ])
+    }
+}

@@ -1,0 +1,229 @@
+import Mosaic
+import Raster
+import Yams
+
+// The written form of a profile (Products.md, Profiles). An unknown key is an error: a misspelt one would
+// change numbers in silence.
+
+extension Product {
+    /// - Throws: `RequestError` that names the key which cannot be used.
+    public init(yaml text: String) throws {
+        let root = try ProfileValue(parsing: text).keys(
+            "name", "title", "source", "sensor", "files", "stack", "sample", "collections", "platforms",
+            "words",
+            "hints", "marks", "years", "pixels", "finest", "scale", "offset", "nodata", "unit", "range",
+            "bands",
+            "masks", "passes")
+        guard let name = try root["name"]?.text(),
+            name.wholeMatch(of: compiled(/[a-z0-9][a-z0-9_-]{0,39}/)) != nil
+        else {
+            throw RequestError("it needs a name of up to 40 of a-z, 0-9, _ and -, such as name: my-camera")
+        }
+        self.init(name: name, title: try root["title"]?.text().onOneLine ?? name)
+        self.text = text
+        func patterns(_ key: String) throws -> [NamePattern] {
+            try root[key]?.texts().map(NamePattern.init) ?? []
+        }
+        (files, collections, platforms) = try (
+            patterns("files"), patterns("collections"), patterns("platforms")
+        )
+        (words, hints, marks) = try (patterns("words"), patterns("hints"), patterns("marks"))
+        sensor = try root["sensor"]?.choice(of: [.sentinel2, .landsat, .earthDaily, .plain]) ?? .plain
+        sample = try root["sample"]?.choice(of: [
+            .uint8, .uint16, .int16, .uint32, .int32, .float32, .float64,
+        ])
+        stack = try root["stack"]?.texts().map(NameWords.init) ?? []
+        if let span = try root["years"]?.range() { years = Int(span.lowerBound)...Int(span.upperBound) }
+        pixels = try root["pixels"]?.list().map { try $0.number() } ?? []
+        finest = try root["finest"]?.number() ?? 0
+        masks = try root["masks"]?.list().map(Mask.init) ?? []
+        passes = try root["passes"].map { try Passes($0, of: name) }
+        var usual = Band(name: "")
+        try usual.readNumbers(root)
+        take(try root["bands"]?.members().map { try Band($0.key, $0.value, like: usual) } ?? [])
+    }
+
+    private mutating func take(_ all: [Band]) { bands = all }
+}
+
+extension Product.Band {
+    /// - Parameter usual: has what holds for all bands.
+    fileprivate init(_ name: String, _ value: ProfileValue, like usual: Product.Band) throws {
+        guard BandWords.isName(name), name != BandName.classification else {
+            throw value.failure(
+                "is no name for expressions; use up to 40 of a-z, 0-9 and _, with a letter first")
+        }
+        self = usual
+        self.name = name
+        guard value.isTable else {
+            names = try ([name] + value.texts()).map(NameWords.init)
+            return
+        }
+        _ = try value.keys("names", "number", "scale", "offset", "nodata", "unit", "range", "fallback")
+        names = try ([name] + (value["names"]?.texts() ?? [])).map(NameWords.init)
+        (number, fallback) = try (value["number"]?.whole(1...65_535), value["fallback"]?.text())
+        try readNumbers(value)
+    }
+
+    fileprivate mutating func readNumbers(_ value: ProfileValue) throws {
+        scale = try value["scale"]?.number() ?? scale
+        guard scale.map({ Float($0).isNormal }) ?? true else {
+            throw value.failure("has a scale of 0; use 1")
+        }
+        offset = try value["offset"]?.number() ?? offset
+        if offset != 0 { scale = scale ?? 1 }
+        nodata = try value["nodata"]?.number() ?? nodata
+        unit = try value["unit"]?.text() ?? unit
+        range = try value["range"]?.range() ?? range
+    }
+}
+
+extension Product.Mask {
+    fileprivate init(_ value: ProfileValue) throws {
+        _ = try value.keys("names", "title", "decoder", "flags", "otherwise")
+        guard let names = try value["names"]?.texts(), let first = names.first else {
+            throw value.failure("needs names: what its file or band is called")
+        }
+        let meanings = MaskCoding.Meaning.allCases
+        let own = try value["flags"]?.list().map { flag in
+            guard let meaning = try flag.keys("is", "band", "bits", "values")["is"]?.choice(of: meanings)
+            else {
+                throw flag.failure("needs what it means, such as is: cloud")
+            }
+            return MaskCoding.Flag(
+                meaning, band: try flag["band"]?.whole(1...65_535),
+                bits: try flag["bits"]?.list().map { try $0.whole(0...15) },
+                values: try flag["values"]?.list().map { try $0.whole(MaskCoding.samples) })
+        }
+        let otherwise = try value["otherwise"]?.choice(of: meanings) ?? .clear
+        let (coding, decoder) = (own.map { MaskCoding($0, otherwise: otherwise) }, value["decoder"])
+        guard (coding == nil) != (decoder == nil), coding?.isValid ?? true, own?.isEmpty != true else {
+            throw value.failure("needs either a decoder, or 1 to \(MaskCoding.maxFlags) flags")
+        }
+        let flags =
+            try decoder?.text() == BandName.classification ? nil : decoder?.choice(of: QualityFlags.allCases)
+        self.init(
+            title: try value["title"]?.text().onOneLine ?? flags?.title ?? first.onOneLine,
+            names: names.map(NameWords.init), flags: flags, coding: coding)
+    }
+}
+
+extension Product.Passes {
+    fileprivate init(_ value: ProfileValue, of product: String) throws {
+        _ = try value.keys("constellation", "minutes", "names_datatake", "cycle", "least_sun", "satellites")
+        let minutes = try value["minutes"]?.whole(0...1440) ?? 0
+        self.init(
+            rule: PassRule(
+                constellation: try value["constellation"]?.text() ?? product, seconds: Double(minutes) * 60))
+        namesDatatake = try value["names_datatake"]?.text() == "true"
+        (cycle, leastSun) = try (value["cycle"]?.whole(1...366) ?? 0, value["least_sun"]?.number() ?? 0)
+        slots = try (value["satellites"]?.list() ?? []).map { slot in
+            _ = try slot.keys("name", "day", "from", "until", "optional")
+            return Slot(
+                satellite: try slot["name"]?.text() ?? "", day: try slot["day"]?.whole(0...366) ?? 0,
+                from: try slot["from"]?.date() ?? 0, until: try slot["until"]?.date() ?? .infinity,
+                isOptional: try slot["optional"]?.text() == "true")
+        }
+    }
+}
+
+/// A part of a profile, and the keys that lead to it.
+private struct ProfileValue {
+    let node: Node
+    var path = ""
+
+    init(_ node: Node, at path: String) { (self.node, self.path) = (node, path) }
+
+    /// A profile may be a stranger's: it has no anchors, which multiply it, and cannot be nested deeply.
+    init(parsing text: String) throws {
+        let openings =
+            text.utf8.count { "[{".utf8.contains($0) } + text.ranges(of: "- ").count
+            + text.ranges(of: "? ").count
+        guard text.utf8.count <= MosaicRequest.maxProfileBytes, openings <= 500 else {
+            throw RequestError("it is too large; describe fewer bands")
+        }
+        guard !text.utf8.contains(UInt8(ascii: "&")) || !text.contains(compiled(/&[A-Za-z0-9_-]/)) else {
+            throw RequestError("it has an anchor (&name); write the values out")
+        }
+        do { node = try Yams.compose(yaml: text) ?? Node("") } catch {
+            let line = "\(error)".split(separator: "\n").first ?? ""
+            throw RequestError(
+                "it is not valid YAML (\(String(line.prefix(200)).onOneLine)); put patterns in quotes")
+        }
+    }
+
+    var isTable: Bool { node.mapping != nil }
+
+    func failure(_ reason: String) -> RequestError {
+        RequestError("\(path.isEmpty ? "it" : path.onOneLine) \(reason)")
+    }
+
+    subscript(_ key: String) -> ProfileValue? {
+        node.mapping?[key].map { ProfileValue($0, at: path.isEmpty ? key : "\(path).\(key)") }
+    }
+
+    func members() throws -> [(key: String, value: ProfileValue)] {
+        guard let mapping = node.mapping else {
+            throw failure("must have keys and values, such as name: value")
+        }
+        return try mapping.map { key, value in
+            let name = try ProfileValue(key, at: path).text()
+            return (name, ProfileValue(value, at: path.isEmpty ? name : "\(path).\(name)"))
+        }
+    }
+
+    /// Itself, if it has no other keys.
+    func keys(_ allowed: String...) throws -> ProfileValue {
+        guard let other = try members().first(where: { !allowed.contains($0.key) }) else { return self }
+        let near = NearNames.of(other.key, among: allowed).first.map { "did you mean \($0)?" }
+        throw other.value.failure("is an unknown key; \(near ?? "use " + allowed.joined(separator: ", "))")
+    }
+
+    /// A single value is a list of one.
+    func list() -> [ProfileValue] {
+        guard let items = node.sequence else { return node.null == nil ? [self] : [] }
+        return items.enumerated().map { ProfileValue($1, at: "\(path)[\($0)]") }
+    }
+
+    func text() throws -> String {
+        guard let text = node.scalar?.string else { throw failure("must be a text; put a pattern in quotes") }
+        return text
+    }
+
+    func texts() throws -> [String] { try list().map { try $0.text() } }
+
+    func number() throws -> Double {
+        guard let number = Double(try text()), abs(number) < 1e39 else { throw failure("must be a number") }
+        return number
+    }
+
+    func whole(_ range: ClosedRange<Int>) throws -> Int {
+        guard let number = Int(try text()), range.contains(number) else {
+            throw failure("must be a whole number from \(range.lowerBound) to \(range.upperBound)")
+        }
+        return number
+    }
+
+    func range() throws -> ClosedRange<Double> {
+        let ends = try list().map { try $0.number() }
+        guard ends.count == 2, ends[0] <= ends[1], ends.allSatisfy({ abs($0) < 1e15 }) else {
+            throw failure("must be [lowest, highest]")
+        }
+        return ends[0]...ends[1]
+    }
+
+    func date() throws -> Double {
+        guard let seconds = Timestamp.seconds(try text()) else {
+            throw failure("must be a date, such as 2024-07-01")
+        }
+        return seconds
+    }
+
+    func choice<Choice: RawRepresentable<String>>(of all: [Choice]) throws -> Choice {
+        let word = try text().lowercased()
+        guard let found = all.first(where: { $0.rawValue.lowercased() == word }) else {
+            throw failure("must be one of " + all.map(\.rawValue).joined(separator: ", "))
+        }
+        return found
+    }
+}

@@ -1,0 +1,41 @@
+import ArgumentParser
+import Foundation
+import Mosaic
+import Scenes
+
+struct ProductsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "products",
+        abstract: "Lists the products that are recognised, or shows the profile of one.",
+        discussion: """
+            A profile of your own begins best as a copy:
+
+              arbutus products planetscope-4 > camera.yaml
+              arbutus run flights --product camera.yaml --out mosaic
+            """)
+
+    @Argument(
+        help: "A product's name, or a profile to check.", completion: .file(extensions: ["yaml", "yml"]))
+    var name: String?
+
+    @Flag(help: "Write the list as JSON to stdout.")
+    var json = false
+
+    private struct Row: Encodable {
+        let name: String
+        let title: String
+        let bands: [String]
+    }
+
+    mutating func run() throws {
+        let chosen = try name.map { try Product(requested: ProfileFile.product($0)) }
+        if let chosen, !json { return try Terminal.print(chosen.text.trimmingCharacters(in: .newlines)) }
+        let rows = (chosen.map { [$0] } ?? Product.builtIn).map {
+            Row(name: $0.name, title: $0.title, bands: $0.bandNames)
+        }
+        var table = Table([.left, .left, .left])
+        table.add("name", "product", "bands")
+        for row in rows { table.add(row.name, row.title, row.bands.joined(separator: " ")) }
+        try Terminal.print(json ? JSONText.of(rows) : table.text)
+    }
+}
