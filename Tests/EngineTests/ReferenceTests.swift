@@ -66,4 +66,17 @@ import Testing
         trial.request.select = rule
         try expect(trial, equals: "forest \(rule.rawValue)")
     }
+
+    /// As xarray wrote it: its axes have no attributes.
+    @Test func theSameForestInOneNetCDFFile() throws {
+        let trial = try trial([RealData.path("forest.nc")], isMasked: true)
+        trial.request.select = .median
+        try expect(trial, equals: "forest median")
+    }
+
+    @Test func landsatUnderItsOlderNamesOn105Dates() throws {
+        let trial = try trial([RealData.path("landsat")], isMasked: true)
+        trial.request.select = .median
+        try expect(trial, equals: "landsat median")
+    }
 }

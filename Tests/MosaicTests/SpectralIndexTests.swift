@@ -6,6 +6,7 @@ import Testing
 @Suite struct SpectralIndexTests {
     private func refusal(_ change: (inout MosaicRequest) -> Void) -> String {
         var request = MosaicRequest()
+        request.words.known = []
         change(&request)
         do {
             _ = try SpectralIndex.resolve(request)
@@ -119,6 +120,7 @@ import Testing
         #expect(try GuideIndex(of: request)?.text == "red - nir")
         request.expressions = []
         #expect(try GuideIndex(of: request)?.formula == .reflectance(["red"]))
+        request.words.known = []
         for (name, problem) in [("ndvii", "unknown index"), ("truecolor", "truecolor has no order")] {
             request.select = .highest(name)
             let error = #expect(throws: RequestError.self) { try GuideIndex(of: request) }

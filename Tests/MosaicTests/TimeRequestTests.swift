@@ -13,7 +13,9 @@ import Testing
     }
 
     private func output(_ formula: String) throws -> SpectralIndex {
-        try SpectralIndex.resolve(request(#""expressions": [{"name": "x", "formula": "\#(formula)"}]"#))[0]
+        var request = try request(#""expressions": [{"name": "x", "formula": "\#(formula)"}]"#)
+        request.words.known = []
+        return try SpectralIndex.resolve(request)[0]
     }
 
     @Test(

@@ -26,7 +26,7 @@ import Testing
 
     @Test(
         arguments: [
-            (["SR_B3", "SR_B4", "SR_B6"], "a.tif", [Satellite.landsat8]),
+            (["SR_B3", "SR_B4", "SR_B6"], "a.tif", [Product.landsat8]),
             (["SR_B3", "SR_B4", "SR_B5"], "a.tif", [.landsat7, .landsat8]),
             (["SR_B7", "SR_B5", "SR_B4"], "a.tif", [.landsat7, .landsat8]),
             (["SR_B3", "SR_B4"], "LE07_190027_20050715.tif", [.landsat7]),
@@ -39,8 +39,8 @@ import Testing
             (["B3", "B4", "B8"], "a.tif", [.sentinel2]), (["B4", "B5", "B12"], "a.tif", [.sentinel2]),
             (["B4", "B5", "B8"], "a.tif", [.sentinel2, .landsat7, .landsat8]),
             (["B4", "B5"], "S2_export.tif", [.sentinel2]), (["red", "nir"], "landsat8.tif", []),
-        ] as [([String], String, [Satellite])])
-    func namesTogetherTellTheSatellite(_ bands: [String], _ file: String, _ expected: [Satellite]) {
+        ] as [([String], String, [Product])])
+    func namesTogetherTellTheSatellite(_ bands: [String], _ file: String, _ expected: [Product]) {
         #expect(BandCodes(bands, in: [file, "data"]).satellites == Set(expected))
     }
 
@@ -60,15 +60,13 @@ import Testing
         #expect(scene.sensor == .landsat)
     }
 
-    /// An expression is read before its scenes are known.
-    @Test func codesInExpressionsMustMeanTheSameInTheScene() throws {
+    /// Landsat 7 has near infrared where Landsat 8 has red.
+    @Test func aCodeInAnExpressionMeansTheScenesBand() throws {
         let path = try stack("LE07_190027_20050715.tif", ["SR_B3", "SR_B4"])
         func read(_ formula: String) throws -> [Scene] {
             try resolve(path) { $0.expressions = [NamedExpression(name: "x", formula: formula)] }
         }
-        #expect(
-            sentence { try read("SR_B4 / (SR_B4 + SR_B2)") }.contains(
-                "uses SR_B4, which means red, but nir in scene"))
+        #expect(try read("SR_B4 + 0")[0].bands["sr_b4"]?.number == 2)
         #expect(try read("nir / red").count == 1)
     }
 
@@ -185,7 +183,7 @@ import Testing
         #expect(
             sentence { try resolve(drone, needed: ["red", "nir"]) }.contains(
                 "its other bands are 4 (Gray-0), 5 (Gray-0); assign them by number: "
-                    + "`bands=blue=1,green=2,red=3,nir=4`"))
+                    + "`bands=blue=1,green=2,red=3,nir=N`"))
         try files("f/B04.tif", "f/B08.tif", "f/B04 (1).tif")
         #expect(
             sentence { try resolve("\(folder.path)/f/B04.tif", needed: ["red", "nir"]) }.hasSuffix(

@@ -151,7 +151,7 @@ import Testing
         ])
         let scene = try resolve(folder.path)[0]
         #expect(scene.sensor == .landsat)
-        #expect(scene.bands.keys.sorted() == ["nir", "red"])
+        #expect(scene.bands.keys.sorted() == ["lwir", "nir", "red"])
         let radiometry = try #require(scene.bands["red"]?.radiometry)
         // Reflectance of DN 20000 is 20000 · 2.75e-5 − 0.2 = 0.35 (USGS, Landsat 8-9 Collection 2 Level 2
         // guide).
@@ -269,7 +269,10 @@ import Testing
         try write(Dictionary(uniqueKeysWithValues: files.map { ($0, .band(30)) }))
         let scene = try resolve("\(folder.path)/hls")[0]
         let names = scene.bands.compactMapValues { $0.file.address.split(separator: ".").dropLast().last }
-        #expect(names == ["green": "B03", "red": "B04", "nir": "B05", "swir16": "B06"])
+        #expect(
+            names == [
+                "green": "B03", "red": "B04", "nir": "B05", "swir16": "B06", "cirrus": "B09", "bt11": "B10",
+            ])
         let radiometry = try #require(scene.bands["red"]?.radiometry)
         #expect(radiometry.scale == 1e-4 && radiometry.offset == 0)
     }
@@ -289,9 +292,7 @@ import Testing
         #expect(
             sentence { try resolve(path) { $0.bands = ["red": 4] } }.contains(
                 "assigns band 4 to red, but the file has 3"))
-        #expect(
-            sentence { try resolve(path) { $0.bands = ["crimson": 1] } }.contains(
-                "unknown band 'crimson'"))
+        #expect(try resolve(path) { $0.bands = ["crimson": 1] }[0].bands.keys.sorted() == ["crimson"])
         raster.descriptions = ["green", "red", "nir"]
         try write(["named.tif": raster])
         #expect(

@@ -9,14 +9,16 @@ import Testing
         Acquisition(id: "x", of: BandOwner(sensor: sensor), named: names).acquired.map(Timestamp.text)
     }
 
-    @Test func harmonisedTilesCountDaysOfTheYear() {
-        let name = "HLS.S30.T33TWM.2020218T100601.v2.0"
-        #expect(day("\(name).B04.tif", name, sensor: .sentinel2) == "2020-08-05T10:06:01Z")
-        #expect(day("HLS.L30.T33TWM.2019365.v1.4.hdf") == "2019-12-31T00:00:00Z")
-        #expect(ProductName(name).tile == "33TWM")
-        // 2019 has no such day.
-        #expect(day("HLS.S30.T33TWM.2019366T100601.v2.0") == nil)
-        #expect(day("HLS.S30.T33TWM.2020366T100601.v2.0") == "2020-12-31T10:06:01Z")
+    @Test(
+        arguments: [
+            ("chirps-v2.0.2020.07.03.tif", "2020-07-03"), ("lai_doy2020218_aid0001.tif", "2020-08-05"),
+            ("VNP13A1.A2020366.h30v10.tif", "2020-12-31"), ("rain_2020-07.tif", "2020-07-01"),
+            ("rain_202007.tif", "2020-07-01"), ("cover_2020.tif", "2020-01-01"),
+            ("change_2015_2020.tif", nil),
+            ("tile_12345678.tif", nil),
+        ] as [(String, String?)])
+    func seriesOfPlainNumbers(name: String, date: String?) {
+        #expect((NamedDate.ofFile([name]) ?? NamedDate.ofPeriod([name])).map(Timestamp.day) == date)
     }
 
     @Test(arguments: [

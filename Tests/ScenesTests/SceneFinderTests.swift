@@ -18,7 +18,9 @@ import Testing
 
     private func path(_ name: String) -> String { "\(folder.path)/\(name)" }
 
-    private func resolved(_ paths: String...) throws -> (scenes: [Scene], warnings: [JobWarning]) {
+    private func resolved(_ paths: String...) throws -> (
+        scenes: [Scene], warnings: [JobWarning], ownBands: [String]
+    ) {
         var request = MosaicRequest()
         request.scenes = paths
         return try SceneResolver(request: request).resolved()
@@ -36,7 +38,7 @@ import Testing
             "notes/todo": "x",
         ]
         for (name, text) in others { try folder.write(text, to: name) }
-        let (scenes, warnings) = try resolved(
+        let (scenes, warnings, _) = try resolved(
             path("README.txt"), path("a"), path(".DS_Store"), path("area.geojson"), path("notes"),
             path("out"), path("b"))
         #expect(scenes.map(\.id) == ["a", "b"])
@@ -66,7 +68,7 @@ import Testing
             "all/2023/a/B04.tif": .band(10), "all/2023/b/B04.tif": .band(10), "all/c/B04.tif": .band(10),
         ])
         try folder.write("x", to: "all/notes/todo")
-        let (scenes, warnings) = try resolved(path("all"))
+        let (scenes, warnings, _) = try resolved(path("all"))
         #expect(scenes.map(\.id) == ["a", "b", "c"])
         #expect(warnings.contains { $0.text.hasSuffix("not scenes: \(path("all/notes"))") })
     }
@@ -103,7 +105,7 @@ import Testing
         (raster.driver, raster.bands) = ("netCDF", 2)
         try write(["cube.nc": raster])
         let cube = path("cube.nc")
-        #expect(sentence { try resolve(cube) }.contains("it contains 2 rasters (1 Band1, 2 Band2)"))
+        #expect(sentence { try resolve(cube) }.contains("but 1 Band1, 2 Band2; assign them by number"))
         let scene = try resolve(cube) { $0.bands = ["red": 1, "nir": 2] }[0]
         #expect(
             scene.bands.mapValues(\.file.address)

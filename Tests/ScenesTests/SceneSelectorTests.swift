@@ -25,7 +25,7 @@ import Testing
     }
 
     private func chosen(_ paths: [String], _ dates: String?, _ maxCloud: Double? = nil) throws -> (
-        scenes: [Scene], warnings: [JobWarning]
+        scenes: [Scene], warnings: [JobWarning], ownBands: [String]
     ) {
         var request = MosaicRequest()
         (request.scenes, request.maxCloud) = (paths, maxCloud)

@@ -227,14 +227,15 @@ import Testing
         }
         let landsat = try item(
             "HLS.L30.T33TWM.2024192T095905.v2.0", "HLSL30_2.0", #""platform": "landsat-8""#)
-        #expect(landsat.places.mapValues { $0[0].assetKey } == ["red": "B04", "nir": "B05", "scl": "Fmask"])
+        #expect(
+            landsat.places.mapValues { $0[0].assetKey } == [
+                "red": "B04", "nir": "B05", "bt11": "B10", "scl": "Fmask",
+            ])
         let sentinel = try item("a", "hls2-s30")
         #expect(
             sentinel.places.mapValues { $0[0].assetKey }
-                == ["red": "B04", "rededge1": "B05", "nir08": "B8A", "cirrus": "B10", "scl": "Fmask"])
-        for item in [landsat, sentinel] {
-            #expect(item.about.sensor == .sentinel2 && item.isOffsetApplied == true)
-        }
+                == ["red": "B04", "rededge1": "B05", "nir": "B8A", "cirrus": "B10", "scl": "Fmask"])
+        #expect([landsat, sentinel].map(\.about.product?.name) == ["hls-l30", "hls-s30"])
     }
 
     @Test(arguments: [

@@ -108,9 +108,11 @@ struct StacFilterTests {
 
     @Test func addressesSayTheSame() throws {
         func found(_ query: String) throws -> String {
-            try ids(StacQuery(URI("/stac/search?" + query).queryParameters))
+            try ids(StacQuery(query: query))
         }
         #expect(try found("filter=eo:cloud_cover+%3C+5&filter-lang=cql2-text") == "a")
+        // A plus sign that was sent as one is no space.
+        #expect(try found("filter=%27a%2Bb%27+%3D+%27a+b%27") == "")
         #expect(try found("query=%7B%22eo:cloud_cover%22:%7B%22lt%22:5%7D%7D") == "a")
         #expect(try found("ids=a&ids=b,c&sortby=-properties.datetime") == "cba")
         #expect(try found("sortby=%2Beo:cloud_cover") == "acbd")

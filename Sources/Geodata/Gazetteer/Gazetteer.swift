@@ -73,6 +73,19 @@ public struct Gazetteer: Sendable {
         return best.prefix(limit).map { places[$0.key] }
     }
 
+    /// The town that people would say a spot is near: the larger, the farther it counts, up to 80 km.
+    public func town(longitude: Double, latitude: Double) -> Place? {
+        let near = places.compactMap { place -> (place: Place, pull: Double)? in
+            guard place.kind == .city, abs(place.bbox[1] - latitude) < 2 else { return nil }
+            let east =
+                ((place.bbox[0] + place.bbox[2]) / 2 - longitude).remainder(dividingBy: 360)
+                * cos(latitude * .pi / 180)
+            let kilometres = 111.2 * hypot(east, (place.bbox[1] + place.bbox[3]) / 2 - latitude)
+            return kilometres > 80 ? nil : (place, Double(place.weight).squareRoot() / pow(kilometres + 5, 2))
+        }
+        return near.max { $0.pull < $1.pull }?.place
+    }
+
     /// Small letters without accents.
     private static func plain(_ text: String) -> String {
         text.trimmingCharacters(in: .whitespaces)

@@ -62,6 +62,11 @@ struct DescribedScenes {
         }
     }
 
+    /// Whether a file's own name is that of a part of such a product.
+    func isNamed(_ path: String) -> Bool {
+        candidates(path).contains { $0.match != nil && !$0.isOfFolder }
+    }
+
     private func candidates(_ path: String) -> [File] {
         let name = SourceAddress.name(of: SubdatasetName(path)?.file ?? path)
         let stem = String(name[..<(name.lastIndex(of: ".") ?? name.endIndex)])

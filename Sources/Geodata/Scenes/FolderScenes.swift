@@ -71,7 +71,11 @@ enum FolderScenes {
             for name in unread
             where scenes.count == 1 || NamedDate.ofFile([name]) == NamedDate.ofFile([spectral.0]) {
                 guard let word = PlainScenes.word(in: BandFileName.stem(name), wishes)?.word,
-                    draft.band(meant: word) == nil, BandWords.usualBands(of: word).count != 1
+                    draft.band(meant: word) == nil
+                else { continue }
+                // An index that the bands give is computed, whatever lies beside them.
+                let usual = BandWords.usualBands(of: word)
+                guard usual.count != 1, usual.isEmpty || usual.contains(where: { draft.sources[$0] == nil })
                 else { continue }
                 draft.sources[word] = SceneDraft.Source(address: SourceAddress.join(folder, name))
             }

@@ -70,7 +70,9 @@ enum ItemScenes {
             let json = try files.json(
                 path, remedy: "restore the file, or move it elsewhere if it is not the scene's item")
             // A mosaic's own item may lie here, when the scene's folder was its output folder.
-            guard json["properties"]?["processing:software"]?["arbutus"] == nil else { continue }
+            guard json["properties"]?["processing:software"]?["arbutus"] == nil,
+                name != "mosaic.json" || json["id"]?.string?.hasPrefix("arbutus-") != true
+            else { continue }
             if let item = try? StacItem(json, called: path, wishes) { found.append((name, item)) }
         }
         let own = SourceAddress.name(of: folder)

@@ -45,8 +45,9 @@ struct OwnMasks {
             return seen ?? []
         }
         // The name of a scene says nothing of its mask.
-        let own = isScene ? "" : SourceAddress.name(of: address).replacing(draft.about.id, with: "")
-        let names = [stored.description ?? "", own, isScene ? "" : SourceAddress.name(of: address)]
+        let whole = isScene ? "" : SourceAddress.name(of: address)
+        let own = isScene ? "" : SourceAddress.name(of: pattern).replacing("{scene}", with: "")
+        let names = [stored.description ?? "", own, whole]
         let found: (band: Band, title: String, evidence: SceneReading.Evidence)
         if let decoding = try decoding(of: names, info, stored, draft, look) {
             found = (
@@ -84,8 +85,8 @@ struct OwnMasks {
             }
         guard found == nil, isScene else { return found }
         throw SceneError(
-            "cannot mask clouds in scene \(draft.address.onOneLine): the mask is its own file, and no band of "
-                + "it is named as one; add its number to `bands` as \(BandName.classification)=N")
+            "cannot mask clouds in scene \(draft.address.onOneLine): the mask is its own file, and no band "
+                + "of it is named as one; add its number to `bands` as \(BandName.classification)=N")
     }
 
     /// As the mask of a product, where the request or a name says that it is one.

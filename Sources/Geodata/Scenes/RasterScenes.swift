@@ -9,20 +9,25 @@ struct RasterScenes {
     let wishes: ReadingWishes
     let files: SceneFiles
 
-    /// - Throws: `SceneError` when nothing tells which band is which; `RasterError` when it cannot be read.
+    /// - Throws: `SceneError` when nothing tells which band is which, `NoScene` for a part of a product that
+    ///   is no band; `RasterError` when it cannot be read.
     func drafts(_ path: String, called address: String) throws -> [SceneDraft] {
-        let described = try DescribedScenes(wishes: wishes, files: files, bands: bands)
-            .drafts(ofFile: path, called: address)
+        let products = DescribedScenes(wishes: wishes, files: files, bands: bands)
+        let described = try products.drafts(ofFile: path, called: address)
         guard described.isEmpty else { return described }
         let raster = try RasterContents(path, in: files)
         do {
             return try raster.steps(of: draft(raster, called: address))
-        } catch let error as SceneError where error.isAboutBands {
+        } catch let error as SceneError {
             // A preview has bands, too.
-            guard !NoScene.isStray(path, in: files),
+            if error.isAboutBands, !NoScene.isStray(path, in: files),
                 let plain = PlainScenes.draft(of: raster, wishes, files, called: address)
-            else { throw error }
-            return try raster.steps(of: plain)
+            {
+                return try raster.steps(of: plain)
+            }
+            // Angles and flags lie beside the bands of a product.
+            guard raster.layers.count == 1, products.isNamed(path) else { throw error }
+            throw NoScene(address, error.description)
         }
     }
 
@@ -32,7 +37,8 @@ struct RasterScenes {
         if let product = wishes.product, product.isDescribed {
             throw SceneError(
                 "cannot read scene \(address.onOneLine): its name and its bands are not those of "
-                    + "\(product.title) (\(product.bandNames.joined(separator: ", "))); assign them with `bands`",
+                    + "\(product.title) (\(product.bandNames.joined(separator: ", "))); "
+                    + "assign them with `bands`",
                 isAboutBands: product.bands.isEmpty)
         }
         let stack = try StackBands(

@@ -94,6 +94,8 @@ struct SceneFinder {
                 found.drafts += try rasters.drafts(SourceAddress.join(folder, name), called: own)
             } catch let error as SceneError where error.isAboutBands {
                 found.strays.append(NoScene(own, error.description))
+            } catch let stray as NoScene {
+                found.strays.append(stray)
             }
         }
         return found.drafts.contains(where: \.hasBands) ? found : nil

@@ -16,6 +16,16 @@ public struct CRS: Codable, Hashable, Sendable, CustomStringConvertible {
     }
 
     public var description: String { name }
+
+    /// In a few words: its code, else its name in WKT, else that of its projection.
+    public var title: String {
+        guard name.contains("[") else { return name }
+        let names = name.matches(of: compiled(/(?:^[A-Z_]+|METHOD|PROJECTION)\["([^"]+)"/)).map {
+            String($0.1)
+        }
+        let known = names.first { !["unnamed", "unknown"].contains(where: $0.lowercased().hasPrefix) }
+        return String((known ?? "a system without a name").prefix(40))
+    }
 }
 
 /// A rectangle in the units of a CRS (metres or degrees); `top` lies above `bottom`.

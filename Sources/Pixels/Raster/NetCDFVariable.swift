@@ -37,6 +37,18 @@ extension Dataset {
         return NetCDFVariable(name: name, axes: axes)
     }
 
+    /// The dimensions of a variable, in a file that is open as one of arrays.
+    static func axisNames(of variable: String, in file: GDALDatasetH) -> [String] {
+        guard let root = GDALDatasetGetRootGroup(file) else { return [] }
+        defer { GDALGroupRelease(root) }
+        guard let array = GDALGroupOpenMDArray(root, variable, nil) else { return [] }
+        defer { GDALMDArrayRelease(array) }
+        var count = 0
+        guard let axes = GDALMDArrayGetDimensions(array, &count) else { return [] }
+        defer { GDALReleaseDimensions(axes, count) }
+        return (0..<count).map { GDALDimensionGetName(axes[$0]).map { String(cString: $0) } ?? "" }
+    }
+
     /// Whether a NetCDF file has longitudes and latitudes, which the CF conventions allow without a system.
     var hasAxesInDegrees: Bool {
         guard driver == "netCDF" else { return false }

@@ -1,6 +1,6 @@
 import Mosaic
 
-// Which band of a scene a word of a formula means (Products.md, Names of bands).
+// Which band of a scene a word of a formula means (Recognition.md, Names of bands).
 
 extension Acquisition {
     /// The name under which a scene has the band that a word means; nil where it has none.

@@ -2,7 +2,7 @@ import Mosaic
 import Raster
 
 /// Many sensors call a band `B04`. Where such codes alone speak for Sentinel-2 or Landsat, nothing else may
-/// speak against it (Products.md, Evidence).
+/// speak against it (Recognition.md, Evidence).
 enum CodeDoubt {
     /// Other sensors with numbered bands, as people write them in names.
     private static let others = [

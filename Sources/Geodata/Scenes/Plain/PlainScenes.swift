@@ -1,6 +1,6 @@
 import Mosaic
 
-/// Rasters of no known product: bands under their own names (Products.md, Plain numbers).
+/// Rasters of no known product: bands under their own names (Recognition.md, Plain numbers).
 enum PlainScenes {
     /// The bands of a file that the request's words mean: by their descriptions, else by their numbers
     /// (`b1`).

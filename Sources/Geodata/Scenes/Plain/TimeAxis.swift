@@ -16,7 +16,8 @@ enum TimeAxis {
 
     /// For each band its time, in seconds since 1970; nil for a variable without an axis of time.
     ///
-    /// - Throws: `SceneError` for units or a calendar that are not known, and beside another axis.
+    /// - Throws: `SceneError` for units or a calendar that are not known, for dates before 1970, and
+    ///   beside another axis.
     static func times(of variable: NetCDFVariable, in address: String) throws -> [Double]? {
         guard let axis = variable.axes.first(where: isOne) else { return nil }
         func failure(_ reason: String) -> SceneError {
@@ -27,18 +28,25 @@ enum TimeAxis {
         }
         let calendar = Calendar(axis.calendar ?? "standard")
         let times = calendar.flatMap { seconds(of: axis, $0) }
-        guard let times, times.allSatisfy({ (-62_135_596_800..<253_402_300_800).contains($0) }) else {
+        guard let times, times.allSatisfy({ $0 < 253_402_300_800 }) else {
+            let named = axis.calendar.map { " (\($0.onOneLine))" } ?? ""
             throw failure(
-                "has dates in \((axis.units ?? "").quoted)\(axis.calendar.map { " (\($0.onOneLine))" } ?? "") "
-                    + "that cannot be read; save them as days since a date of the standard calendar")
+                "has dates in \((axis.units ?? "").quoted)\(named) that cannot be read; save them as days "
+                    + "since a date of the standard calendar")
+        }
+        guard times.allSatisfy({ $0 >= 0 }) else {
+            throw failure("has dates before 1970; save the part since then as a file")
         }
         return times
     }
 
     private static func seconds(of axis: NetCDFVariable.Axis, _ calendar: Calendar) -> [Double]? {
         let form = compiled(
-            /\s*([a-z]+?)s?\s+since\s+(\d{1,4})(?:-(\d\d?))?(?:-(\d\d?))?(?:[t\s]+(\d\d?)(?::(\d\d?))?(?::([\d.]+))?)?\s*(?:z|utc|gmt|([+-]\d\d?):?(\d\d)?)?\s*/
-        )
+            #/
+            \s* ([a-z]+?) s? \s+ since \s+ (\d{1,4}) (?:-(\d\d?))? (?:-(\d\d?))?
+            (?:[t\s]+ (\d\d?) (?::(\d\d?))? (?::([\d.]+))?)?
+            \s* (?:z|utc|gmt|([+-]\d\d?):?(\d\d)?)? \s*
+            /#)
         guard let found = axis.units?.lowercased().wholeMatch(of: form) else { return nil }
         func part(_ text: Substring?, _ usual: Int = 0) -> Int { text.flatMap { Int($0) } ?? usual }
         let (unit, year, month, day) = (String(found.1), part(found.2), part(found.3, 1), part(found.4, 1))

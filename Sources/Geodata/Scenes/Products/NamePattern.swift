@@ -1,7 +1,7 @@
 import Mosaic
 import Raster
 
-/// A pattern for the names of files, items and collections, as profiles write it (Products.md, Patterns):
+/// A pattern for the names of files, items and collections, as profiles write it (Profiles.md, Patterns):
 /// `M[OY]D13??.A{yyyy}{ddd}.{tile}.*`. Capitals do not count, and `_`, `-`, `.` and space are one mark.
 ///
 /// It is no regular expression: a stranger's profile must not keep a node busy, and searches match thousands.

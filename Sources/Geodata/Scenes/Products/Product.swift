@@ -1,7 +1,7 @@
 import Mosaic
 import Raster
 
-/// A kind of scenes, as its profile describes it (Products.md): how its files and items are recognised, its
+/// A kind of scenes, as its profile describes it (Profiles.md): how its files and items are recognised, its
 /// bands, numbers, masks and passes.
 public struct Product: Hashable, Sendable {
     /// One band, and what its numbers mean: value = scale · number + offset.

@@ -2,7 +2,7 @@ import Mosaic
 import Raster
 import Yams
 
-// The written form of a profile (Products.md, Profiles). An unknown key is an error: a misspelt one would
+// The written form of a profile (Profiles.md). An unknown key is an error: a misspelt one would
 // change numbers in silence.
 
 extension Product {

@@ -1,5 +1,5 @@
 name: landsat-7-old
-title: Landsat 4 to 7, reflectance from before the collections
+title: Landsat 4 to 7, older names
 source: USGS, product guides of the LEDAPS surface reflectance
 files: ["L[ET][457]######{yyyy}{ddd}???##_B#", "L[ET][457]######{yyyy}{ddd}???##_fmask", "L[ET][457]######{yyyy}{ddd}???##_cfmask"]
 # Level 1 has the same names, and samples without a sign.

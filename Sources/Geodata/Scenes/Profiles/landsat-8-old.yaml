@@ -1,5 +1,5 @@
 name: landsat-8-old
-title: Landsat 8, reflectance from before the collections
+title: Landsat 8, older names
 source: USGS, product guides of the LaSRC surface reflectance
 files: ["L[CO]8######{yyyy}{ddd}???##_B#", "L[CO]8######{yyyy}{ddd}???##_fmask", "L[CO]8######{yyyy}{ddd}???##_cfmask"]
 # Level 1 has the same names, and samples without a sign.

@@ -91,8 +91,8 @@ struct SceneNumbers: Equatable {
             guard brightest(claimed) > Self.maxReflectance else { return nil }
             throw RasterError(
                 "cannot use scene \(address.onOneLine): its numbers, about \(shown(typical)) in the "
-                    + "brightest band, are reflectance in no usual unit; set `scale`, or convert them to reflectance, for "
-                    + "example with "
+                    + "brightest band, are reflectance in no usual unit; set `scale`, or convert them "
+                    + "to reflectance, for example with "
                     + "gdal_translate -ot Float32 -scale 0 MAXIMUM 0 1", .damaged)
         }
         return found

@@ -50,8 +50,9 @@ struct StatedNumbers {
         guard let typical = values.quantile(0.9), !range.contains(typical) else { return asStored }
         guard range.contains(rule.scale * (typical + rule.offset)) else {
             throw SceneError(
-                "cannot use scene \(draft.address.onOneLine): \(name) has numbers of about \(Float(typical)), "
-                    + "which \(draft.about.profile.title) has not; read it with `product=plain`")
+                "cannot use scene \(draft.address.onOneLine): \(name) has numbers of about "
+                    + "\(Float(typical)), which \(draft.about.profile.title) has not; "
+                    + "read it with `product=plain`")
         }
         return rule
     }

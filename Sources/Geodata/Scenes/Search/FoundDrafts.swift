@@ -5,7 +5,9 @@ import Raster
 enum FoundDrafts {
     /// - Parameter files: takes down the signatures that the request has.
     /// - Throws: `SceneError` when the request wants scenes found and nobody has looked for them.
-    static func drafts(of request: MosaicRequest, _ files: SceneFiles, _ wishes: ReadingWishes) throws
+    static func drafts(
+        of request: MosaicRequest, _ files: SceneFiles, _ wishes: ReadingWishes = ReadingWishes()
+    ) throws
         -> [SceneDraft]
     {
         guard request.search == nil || request.found != nil else {

@@ -1,4 +1,4 @@
-/// How the numbers of a classification become SCL classes (Products.md, Masks). The first flag that a pixel
+/// How the numbers of a classification become SCL classes (Profiles.md, Masks). The first flag that a pixel
 /// has gives its class.
 public struct MaskCoding: Codable, Hashable, Sendable {
     /// Numbers or bits with one meaning.

@@ -1,0 +1,22 @@
+/// Scenes that were read alike.
+public struct ReadingCount: Codable, Hashable, Sendable {
+    public let reading: SceneReading
+    public let scenes: Int
+
+    /// For people: `Sentinel-2 (3 scenes, by metadata)`, and the mask's kind where there is one.
+    public var lines: [String] {
+        ["\(reading.title) (\(scenes) scene\(scenes == 1 ? "" : "s"), \(reading.evidence.words))"]
+            + (reading.mask.map { ["mask: \($0) (\((reading.maskEvidence ?? .product).words))"] } ?? [])
+    }
+}
+
+extension MosaicPlan {
+    /// As what its scenes were read, in their order.
+    public var readings: [ReadingCount] {
+        let all = scenes.compactMap(\.reading)
+        var counts = Dictionary(all.map { ($0, 1) }, uniquingKeysWith: +)
+        return all.compactMap { reading in
+            counts.removeValue(forKey: reading).map { ReadingCount(reading: reading, scenes: $0) }
+        }
+    }
+}

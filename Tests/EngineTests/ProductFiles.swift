@@ -1,0 +1,83 @@
+import CGDAL
+import Foundation
+import Mosaic
+import Testing
+
+@testable import Engine
+@testable import Raster
+
+/// A raster of one row, as the makers of products write theirs.
+struct ProductFile: Sendable {
+    var name: String
+    var bands: [[Double]]
+    var labels: [String] = []
+    var type = GDT_Int16
+    var pixel = 30.0
+    var nodata: Double?
+    var scale: Double?
+    var offset: Double?
+    /// Days since 2020 of its bands: it is then a variable of a NetCDF file, called as the first label.
+    var days: [Int]?
+
+    init(
+        _ name: String, _ bands: [Double]..., labels: [String] = [], type: GDALDataType = GDT_Int16,
+        pixel: Double = 30,
+        nodata: Double? = nil, scale: Double? = nil, offset: Double? = nil, days: [Int]? = nil
+    ) {
+        (self.name, self.bands, self.labels, self.type, self.pixel) = (name, bands, labels, type, pixel)
+        (self.nodata, self.scale, self.offset, self.days) = (nodata, scale, offset, days)
+    }
+
+    func write(in folder: String) throws {
+        GDALRuntime.start()
+        let path = "\(folder)/\(name)"
+        try FileManager.default.createDirectory(
+            at: URL(filePath: path).deletingLastPathComponent(), withIntermediateDirectories: true)
+        let (columns, rows) = (Int32(bands[0].count), Int32(days == nil ? 1 : 2))
+        let file = try #require(
+            GDALCreate(GDALGetDriverByName("MEM"), "", columns, rows, Int32(bands.count), type, nil))
+        defer { GDALClose(file) }
+        var transform = [600_000, pixel, 0, 5_100_000, 0, -pixel]
+        GDALSetGeoTransform(file, &transform)
+        let system = try CoordinateSystem(text: "EPSG:32633")
+        withExtendedLifetime(system) { _ = GDALSetSpatialRef(file, system.handle) }
+        for (place, row) in bands.enumerated() {
+            let band = GDALGetRasterBand(file, Int32(place + 1))
+            if let nodata { GDALSetRasterNoDataValue(band, nodata) }
+            if let scale { GDALSetRasterScale(band, scale) }
+            if let offset { GDALSetRasterOffset(band, offset) }
+            if days != nil {
+                GDALSetMetadataItem(band, "NETCDF_VARNAME", labels[0], nil)
+            } else if labels.indices.contains(place) {
+                GDALSetDescription(band, labels[place])
+            }
+            var values = row + row
+            try #require(
+                GDALRasterIO(band, GF_Write, 0, 0, columns, rows, &values, columns, rows, GDT_Float64, 0, 0)
+                    == CE_None)
+        }
+        let axis = days.map { days in
+            [
+                "NETCDF_DIM_EXTRA": "{time}", "NETCDF_DIM_time_DEF": "{\(days.count),6}",
+                "time#units": "days since 2020-01-01",
+                "NETCDF_DIM_time_VALUES": "{" + days.map { "\($0)" }.joined(separator: ",") + "}",
+            ]
+        }
+        for (key, value) in axis ?? [:] { GDALSetMetadataItem(file, key, value, nil) }
+        let driver = GDALGetDriverByName(days == nil ? "GTiff" : "netCDF")
+        GDALClose(try #require(GDALCreateCopy(driver, path, file, 0, nil, nil, nil)))
+    }
+}
+
+extension Trial {
+    /// Writes files into a folder, and takes that as the scene.
+    convenience init(_ files: [ProductFile], _ formula: String? = nil) throws {
+        try self.init()
+        for file in files { try file.write(in: "\(folder)/in") }
+        (request.scenes, request.png) = (["\(folder)/in"], false)
+        request.expressions = formula.map { [NamedExpression(name: "x", formula: $0)] } ?? []
+    }
+
+    /// As what its first scene is read.
+    var reading: SceneReading? { get throws { try job().plan.scenes[0].reading } }
+}

@@ -1,0 +1,88 @@
+import Mosaic
+import Testing
+
+@testable import Raster
+@testable import Scenes
+
+/// Profiles as people write them, their patterns, and axes of time.
+@Suite struct ProfileTests {
+    @Test func everyBuiltInProfileNamesItsSourceAndReadsAgain() throws {
+        #expect(Set(Product.builtIn.map(\.name)).count == Product.builtIn.count)
+        for product in Product.builtIn where product != .plain {
+            #expect(product.text.contains("\nsource: "), "\(product.name)")
+            #expect(try Product(requested: product.text).bandNames == product.bandNames)
+        }
+    }
+
+    @Test(arguments: [
+        ("title: x", "it needs a name"),
+        ("name: a\nscael: 2", "scael is an unknown key; did you mean scale?"),
+        ("name: a\nbands: {Red Edge: [B5]}", "bands.Red Edge is no name for expressions"),
+        ("name: a\nbands: {red: {number: 0}}", "bands.red.number must be a whole number from 1"),
+        ("name: a\nfiles: {yyyy}_x", "put patterns in quotes"),
+        ("name: a\nfiles: '{year}'", "unknown field {year}"),
+        ("name: a\nmasks: [{names: qa}]", "masks[0] needs either a decoder"),
+        ("name: a\nmasks: [{names: qa, flags: [{is: fog}]}]", "masks[0].flags[0].is must be one of"),
+        ("name: a\nscale: 0", "has a scale of 0"), ("name: &n a\ntitle: *n", "it has an anchor"),
+        ("name: " + String(repeating: "[", count: 9000), "too large"), ("modis", "did you mean modis-"),
+        ("sentinel-3", "did you mean sentinel-"),
+    ])
+    func aWrongProfileIsRefusedAtItsKey(_ text: String, _ words: String) {
+        let error = sentence { try Product(requested: text) }
+        #expect(error.contains(words), "\(error)")
+    }
+
+    @Test func aPatternGivesDateTileAndWhatFilesShare() throws {
+        let pattern = try NamePattern("HLS.S30.T{tile}.{yyyy}{ddd}T{hh}{mi}{ss}.v#.#*")
+        let found = try #require(pattern.match("hls_S30.T33TWM.2020218T100601.v2.0.B04"))
+        #expect(found.stamp == "20200805T100601" && found[.tile] == "33TWM")
+        #expect(found.identity(without: nil) == "hls_S30.T33TWM.2020218T100601.v2.0")
+        // 2019 has no such day.
+        #expect(pattern.match("HLS.S30.T33TWM.2019366T100601.v2.0")?.stamp == nil)
+        #expect(pattern.match("HLS.L30.T33TWM.2020218T100601.v2.0") == nil)
+    }
+
+    /// As a regular expression, this would not end.
+    @Test func noPatternTakesLong() throws {
+        let pattern = try NamePattern(String(repeating: "*a", count: 60) + "b")
+        #expect(pattern.match(String(repeating: "a", count: 150)) == nil)
+    }
+
+    private func day(_ units: String, _ calendar: String?, _ value: Double) throws -> String? {
+        let axis = NetCDFVariable.Axis(name: "t", units: units, calendar: calendar, values: [value])
+        return try TimeAxis.times(of: NetCDFVariable(name: "v", axes: [axis]), in: "a.nc")?.first.map(
+            Timestamp.text)
+    }
+
+    @Test(
+        arguments: [
+            ("days since 1990-01-01", nil, 12_204, "2023-06-01T00:00:00Z"),
+            ("hours since 1900-01-01 00:00:00.0", "gregorian", 1_051_902, "2020-01-01T06:00:00Z"),
+            ("hours since 1-1-1 00:00:0.0", nil, 17_522_904, "2000-01-01T00:00:00Z"),
+            ("seconds since 1970-01-01T02:00:00+02:00", nil, 60, "1970-01-01T00:01:00Z"),
+            ("nanoseconds since 1970-01-01", "proleptic_gregorian", 1.6e18, "2020-09-13T12:26:40Z"),
+            ("seconds since 1900-01-01 00:00:00", "365_day", 118 * 365 * 86_400, "2018-01-01T00:00:00Z"),
+            ("days since 0000-01-01 00:00:00", "noleap", 2000 * 365 + 59, "2000-03-01T00:00:00Z"),
+            ("months since 1995-1-1 00:00:00", "360_day", 69, "2000-10-01T00:00:00Z"),
+            ("days since 2001-01-01", "360_day", 59, "2001-02-28T00:00:00Z"),
+            ("months since 1960-01-01", "360", 480.5, "2000-01-16T00:00:00Z"),
+            ("years since 2000", nil, 21, "2021-01-01T00:00:00Z"),
+        ] as [(String, String?, Double, String)])
+    func anAxisOfTimeIsReadInItsCalendar(
+        _ units: String, _ calendar: String?, _ value: Double, _ time: String
+    ) throws {
+        #expect(try day(units, calendar, value) == time)
+    }
+
+    @Test func anAxisThatIsNotUnderstoodIsRefused() {
+        #expect(
+            sentence { try day("days since 2000-01-01", "lunar", 1) }.contains("(lunar) that cannot be read"))
+        #expect(sentence { try day("days since 1948-01-01", nil, 1) }.contains("has dates before 1970"))
+        #expect(sentence { try day("days since 2000-01-01", nil, 9.97e36) }.contains("cannot be read"))
+        let axes = [("t", "days since 2000-01-01"), ("depth", "m")].map {
+            NetCDFVariable.Axis(name: $0, units: $1, calendar: nil, values: [0, 1])
+        }
+        let error = sentence { try TimeAxis.times(of: NetCDFVariable(name: "v", axes: axes), in: "a.nc") }
+        #expect(error.contains("has the axis depth beside time"))
+    }
+}
