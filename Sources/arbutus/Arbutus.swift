@@ -9,24 +9,35 @@ import Scenes
 struct Arbutus: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "arbutus",
-        abstract: "Creates mosaics of NDVI, NDSI and other indices from satellite scenes.",
+        abstract: "Turns satellite scenes into mosaics, time series and tables.",
         discussion: """
             Exit codes: 0 success, 1 failure, 2 wrong usage, 3 partial result (some tasks failed; the gaps \
             are marked), 130 interrupted, 141 the reader of stdout closed it.
             """,
         version: "arbutus \(ArbutusVersion.string)",
-        subcommands: [
-            RunCommand.self, PlanCommand.self, SearchCommand.self, ScenesCommand.self, ProductsCommand.self,
-            ExplainCommand.self,
-            TableCommand.self, SampleCommand.self,
-            SimulateCommand.self, StoreCommand.self, NodeCommand.self, SubmitCommand.self, JobsCommand.self,
-            JobCommand.self,
-            WatchCommand.self, CancelCommand.self, ResumeCommand.self, FetchCommand.self, VerifyCommand.self,
-            RemoveCommand.self,
-            MembersCommand.self, DrainCommand.self, KeyCommand.self,
-        ] + ShareExtension.commands + [
-            VersionCommand.self, RenderTaskCommand.self, MeasureTransferCommand.self,
-            ThumbnailCommand.self,
+        subcommands: [RenderTaskCommand.self, MeasureTransferCommand.self, ThumbnailCommand.self],
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Mosaic and table",
+                subcommands: [RunCommand.self, PlanCommand.self, ExplainCommand.self, TableCommand.self]),
+            CommandGroup(
+                name: "Scene",
+                subcommands: [
+                    SearchCommand.self, ScenesCommand.self, ProductsCommand.self, SampleCommand.self,
+                ]),
+            CommandGroup(
+                name: "Job",
+                subcommands: [
+                    SubmitCommand.self, JobsCommand.self, JobCommand.self, WatchCommand.self,
+                    FetchCommand.self,
+                    CancelCommand.self, ResumeCommand.self, VerifyCommand.self, RemoveCommand.self,
+                ]),
+            CommandGroup(
+                name: "Cluster",
+                subcommands: [NodeCommand.self, MembersCommand.self, DrainCommand.self, KeyCommand.self]
+                    + ShareExtension.commands),
+            CommandGroup(
+                name: "Other", subcommands: [StoreCommand.self, SimulateCommand.self, VersionCommand.self]),
         ])
 
     /// Runs the command of this process and ends it with the command's exit code.
@@ -108,10 +119,11 @@ struct Ending: Equatable {
         switch Arbutus.exitCode(for: error) {
         case .success:
             status = ExitStatus.done
-            output = Arbutus.message(for: error)
+            output = CommandExamples.added(to: Arbutus.message(for: error))
         case .validationFailure:
             status = ExitStatus.usage
-            complaint = "arbutus: " + Arbutus.message(for: error)
+            complaint =
+                "arbutus: " + MistypedCommand.option(in: Arbutus.message(for: error), Self.hint(error))
             if let hint = Self.hint(error) { complaint += "\n" + hint }
         case let code:
             if let code = error as? ExitCode {

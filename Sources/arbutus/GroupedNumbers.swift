@@ -1,3 +1,5 @@
+import Foundation
+
 /// Options whose value is several numbers, written as a list (`--bbox -123,49,-122,50`), as words
 /// (`--corners -17 -179 -16 179`) or as pairs (`--corners 46.9,15.0 47.0,15.1`).
 ///
@@ -32,6 +34,12 @@ enum GroupedNumbers {
     /// So many numbers from the first words, and how many words they were; nil when these hold other things,
     /// or do not end with the last number.
     private static func take(_ count: Int, from words: [String]) -> (numbers: [String], words: Int)? {
+        // As many words as numbers: their commas are decimal ones.
+        let own = words.prefix(count)
+        let areNumbers = own.allSatisfy {
+            $0.wholeMatch(of: /[-+]?[0-9]+(,[0-9]+)?/) != nil && !FileManager.default.fileExists(atPath: $0)
+        }
+        if own.count == count, areNumbers { return (own.map { $0.replacing(",", with: ".") }, count) }
         var numbers: [String] = []
         for (place, word) in words.enumerated() {
             var parts = word.split(separator: ",", omittingEmptySubsequences: false).map { part in

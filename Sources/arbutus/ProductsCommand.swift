@@ -7,12 +7,7 @@ struct ProductsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "products",
         abstract: "Lists the products that are recognised, or shows the profile of one.",
-        discussion: """
-            A profile of your own begins best as a copy:
-
-              arbutus products planetscope-4 > camera.yaml
-              arbutus run flights --product camera.yaml --out mosaic
-            """)
+        discussion: "A profile of your own begins best as a copy. Give it to a job with --product FILE.")
 
     @Argument(
         help: "A product's name, or a profile to check.", completion: .file(extensions: ["yaml", "yml"]))

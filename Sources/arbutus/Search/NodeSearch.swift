@@ -38,9 +38,12 @@ extension ClientOptions {
     func find(
         _ request: MosaicRequest, in area: Area, bands: Set<String>?, readsHere: Bool
     ) throws -> MosaicRequest {
-        // Those elsewhere tell which dates would find something.
         let known = try scenes(in: area)
         for note in known.notes { Terminal.say("arbutus: " + Terminal.printable(note)) }
+        guard !known.scenes.isEmpty else {
+            // Only those elsewhere tell a wrong area from nodes without scenes.
+            return try ListedSearch(scenes(in: nil).scenes).find(request, in: area, bands: bands).request
+        }
         let here =
             readsHere
             ? known.scenes.filter { FileManager.default.fileExists(atPath: $0.address ?? "") } : known.scenes

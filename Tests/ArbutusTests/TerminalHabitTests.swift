@@ -1,0 +1,61 @@
+import ArgumentParser
+import Mosaic
+import Testing
+
+@testable import arbutus
+
+/// What people type from habit, and what they find in the help.
+@Suite struct TerminalHabitTests {
+    private static func commands(below root: any ParsableCommand.Type, _ path: [String] = []) -> [[String]] {
+        [path]
+            + root.configuration.subcommands.filter(\.configuration.shouldDisplay).flatMap {
+                commands(below: $0, path + [$0._commandName])
+            }
+    }
+
+    private func ending(_ words: [String]) -> Ending? {
+        do {
+            var command = try Arbutus.parseAsRoot(words)
+            try command.run()
+            return nil
+        } catch {
+            return Ending(error)
+        }
+    }
+
+    @Test(arguments: commands(below: Arbutus.self))
+    func eachCommandHasAnExampleThatParses(_ path: [String]) throws {
+        let help = try #require(ending(path + ["--help"])?.output)
+        #expect(help.contains("\nEXAMPLE"))
+        for example in try #require(CommandExamples.all[path.joined(separator: " ")]) {
+            let words = example.split(separator: " ").prefix { $0 != ">" }.map { String($0) }
+            #expect(words.starts(with: path))
+            _ = try Arbutus.parseAsRoot(GroupedNumbers.joined(words))
+        }
+    }
+
+    @Test func shortFormsMeanTheLongOnes() throws {
+        #expect(
+            try request("A", "-o", "x", "--crs", "32633", "--resolution", "10m", "--each", "day")
+                == request("A", "--crs", "EPSG:32633", "--resolution", "10", "--each", "date"))
+        #expect(try request("A", "--resolution", "1km").resolution == 1000)
+        let feet = try #require(try request("A", "--crs", "2263", "--resolution", "30m").resolution)
+        #expect(abs(feet - 98.425) < 1e-6)
+        #expect(sentence("run", "A", "--crs", "4326", "--resolution", "10m")?.contains("in degrees") == true)
+    }
+
+    @Test func commasInSeparateNumbersAreDecimal() throws {
+        #expect(
+            try request("A", "--bbox", "14,9", "46,7", "15,4", "47").area
+                == Area(west: 14.9, south: 46.7, east: 15.4, north: 47))
+    }
+
+    @Test func aShortenedOptionIsOfferedItsWhole() {
+        #expect(ending(["run", "--date", "2024"])?.complaint.contains("Did you mean '--datetime'?") == true)
+    }
+
+    @Test func longLinesGoOnBelowTheirColumn() {
+        #expect(
+            Wrapping.hanging("size  1\nread  one two three", width: 14) == "size  1\nread  one two\n      three")
+    }
+}
