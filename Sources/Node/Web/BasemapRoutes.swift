@@ -3,8 +3,10 @@ import Gazetteer
 import HTTPTypes
 import Hummingbird
 import Logging
+import Mosaic
 import NodeRuntime
 import Raster
+import Scenes
 
 // What tells the readers of maps where they are, without another server: coasts, borders, names, and a search
 // of places. For the pages of the web UI only; their form may change with these.
@@ -57,6 +59,15 @@ extension WebServer {
     /// What is not installed is not there.
     private static func installed<T>(_ read: () async throws -> T) async throws -> T {
         do { return try await read() } catch { throw Problem(.notFound, "\(error)") }
+    }
+
+    /// The town that a job without a title is named after; nil where none is near, or its place is not known.
+    func town(of request: MosaicRequest) async -> String? {
+        guard request.title == nil, let (longitude, latitude) = RequestSubject(request).middle else {
+            return nil
+        }
+        // A job needs no name.
+        return try? await atlas().gazetteer.town(longitude: longitude, latitude: latitude)?.name
     }
 
     private func atlas() async throws -> Atlas {

@@ -26,6 +26,13 @@ extension WebServer {
                 status: .ok, headers: [.contentType: "application/geo+json"],
                 body: ResponseBody(byteBuffer: ByteBuffer(string: text)))
         }
+        router.post("processes/mosaic/picture") { request, _ in
+            let inputs = try await self.inputs(request)
+            let png = try await Self.asking { try await self.node.previews.picture(of: inputs) }
+            return Response(
+                status: .ok, headers: [.contentType: "image/png"],
+                body: ResponseBody(byteBuffer: ByteBuffer(bytes: png)))
+        }
         router.post("search/quicklook") { request, _ in
             let body = Data(try await self.collect(request))
             let look = try await Self.asking {

@@ -19,13 +19,20 @@ extension ClusterNode: JobService {
     public func submit(
         _ request: MosaicRequest, id: JobID? = nil, reading scenes: ReadableScenes = .all
     ) async throws(SubmitError) -> (id: JobID, copies: Int) {
+        try await submit(request, id: id, reading: scenes, near: nil)
+    }
+
+    /// The same for who knows the town that a job without a title is named after.
+    public func submit(
+        _ request: MosaicRequest, id: JobID?, reading scenes: ReadableScenes = .all, near town: String?
+    ) async throws(SubmitError) -> (id: JobID, copies: Int) {
         do {
             try request.validateNew()
             if scenes == .shared { try await checkShared(request) }
             try await checkWords(request)
             let job = id ?? .new()
             let client = Asker.client ?? (scenes == .shared ? "the data share" : nil)
-            return (job, try await handIn(request, as: job, client))
+            return (job, try await handIn(request, as: job, called: request.jobTitle(near: town), client))
         } catch { throw SubmitError(error) }
     }
 
@@ -50,7 +57,9 @@ extension ClusterNode: JobService {
 
     /// - Returns: on how many disks the job's record is.
     /// - Throws: `JobRefusal`, also when the disk is full: another node may have room.
-    private func handIn(_ request: MosaicRequest, as job: JobID, _ client: String?) async throws -> Int {
+    private func handIn(_ request: MosaicRequest, as job: JobID, called title: String, _ client: String?)
+        async throws -> Int
+    {
         let time = JobHistories.now
         let content = try request.jobContent()
         // A known job has its content, and another request under its id gets no job.
@@ -59,7 +68,7 @@ extension ClusterNode: JobService {
         let result = await waiters.copies(
             of: Waiters.Submission(job: job, request: digest), within: .seconds(30)
         ) {
-            post(.submit(job, title: request.jobTitle, request: digest))
+            post(.submit(job, title: title, request: digest))
         }
         let copies = try result.get()
         if !isKnown { answers.histories.asked(.start, job, run: 1, by: client, at: time) }

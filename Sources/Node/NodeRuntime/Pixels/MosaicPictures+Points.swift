@@ -126,13 +126,14 @@ extension MosaicPictures {
             }
             // Without the time for each scene there is none to compare them either.
             let chosen = isWhole ? probe.verdicts(column: pixel.x, row: pixel.y).map(\.scene) : []
+            let inputs = plan.isOverTime ? plan.observed().indices.map(\.name) : nil
             let values = findings.map { finding in
                 let scene = plan.scenes[finding.scene]
                 let values = finding.verdicts.enumerated().map { number, verdict in
                     PixelSeries.SceneValue.Value(
                         index: plan.indices[number].name, value: verdict.value, colour: verdict.colour,
                         reason: verdict.reason,
-                        isChosen: isWhole && chosen[number] == finding.scene)
+                        isChosen: isWhole && chosen[number] == finding.scene, input: inputs?[number])
                 }
                 return PixelSeries.SceneValue(
                     scene: scene.id, date: scene.acquired.map(PointAnswer.text), className: finding.className,

@@ -17,6 +17,8 @@ public struct PixelSeries: Codable, Sendable {
             public let reason: String
             /// Whether the mosaic shows this value.
             public let isChosen: Bool
+            /// Of a formula over time: the index or band that this is an observation of.
+            public var input: String?
         }
 
         public let scene: String

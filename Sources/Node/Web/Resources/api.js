@@ -68,6 +68,7 @@ export async function read(answer) {
   return body;
 }
 
+/** @param {AbortSignal} [signal] */
 export const send = (path, body, method = 'POST', signal = undefined) =>
   ask(path, {
     method,

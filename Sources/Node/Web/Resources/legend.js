@@ -40,6 +40,13 @@ function label(index, value) {
   return date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', timeZone: 'UTC' });
 }
 
+/** What the numbers of an index are. @param {Index} index */
+export const titleOf = (index) => (index.unit ? `${index.title} (${index.unit})` : index.title);
+
+/** The values of its first, middle and last colour. @param {Index} index */
+export const marksOf = (index) =>
+  [index.low, (index.low + index.high) / 2, index.high].map((value) => label(index, value));
+
 /** What people call a colour map. */
 export const colormapTitle = (name) => (name === 'rdylgn' ? 'red to green' : name);
 
@@ -55,12 +62,12 @@ export const ramp = ({ colours }) =>
 export function legend(index) {
   if (isTrueColour(index)) return [h('div', { class: 'small' }, index.title)];
   return [
-    h('div', { class: 'small' }, index.unit ? `${index.title} (${index.unit})` : index.title),
+    h('div', { class: 'small' }, titleOf(index)),
     ramp(index),
     h(
       'div',
       { class: 'scale' },
-      [index.low, (index.low + index.high) / 2, index.high].map((value) => h('span', {}, label(index, value))),
+      marksOf(index).map((text) => h('span', {}, text)),
     ),
   ];
 }

@@ -1,7 +1,7 @@
 // The colours of a mosaic on the map: what they mean, how often their values occur, and a choice of others.
 import { h, fill, say } from './dom.js';
 import { ask } from './api.js';
-import { colormapTitle, figure, isTrueColour, ramp } from './legend.js';
+import { colormapTitle, figure, isTrueColour, ramp, titleOf } from './legend.js';
 
 /** Milliseconds after a movement of the map before values are counted. */
 const pause = 250;
@@ -61,7 +61,7 @@ export class ColourKey {
     this.element = h('div', {}, this.key, this.tools);
     this.move = () => this.#count();
     map.on('moveend', this.move);
-    this.#offer();
+    this.offered = this.#offer();
   }
 
   async #offer() {
@@ -91,8 +91,21 @@ export class ColourKey {
   }
 
   /** The index in the colours that it has on the map. */
-  get #shown() {
+  get shown() {
     return { ...this.index, ...this.#choices.get(this.kind) };
+  }
+
+  /**
+   * Takes the colours of a link; what it says wrongly stays as it is.
+   * @param {string | null} range `0.2,0.8`
+   * @param {string | null} colormap
+   */
+  async restore(range, colormap) {
+    const [low, high] = (range ?? '').split(',').map(Number);
+    if (!(low < high && Number.isFinite(high - low)) || isTrueColour(this.index)) return;
+    await this.offered;
+    if (this.maps?.some(({ name }) => name === colormap)) this.palette.value = colormap;
+    this.#paint({ low, high });
   }
 
   /** What the address of a tile says of its colours; undefined: those of the job. */
@@ -102,7 +115,7 @@ export class ColourKey {
   }
 
   #show() {
-    const shown = this.#shown;
+    const shown = this.shown;
     this.#draw();
     if (isTrueColour(shown)) return;
     [this.low.value, this.high.value] = [shown.low, shown.high].map(figure);
@@ -112,8 +125,8 @@ export class ColourKey {
 
   /** Draws the values and their colours, and leaves alone what is being typed. */
   #draw() {
-    const shown = this.#shown;
-    fill(this.key, h('div', { class: 'small' }, shown.title));
+    const shown = this.shown;
+    fill(this.key, h('div', { class: 'small' }, titleOf(shown)));
     if (isTrueColour(shown)) return;
     this.key.append(this.#histogram(shown), ramp(shown));
     this.fit.disabled = !this.#bars?.counts.length;
@@ -221,11 +234,11 @@ export class ColourKey {
 
   /** @param {Partial<Choice>} change */
   #paint(change) {
-    const { low, high } = this.#shown;
+    const { low, high } = this.shown;
     const chosen = this.maps?.find(({ name }) => name === this.palette.value);
     const { name: colormap, colours } = chosen ?? {
-      name: this.#shown.colormap,
-      colours: this.#shown.colours,
+      name: this.shown.colormap,
+      colours: this.shown.colours,
     };
     this.#choices.set(this.kind, { low, high, colormap, colours, ...change });
     this.#finish();

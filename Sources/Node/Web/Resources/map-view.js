@@ -35,7 +35,7 @@ export class MosaicView {
    */
   constructor(map, pane, grid) {
     const title = grid.title || 'Untitled';
-    Object.assign(this, { job: grid.jobID, bbox: grid.bbox, indices: grid.indices });
+    Object.assign(this, { title, job: grid.jobID, bbox: grid.bbox, indices: grid.indices });
     // Of several periods the latest.
     const { period } = this.indices.at(-1);
     const first = this.indices.find((index) => index.period === period);
@@ -71,6 +71,7 @@ export class MosaicView {
       this.landLabel,
       h('details', { open: innerWidth > 720 }, h('summary', {}, 'Files'), this.files),
     );
+    this.first = first;
     this.show(first);
   }
 
@@ -91,6 +92,18 @@ export class MosaicView {
 
   #paint() {
     this.layer.show(this.index.name, this.colours.query);
+    this.element.dispatchEvent(new CustomEvent('shown', { bubbles: true }));
+  }
+
+  /** What the reader has chosen, for a link. */
+  get choices() {
+    return { ...(this.index !== this.first && { index: this.index.name }), ...this.colours.query };
+  }
+
+  /** Shows what a link says. @param {(name: string) => string | null} choice */
+  async restore(choice) {
+    this.show(this.indices.find(({ name }) => name === choice('index')) ?? this.index);
+    await this.colours.restore(choice('range'), choice('colormap'));
   }
 
   /** The true colour of the same period, where the job has one. */

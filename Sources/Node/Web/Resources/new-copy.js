@@ -38,11 +38,17 @@ function flags(name, value) {
       ? Object.entries(value).map(([key, text]) => `${key}=${text}`)
       : [value].flat();
   if (name === 'expression') return texts.map((text) => `--${flag} ${quoted(text)}`);
-  return [`--${flag} ${quoted(texts.join(','))}`];
+  const text = texts.join(',');
+  // Such a word would be taken for an option.
+  return [`--${flag}${/^-(?![\d.,-]+$)/.test(text) ? '=' : ' '}${quoted(text)}`];
 }
 
-/** @param {object} request */
-export function command(request) {
+/**
+ * @param {object} request
+ * @param {boolean} [isChosen] some found scenes are left out, so that a search would make another mosaic
+ */
+export function command(request, isChosen) {
+  if (isChosen) return `arbutus submit --request - <<'END'\n${JSON.stringify(request)}\nEND`;
   const { words, notes } = options(request);
   const all = Object.entries(words).flatMap(([name, value]) => flags(name, value));
   return [...notes, ['arbutus submit', ...(request.scenes ?? []).map(quoted), ...all].join(' \\\n  ')].join(
@@ -50,9 +56,13 @@ export function command(request) {
   );
 }
 
-/** @param {object} request */
-export function python(request) {
+/**
+ * @param {object} request
+ * @param {boolean} [isChosen] as for `command`
+ */
+export function python(request, isChosen) {
   const { words, notes } = options(request);
+  if (isChosen) words.found = request.found;
   const all = Object.entries(words).map(([name, value]) => `${name}=${literal(value)}`);
   if (request.scenes) all.unshift(literal(request.scenes));
   const address = JSON.stringify(location.origin);
@@ -62,6 +72,7 @@ export function python(request) {
 
 /** Texts and numbers are the same in Python. */
 function literal(value) {
+  if (value === null) return 'None';
   if (typeof value === 'boolean') return value ? 'True' : 'False';
   if (Array.isArray(value)) return `[${value.map(literal).join(', ')}]`;
   if (typeof value !== 'object') return JSON.stringify(value);
@@ -73,9 +84,12 @@ const json = (request) => JSON.stringify(request, null, 2);
 
 /** A part of the page that shows the request when it is opened. */
 export class RequestText {
-  /** @param {() => object} read the whole request; throws a sentence when something is missing */
-  constructor(read) {
-    this.read = read;
+  /**
+   * @param {() => object} read the whole request; throws a sentence when something is missing
+   * @param {() => boolean} isChosen whether some of the found scenes are left out
+   */
+  constructor(read, isChosen) {
+    Object.assign(this, { read, isChosen });
     this.text = h('pre', { class: 'small copied', tabindex: '0' });
     this.kind = h(
       'select',
@@ -99,7 +113,7 @@ export class RequestText {
     if (!this.element.open) return;
     say(this.copy, 'Copy');
     try {
-      fill(this.text, RequestText.kinds[this.kind.value](this.read()));
+      fill(this.text, RequestText.kinds[this.kind.value](this.read(), this.isChosen()));
       this.copy.disabled = false;
     } catch (error) {
       fill(this.text, error.message);

@@ -3,6 +3,7 @@ import { h, fill, styles } from './dom.js';
 import { ask } from './api.js';
 import { makeMap, boundsOf } from './basemap.js';
 import { MosaicList, dateScenes, mosaicsOf, namesOf } from './map-list.js';
+import { savePicture } from './map-picture.js';
 import { MosaicView } from './map-view.js';
 import { watchPoints } from './point.js';
 import { Swipe } from './swipe.js';
@@ -28,6 +29,7 @@ class MapPage {
       this.views[0],
       this.choice,
       this.views[1],
+      h('button', { type: 'button', onclick: () => this.#try(() => this.#save()) }, 'Save as a picture'),
       h(
         'p',
         { class: 'small soft hint' },
@@ -45,6 +47,8 @@ class MapPage {
     for (const [place, name] of ['left', 'right'].entries())
       this.map.createPane(name).style.zIndex = String(250 + place);
     this.swipe = new Swipe(this.map);
+    this.map.on('moveend swipeend', () => this.left && this.#tell());
+    this.card.addEventListener('shown', () => this.#tell());
     // On a phone the card makes room for the values of a pixel.
     this.map.on('popupopen popupclose', ({ type }) =>
       this.aside.classList.toggle('reading', type === 'popupopen'),
@@ -60,8 +64,9 @@ class MapPage {
    * Reads which mosaics there are, and shows the newest one.
    * @param {string} [wanted] a job to show in its place
    * @param {string} [other] a job to compare it with
+   * @param {URLSearchParams} [view] what else the link says
    */
-  async begin(wanted, other) {
+  async begin(wanted, other, view) {
     const { jobs } = await ask('/jobs');
     await this.#try(async () => {
       this.jobs = mosaicsOf(jobs, wanted);
@@ -71,7 +76,44 @@ class MapPage {
       if (first && !this.left) await this.open(first);
       if (wanted && first?.jobID !== wanted) this.#say('The mosaic of this link is not there any more.');
       if (this.left && this.#job(other)) await this.compare(this.#job(other));
+      if (view && first?.jobID === wanted) await this.#restore(view);
     });
+  }
+
+  /** Shows the place, the dates, the colours and the line of a link. @param {URLSearchParams} view */
+  async #restore(view) {
+    const [latitude, longitude, zoom] = (view.get('at') ?? '').split(',').map(Number);
+    if (Math.abs(latitude) <= 90 && Number.isFinite(longitude + zoom)) {
+      this.map.setView([latitude, longitude], zoom, { animate: false });
+    }
+    if (view.has('line')) this.swipe.move(view.get('line'));
+    await this.left.restore((name) => view.get(name));
+    await this.right?.restore((name) => view.get(`${name}2`));
+  }
+
+  /** The middle and the zoom of the map, to a pixel. */
+  get #place() {
+    const [{ lat, lng }, zoom] = [this.map.getCenter(), this.map.getZoom()];
+    const digits = Math.ceil(zoom * 0.31);
+    return `${lat.toFixed(digits)},${lng.toFixed(digits)},${zoom}`;
+  }
+
+  /** What differs from how the mosaics open, for the address. */
+  get #view() {
+    const view = new URLSearchParams(this.left.choices);
+    for (const [name, value] of Object.entries(this.right?.choices ?? {})) view.set(`${name}2`, value);
+    if (this.right && this.swipe.range.value !== '0.5') view.set('line', this.swipe.range.value);
+    if (this.#place !== this.opened) view.set('at', this.#place);
+    return view.toString().replaceAll('%2C', ',');
+  }
+
+  #save() {
+    const sides = [this.left, this.right].filter(Boolean).map(({ title, colours, layer }) => ({
+      title,
+      index: colours.shown,
+      pane: this.map.getPane(layer.pane),
+    }));
+    return savePicture(this.map.getContainer(), sides, this.swipe.x);
   }
 
   /** Tells the days of the scenes when they are known. */
@@ -137,6 +179,7 @@ class MapPage {
     if (isSame) await this.compare(undefined);
     this.#offer();
     if (view.bbox) this.#look(view.bbox);
+    this.opened = this.#place;
     this.#tell();
   }
 
@@ -181,7 +224,9 @@ class MapPage {
     const shown = [this.left, this.right].filter(Boolean).map((view) => view.job);
     this.list.mark(shown);
     // The reader may be on another page by now.
-    if (this.card.isConnected) history.replaceState(null, '', `#/map/${shown.join('/')}`);
+    if (!this.card.isConnected || !this.left) return;
+    const view = this.#view;
+    history.replaceState(null, '', `#/map/${shown.join('/')}${view && `/?${view}`}`);
   }
 
   #look(bbox) {
@@ -213,16 +258,18 @@ class MapPage {
 
 /**
  * @param {HTMLElement} main
- * @param {string[]} words of the address: a job, and another one to compare it with
+ * @param {string[]} words of the address: a job, another one to compare it with, and the view
  */
-export async function show(main, [wanted, other]) {
+export async function show(main, words) {
+  const [wanted, other] = words.filter((word) => !word.startsWith('?'));
+  const view = words.find((word) => word.startsWith('?'));
   main.classList.add('full');
   const page = new MapPage(main);
   // The map need not wait for how the rest looks.
   await styles('/map.css');
   page.aside.hidden = false;
   try {
-    await page.begin(wanted, other);
+    await page.begin(wanted, other, view && new URLSearchParams(view));
   } catch (error) {
     page.close();
     throw error;

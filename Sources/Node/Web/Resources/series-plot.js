@@ -1,6 +1,14 @@
-// The values of a pixel over time as a line.
+// Values over time as lines, with axes.
+import { figure } from './legend.js';
 
 const space = 'http://www.w3.org/2000/svg';
+
+/** The share of a field that has to be clear for its mean to stand for all of it. */
+export const enough = 0.5;
+
+/** Whether a value is that of a small part of its field. @param {import('./series.js').Moment} row */
+export const isDoubtful = (row) => row.value !== undefined && row.share < enough;
+
 function draw(parent, tag, attributes, text) {
   const element = document.createElementNS(space, tag);
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
@@ -9,63 +17,95 @@ function draw(parent, tag, attributes, text) {
   return element;
 }
 
-/**
- * A line through the values; what has none is a short line at the bottom.
- * @param {string} name of the index
- * @param {import('./series.js').Moment[]} rows
- * @returns {SVGElement | null} null where there is no line to draw
- */
-export function plot(name, rows) {
-  const dated = rows.filter((row) => Number.isFinite(row.time));
-  const known = dated.filter((row) => row.value !== undefined);
-  if (dated.length < 2 || !known.length) return null;
-  const [width, height, left, right, top, bottom] = [300, 120, 36, 8, 8, 20];
-  const [from, to] = [dated[0].time, dated[dated.length - 1].time];
-  let [low, high] = [Math.min(...known.map((row) => row.value)), Math.max(...known.map((row) => row.value))];
-  if (high - low < 0.02) [low, high] = [low - 0.01, high + 0.01];
-  const x = (time) => left + (to > from ? (time - from) / (to - from) : 0.5) * (width - left - right);
-  const y = (value) => top + ((high - value) / (high - low)) * (height - top - bottom);
-  const svg = document.createElementNS(space, 'svg');
-  svg.setAttribute('viewBox', `0 0 ${width} ${height}`);
-  svg.setAttribute('class', 'series');
-  svg.setAttribute('role', 'img');
-  svg.setAttribute(
-    'aria-label',
-    `${name} from ${dated[0].label} to ${dated[dated.length - 1].label}: ` +
-      `${known.length} values between ${low.toFixed(2)} and ${high.toFixed(2)}`,
-  );
-  for (const value of [low, high]) {
-    draw(svg, 'line', { x1: left, x2: width - right, y1: y(value), y2: y(value), class: 'axis' });
-    draw(svg, 'text', { x: left - 4, y: y(value) + 3, 'text-anchor': 'end' }, value.toFixed(2));
+/** Round values around a range, about so many. */
+function valueMarks(low, high, count) {
+  const rough = (high - low) / count;
+  const power = 10 ** Math.floor(Math.log10(rough));
+  const step = [1, 2, 5, 10].find((factor) => factor * power >= rough) * power;
+  const [first, last] = [Math.floor(low / step), Math.ceil(high / step)];
+  return Array.from({ length: last - first + 1 }, (_, place) => (first + place) * step);
+}
+
+/** Beginnings of days, months or years within a time, at most so many, with their names. */
+function timeMarks(from, to, count) {
+  const [day, start] = [86400000, new Date(from)];
+  const days = (to - from) / day / count;
+  const name = (time, parts) => new Date(time).toLocaleDateString('en-GB', { timeZone: 'UTC', ...parts });
+  const marks = [];
+  const inDays = [1, 2, 5, 10, 15].find((step) => step >= days);
+  if (inDays) {
+    for (let time = Math.ceil(from / day) * day; time <= to; time += inDays * day)
+      marks.push({ time, text: name(time, { day: 'numeric', month: 'short' }) });
+    return marks;
   }
-  draw(svg, 'text', { x: left, y: height - 4 }, dated[0].label);
-  if (to > from)
-    draw(
-      svg,
-      'text',
-      { x: width - right, y: height - 4, 'text-anchor': 'end' },
-      dated[dated.length - 1].label,
-    );
-  draw(svg, 'polyline', {
-    points: known.map((row) => `${x(row.time).toFixed(1)},${y(row.value).toFixed(1)}`).join(' '),
-  });
-  for (const row of dated) {
+  const months = [1, 2, 3, 6, 12, 24, 60, 120].find((step) => step * 30.4 >= days) ?? 600;
+  const first = Math.ceil((start.getUTCFullYear() * 12 + start.getUTCMonth()) / months) * months;
+  for (let month = first; ; month += months) {
+    const time = Date.UTC(Math.floor(month / 12), month % 12);
+    if (time > to) return marks;
+    const parts = months >= 12 ? { year: 'numeric' } : { month: 'short', year: marks.length && month % 12 ? undefined : 'numeric' };
+    if (time >= from) marks.push({ time, text: name(time, parts) });
+  }
+}
+
+/** A curve; a doubtful value is a ring beside it, and what has none a short line at the bottom. */
+function drawCurve(svg, { name, rows, colour }, { x, y, base }, isFirst) {
+  const group = draw(svg, 'g', {});
+  if (colour) group.style.setProperty('--accent', colour);
+  const sure = rows.filter((row) => row.value !== undefined && !isDoubtful(row));
+  draw(group, 'polyline', { points: sure.map((row) => `${x(row.time).toFixed(1)},${y(row.value).toFixed(1)}`).join(' ') });
+  for (const row of rows) {
+    if (row.value === undefined && !isFirst) continue;
+    const kinds = [row.isChosen && 'chosen', isDoubtful(row) && 'doubtful'].filter(Boolean).join(' ');
     const mark =
       row.value === undefined
-        ? draw(svg, 'line', {
-            x1: x(row.time),
-            x2: x(row.time),
-            y1: height - bottom - 5,
-            y2: height - bottom,
-            class: 'none',
-          })
-        : draw(svg, 'circle', {
-            cx: x(row.time),
-            cy: y(row.value),
-            r: row.isChosen ? 5 : 2.5,
-            class: row.isChosen ? 'chosen' : '',
-          });
-    draw(mark, 'title', {}, `${row.label}: ${row.value === undefined ? row.why : row.value.toFixed(4)}`);
+        ? draw(group, 'line', { x1: x(row.time), x2: x(row.time), y1: base - 5, y2: base, class: 'none' })
+        : draw(group, 'circle', { cx: x(row.time), cy: y(row.value), r: row.isChosen ? 5 : 2.5, class: kinds });
+    const share = row.value !== undefined && row.share < 1 ? `, ${Math.round(row.share * 100)} % clear` : '';
+    draw(mark, 'title', {}, `${name}, ${row.label}: ${row.value?.toFixed(4) ?? row.why}${share}`);
   }
+}
+
+/**
+ * Curves with one axis of time and one of values.
+ * @param {string} title what the values are
+ * @param {{ name: string, rows: import('./series.js').Moment[], colour?: string }[]} curves
+ * @param {number[]} [size] width and height, in pixels of its letters
+ * @returns {SVGElement | null} null where there is no line to draw
+ */
+export function chart(title, curves, [width, height] = [300, 140]) {
+  const dated = curves.map((curve) => ({ ...curve, rows: curve.rows.filter((row) => Number.isFinite(row.time)) }));
+  const values = dated.flatMap(({ rows }) => rows.map((row) => row.value)).filter((value) => value !== undefined);
+  const { rows } = dated[0];
+  if (rows.length < 2 || !values.length) return null;
+  const [left, right, top, bottom] = [40, 18, 18, 20];
+  const [from, to] = [rows[0].time, rows.at(-1).time];
+  let [low, high] = values.reduce(([a, b], value) => [Math.min(a, value), Math.max(b, value)], [Infinity, -Infinity]);
+  const label = `${title} from ${rows[0].label} to ${rows.at(-1).label}: ${values.length} values between ${low.toFixed(2)} and ${high.toFixed(2)}`;
+  if (high - low < 0.02) [low, high] = [low - 0.01, high + 0.01];
+  const marks = valueMarks(low, high, height / 45);
+  [low, high] = [marks[0], marks.at(-1)];
+  const x = (time) => left + 6 + (to > from ? (time - from) / (to - from) : 0.5) * (width - left - right - 6);
+  const y = (value) => top + ((high - value) / (high - low)) * (height - top - bottom);
+  const svg = document.createElementNS(space, 'svg');
+  for (const [name, value] of Object.entries({ viewBox: `0 0 ${width} ${height}`, class: 'series', role: 'img', 'aria-label': label }))
+    svg.setAttribute(name, value);
+  draw(svg, 'text', { x: 0, y: 9 }, title.toUpperCase());
+  for (const value of marks) {
+    draw(svg, 'line', { x1: left, x2: width - right, y1: y(value), y2: y(value), class: 'axis' });
+    draw(svg, 'text', { x: left - 4, y: y(value) + 3, 'text-anchor': 'end' }, figure(value));
+  }
+  for (const { time, text } of timeMarks(from, to, Math.floor(width / 60))) {
+    draw(svg, 'line', { x1: x(time), x2: x(time), y1: top, y2: height - bottom + 3, class: 'axis' });
+    draw(svg, 'text', { x: x(time), y: height - 4, 'text-anchor': 'middle' }, text);
+  }
+  dated.forEach((curve, place) => drawCurve(svg, curve, { x, y, base: height - bottom }, place === 0));
   return svg;
 }
+
+/**
+ * A single curve.
+ * @param {string} name of the index
+ * @param {import('./series.js').Moment[]} rows
+ */
+export const plot = (name, rows) => chart(name, [{ name: name.toUpperCase(), rows }]);

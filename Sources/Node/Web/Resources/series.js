@@ -1,7 +1,7 @@
 // The values of a pixel over time: a plot, and the same as a table.
 import { h } from './dom.js';
 import { ask } from './api.js';
-import { plot } from './series-plot.js';
+import { isDoubtful, plot } from './series-plot.js';
 
 /** Why a pixel has its value, or none: the API's words and ours. */
 export const reasons = {
@@ -34,6 +34,7 @@ const middle = (period) => {
  * @property {number} [value]
  * @property {string} [colour] of true colour, in place of the value
  * @property {string} why
+ * @property {number} [share] of a field, how much has a value
  * @property {boolean} [isChosen] whether the mosaic shows it
  */
 
@@ -52,7 +53,7 @@ function sort(answer) {
           (value.reason === 'masked' && scene.className
             ? `masked: ${scene.className}`
             : (reasons[value.reason] ?? value.reason));
-        add(value.index, {
+        add(value.input ? `${value.input} behind ${value.index}` : value.index, {
           time: Date.parse(scene.date),
           label: day(scene.date),
           title: scene.scene,
@@ -84,6 +85,7 @@ function sort(answer) {
  * @param {Moment[]} rows
  */
 export function table(name, rows) {
+  const hasShares = rows.some((row) => row.share !== undefined);
   return h(
     'div',
     { class: 'rows', tabindex: '0', role: 'region', 'aria-label': `${name}: all values` },
@@ -93,7 +95,7 @@ export function table(name, rows) {
       h(
         'thead',
         {},
-        h('tr', {}, h('th', { scope: 'col' }, 'Date'), h('th', { scope: 'col' }, name.toUpperCase())),
+        h('tr', {}, h('th', { scope: 'col' }, 'Date'), h('th', { scope: 'col' }, name.toUpperCase()), hasShares && h('th', { scope: 'col' }, 'Clear')),
       ),
       h(
         'tbody',
@@ -105,12 +107,13 @@ export function table(name, rows) {
             h('th', { scope: 'row' }, row.label),
             h(
               'td',
-              { class: row.value === undefined ? 'soft' : 'num' },
+              { class: row.value === undefined ? 'soft' : isDoubtful(row) ? 'num soft' : 'num' },
               row.colour
                 ? h('span', { class: 'swatch', style: { background: row.colour }, title: row.colour })
                 : (row.value?.toFixed(4) ?? row.why),
               row.isChosen && h('b', {}, ' shown'),
             ),
+            hasShares && h('td', { class: 'num soft' }, `${Math.round(row.share * 100)} %`),
           ),
         ),
       ),
@@ -127,8 +130,9 @@ export function table(name, rows) {
  */
 export async function series(job, where, first) {
   const answer = await ask(`/jobs/${job}/pixel?lon=${where.lng.toFixed(7)}&lat=${where.lat.toFixed(7)}`);
+  const isShown = (name) => (first?.startsWith(name.split(' ').at(-1)) ? 1 : 0);
   const all = [...sort(answer)].sort(
-    ([a], [b]) => (first?.startsWith(b) ? 1 : 0) - (first?.startsWith(a) ? 1 : 0),
+    ([a], [b]) => isShown(b) - isShown(a),
   );
   return [
     all.map(([name, rows], place) =>

@@ -21,6 +21,7 @@ export class Swipe {
       value: '0.5',
       'aria-label': 'Line between the two pictures',
       oninput: () => this.#cut(),
+      onchange: () => map.fire('swipeend'),
     });
     // The map would take the drag as its own.
     for (const name of ['pointerdown', 'mousedown', 'touchstart', 'click', 'dblclick', 'keydown']) {
@@ -45,6 +46,12 @@ export class Swipe {
     this.end();
     Object.assign(this, { left, right, isOn: true });
     this.map.getPane('swipe').append(this.box);
+    this.#cut();
+  }
+
+  /** Puts the line at a share of the width. */
+  move(share) {
+    this.range.value = String(share);
     this.#cut();
   }
 

@@ -194,6 +194,8 @@ class DataShare {
     entries.take(report.entries);
     this.show();
     this.parts.news.append(newsOf(report));
+    const ids = new Set(report.entries.map(({ id }) => id));
+    this.look(entries.items.filter(({ id }) => ids.has(id)));
   }
 
   #tap({ latlng, containerPoint }) {
@@ -216,7 +218,7 @@ class DataShare {
   look(items) {
     const boxes = items.map(({ bbox }) => bbox).filter((box) => !Number.isNaN(box[0]));
     if (!boxes.length) return;
-    const side = (place, choose) => choose(...boxes.map((box) => box[place]));
+    const side = (place, choose) => boxes.reduce((most, box) => choose(most, box[place]), boxes[0][place]);
     const [south, west] = [side(1, Math.min), side(0, Math.min)];
     const [north, east] = [side(3, Math.max), side(2, Math.max)];
     const corners = [

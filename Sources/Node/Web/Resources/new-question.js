@@ -1,0 +1,182 @@
+// @ts-check
+// What a new mosaic is to answer. Each question fills the form, and brings up the fields that it has filled.
+import { h, say } from './dom.js';
+
+/**
+ * @typedef {{ index: string, from: string, to: string, isSouth: boolean }} Subject
+ * @typedef {object} Question
+ * @property {string} title
+ * @property {(subject: Subject) => string} hint
+ * @property {(subject: Subject) => Record<string, string>} fills values by the names of the form's fields
+ * @property {string[]} shows names of the fields that stand below it
+ */
+
+const day = 86400000;
+const dayOf = (/** @type {number} */ time) => new Date(time).toISOString().slice(0, 10);
+const years = (/** @type {Subject} */ { from, to }) => (Date.parse(to) - Date.parse(from)) / day / 365.25;
+
+/** Above what an index says yes: to plants, to snow, and else to what is positive, such as water. */
+const thresholds = new Map([['ndvi', 0.5], ['evi', 0.3], ['savi', 0.3], ['ndsi', 0.4]]);
+
+/**
+ * What is compared: over years the first and the last one, else the halves of the time.
+ * @param {Subject} subject
+ */
+function beforeAndAfter(subject) {
+  const [first, last] = [Date.parse(subject.from), Date.parse(subject.to)];
+  if (!(first < last)) return ['FIRST/LAST', 'FIRST/LAST'];
+  const length = years(subject) >= 2 ? 365 * day : Math.ceil((last - first) / day / 2) * day;
+  return [`${dayOf(first)}/${dayOf(first + length - day)}`, `${dayOf(last - length + day)}/${dayOf(last)}`];
+}
+
+/** @type {Record<string, Question>} */
+const questions = {
+  picture: { title: 'A picture', hint: () => 'One mosaic of all scenes.', fills: () => ({}), shows: [] },
+  series: {
+    title: 'A series',
+    hint: () => 'A mosaic for each period, with a slider on the map.',
+    fills: () => ({ each: 'month', select: 'median' }),
+    shows: ['each'],
+  },
+  change: {
+    title: 'A change',
+    hint: () => 'After minus before. Edit the periods in the brackets.',
+    fills: (subject) => {
+      const [before, after] = beforeAndAfter(subject).map((dates) => `median(${subject.index}[${dates}])`);
+      return { expressions: `change = ${after} - ${before}` };
+    },
+    shows: ['expressions'],
+  },
+  trend: {
+    title: 'A trend',
+    hint: (subject) =>
+      years(subject) >= 3
+        ? 'Change per year, from one value for each summer.'
+        : 'Change per year. Within fewer than three years, it mostly shows the season.',
+    fills: (subject) =>
+      years(subject) >= 3
+        ? { expressions: `trend = sen(${subject.index})`, step: 'year', months: subject.isSouth ? '12-2' : '6-8', select: 'median' }
+        : { expressions: `trend = slope(${subject.index})`, step: '', months: '', select: 'first' },
+    shows: ['expressions', 'months', 'step'],
+  },
+  often: {
+    title: 'How often',
+    hint: () => 'The share of clear dates on which the condition holds. For water, choose NDWI.',
+    fills: ({ index }) => ({ expressions: `often = mean(${index} > ${thresholds.get(index) ?? 0})` }),
+    shows: ['expressions'],
+  },
+  table: {
+    title: 'A table',
+    hint: () => 'A row for each field and date. Draw the fields, or give their file.',
+    fills: () => ({ each: 'date' }),
+    shows: ['fields', 'each'],
+  },
+};
+
+/** The question of a form. */
+const chosen = (/** @type {HTMLFormElement} */ form) => questions[String(new FormData(form).get('question'))];
+
+/**
+ * Whether the ticked index only says what a formula is about, and is no output.
+ * @param {HTMLFormElement} form
+ */
+export const asksFormula = (form) => chosen(form).shows.includes('expressions');
+
+/** The choice among the questions, for the top of the form. */
+export const questionFields = () =>
+  h(
+    'fieldset',
+    { class: 'chips' },
+    h('legend', {}, 'What do you want to see?'),
+    Object.entries(questions).map(([value, { title }], place) =>
+      h('label', {}, h('input', { type: 'radio', name: 'question', value, checked: place === 0 }), h('span', {}, title)),
+    ),
+    h('p', { class: 'small soft', id: 'help-question', role: 'status' }),
+  );
+
+/** Keeps a form in step with its question. What the reader has changed by hand stays. */
+export class Questions {
+  /**
+   * Parts of the form that stand below the question, and where they came from.
+   * @type {[Element, Comment][]}
+   */
+  #moved = [];
+
+  /**
+   * @param {HTMLFormElement} form
+   * @param {HTMLElement} place for the fields of the question
+   */
+  constructor(form, place) {
+    this.form = form;
+    this.place = place;
+    /** The values that it wrote last. */
+    this.filled = this.question.fills(this.#subject());
+    this.#arrange();
+    // Before those who read the form.
+    form.addEventListener('change', ({ target }) => this.#follow(target), true);
+  }
+
+  get question() {
+    return chosen(this.form);
+  }
+
+  /** @param {string} name */
+  #field(name) {
+    return /** @type {HTMLInputElement} */ (this.form.elements.namedItem(name));
+  }
+
+  /** @returns {Subject} */
+  #subject() {
+    const ticked = new FormData(this.form).getAll('index').map(String);
+    return {
+      index: ticked.find((name) => name !== 'truecolor') ?? 'ndvi',
+      from: this.#field('from').value,
+      to: this.#field('to').value,
+      isSouth: Number.parseFloat(this.#field('north').value) < 0,
+    };
+  }
+
+  /** @param {EventTarget | null} target */
+  #follow(target) {
+    if (!(target instanceof HTMLInputElement)) return;
+    if (target.name === 'index' && target.checked && asksFormula(this.form)) {
+      // A formula is about one index.
+      for (const other of this.form.querySelectorAll('input')) {
+        if (other.name === 'index') other.checked = other === target;
+      }
+    }
+    if (target.name === 'question') this.#arrange();
+    if (['question', 'index', 'from', 'to', 'north'].includes(target.name)) this.fill(target.name === 'question');
+  }
+
+  /**
+   * Writes what the question says of the index and the dates.
+   * @param {boolean} [isNew] it is another question, whose values replace those of the reader
+   */
+  fill(isNew = false) {
+    const subject = this.#subject();
+    const values = this.question.fills(subject);
+    for (const name of new Set([...Object.keys(this.filled), ...Object.keys(values)])) {
+      const field = this.#field(name);
+      const isOurs = field.value === this.filled[name] || (isNew && name in values);
+      if (isOurs) field.value = values[name] ?? (name === 'select' ? 'first' : '');
+    }
+    this.filled = values;
+    say(this.form.querySelector('#help-question'), this.question.hint(subject));
+  }
+
+  #arrange() {
+    for (const [part, mark] of this.#moved) mark.replaceWith(part);
+    this.#moved = this.question.shows.flatMap((name) => {
+      const part = this.#field(name).closest(name === 'fields' ? 'details' : '.rule');
+      if (!part) return [];
+      const mark = document.createComment('');
+      part.replaceWith(mark);
+      this.place.append(part);
+      if (part instanceof HTMLDetailsElement) part.open = true;
+      return [/** @type {[Element, Comment]} */ ([part, mark])];
+    });
+    this.place.hidden = !this.#moved.length;
+    say(this.form.querySelector('#help-question'), this.question.hint(this.#subject()));
+  }
+}

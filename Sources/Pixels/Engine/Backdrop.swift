@@ -1,0 +1,66 @@
+import Foundation
+public import Mosaic
+import Raster
+public import Scenes
+
+/// The land in an area as some scenes show it, for a map to draw on: true colour in Web Mercator, clouds and
+/// all.
+public enum Backdrop {
+    /// Pixels of the longer side, at most.
+    private static let side = 1024.0
+    /// Metres of Web Mercator: smaller pixels show no more.
+    private static let finest = 4.0
+    /// It is made while somebody waits.
+    private static let maxScenes = 8
+    private static let maxBytes = 256 << 20
+
+    /// The request for the picture of another one's scenes and area.
+    ///
+    /// - Throws: `RequestError` without an area that a web map has, and for too many scenes.
+    public static func request(like other: MosaicRequest) throws -> MosaicRequest {
+        guard let area = other.area, !area.crossesAntimeridian, area.south >= -85, area.north <= 85,
+            !other.wantsSearch,
+            other.scenes.count + (other.found?.count ?? 0) <= maxScenes
+        else {
+            throw RequestError(
+                "a picture needs a `bbox` on one side of 180° and within 85° of the equator, and at most "
+                    + "\(maxScenes) scenes in `scenes` or `found`")
+        }
+        try area.validate()
+        var request = MosaicRequest()
+        (request.scenes, request.search, request.found) = (other.scenes, other.search, other.found)
+        (request.product, request.bands, request.offset) = (other.product, other.bands, other.offset)
+        (request.indices, request.mask, request.averaging) = ([SpectralIndex.trueColour], .none, .overviews)
+        let heights = [area.south, area.north].map { asinh(tan($0 * .pi / 180)) }
+        let span = max((area.east - area.west) * .pi / 180, heights[1] - heights[0]) * 6_378_137
+        (request.area, request.crs, request.resolution) = (area, "EPSG:3857", max(finest, span / side))
+        return request
+    }
+
+    /// - Throws: `EngineError` when too much would be read; `RasterError` when a scene cannot be.
+    public static func png(_ plan: MosaicPlan, of request: MosaicRequest, from sources: PlanSources) throws
+        -> [UInt8]
+    {
+        guard
+            JobEstimate(RenderPlan(request: request, plan: plan, fingerprint: ""), threads: 1).bytesToRead
+                <= maxBytes
+        else {
+            throw EngineError("the scenes are too large for a picture of this area; choose a smaller one")
+        }
+        let (columns, rows, edge) = (plan.grid.columns, plan.grid.rows, MosaicPlan.blockEdge)
+        let renderer = try PaletteRenderer(plan: plan, cache: BlockCache(limit: 64 << 20), sources: sources)
+        let count = columns * rows
+        let colours = UnsafeMutablePointer<UInt8>.allocate(capacity: 3 * count)
+        defer { colours.deallocate() }
+        for top in stride(from: 0, to: rows, by: edge) {
+            try renderer.strip(top / edge, into: colours + 3 * columns * top)
+        }
+        var planes = [UInt8](repeating: 0, count: 4 * count)
+        for pixel in 0..<count {
+            let (red, green, blue) = (colours[3 * pixel], colours[3 * pixel + 1], colours[3 * pixel + 2])
+            (planes[pixel], planes[count + pixel], planes[2 * count + pixel]) = (red, green, blue)
+            planes[3 * count + pixel] = red | green | blue == 0 ? 0 : 255
+        }
+        return try SmallPicture.png(columns: columns, rows: rows, planes: planes)
+    }
+}

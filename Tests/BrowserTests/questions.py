@@ -1,0 +1,147 @@
+#!/usr/bin/env python3
+"""From a question to a link and a picture, in Chromium without a window, against one real node on loopback.
+
+usage: questions.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
+
+Writes screenshots to WORK-FOLDER/shots. Exit code 0: all of it held.
+"""
+
+import json
+import pathlib
+import re
+import sys
+import urllib.request
+
+from nodes import Node, free_port, shoot, until
+from playwright.sync_api import expect, sync_playwright
+
+
+def middle(page):
+    """The middle of the map, in pixels of the page."""
+    box = page.locator(".leaflet-container").bounding_box()
+    return box["x"] + box["width"] * 0.42, box["y"] + box["height"] / 2
+
+
+def ask(page, address, shots):
+    """Each question fills the form, and takes back what the one before has filled."""
+    page.goto(f"{address}/#/new")
+    expect(page.locator(".own-scenes")).to_have_count(2)
+    x, y = middle(page)
+    page.get_by_role("button", name="Draw a box").click()
+    page.mouse.move(x - 60, y - 60)
+    page.mouse.down()
+    page.mouse.move(x + 160, y + 60, steps=6)
+    page.mouse.up()
+    expect(page.locator("img.backdrop")).to_be_visible(timeout=90000)
+    formula, each = page.locator("[name=expressions]"), page.locator("[name=each]")
+    page.get_by_label("A series").check()
+    expect(each).to_have_value("month")
+    page.get_by_label("How often").check()
+    expect(each).to_have_value("")
+    expect(formula).to_have_value("often = mean(ndvi > 0.5)")
+    page.get_by_label("A change").check()
+    expect(formula).to_have_value(re.compile(r"change = median\(ndvi\[2024-.*\]\) - median\(ndvi\[2024-.*\]\)"))
+    page.get_by_label("A trend").check()
+    expect(formula).to_be_visible()
+    expect(formula).to_have_value("trend = slope(ndvi)")
+    expect(page.locator(".estimate")).to_contain_text("to read", timeout=60000)
+    shoot(page, shots, "question")
+    page.get_by_role("button", name="Start").click()
+
+
+def read_map(page, address, job, shots):
+    """A click shows what is behind a trend; the view survives a reload, and becomes a picture."""
+    page.goto(f"{address}/#/map/{job}")
+    page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
+    x, y = middle(page)
+    page.mouse.click(x, y)
+    expect(page.locator(".popup")).to_contain_text(re.compile("ndvi behind trend", re.I), timeout=60000)
+    shoot(page, shots, "trend")
+    page.goto("about:blank")
+    page.goto(f"{address}/#/map/{job}")
+    page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
+    page.get_by_role("button", name="Zoom in").click()
+    page.get_by_role("button", name="Fit to view").click()
+    expect(page).to_have_url(re.compile(r"range=.*at="))
+    link = page.url
+    page.reload()
+    page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
+    expect(page).to_have_url(link)
+    with page.expect_download() as saved:
+        page.get_by_role("button", name="Save as a picture").click()
+    saved.value.save_as(shots / "saved.png")
+    picture = (shots / "saved.png").read_bytes()
+    assert picture.startswith(b"\x89PNG") and len(picture) > 20000, f"the picture has {len(picture)} bytes"
+
+
+def compare_fields(page, address, node, box, scenes, shots):
+    """Two fields stand in one chart."""
+    x, y = (box[0] + box[2]) / 2, (box[1] + box[3]) / 2
+    points = {"west": [x - 0.002, y], "east": [x + 0.002, y]}
+    features = [
+        {"type": "Feature", "properties": {"name": name}, "geometry": {"type": "Point", "coordinates": place}}
+        for name, place in points.items()
+    ]
+    fields = json.dumps({"type": "FeatureCollection", "features": features})
+    inputs = {"scenes": scenes, "each": "date", "fields": fields, "radius": 100}
+    request = urllib.request.Request(
+        f"{address}/processes/mosaic/execution",
+        json.dumps({"inputs": inputs}).encode(),
+        {"Content-Type": "application/json"},
+    )
+    job = json.load(urllib.request.urlopen(request))["jobID"]
+    until("the table is made", 120, lambda: node.get(f"/jobs/{job}")["status"] == "successful")
+    page.goto(f"{address}/#/jobs/{job}")
+    page.get_by_label("Compare with").select_option(label="east")
+    expect(page.locator(".curves")).to_contain_text(re.compile("west.*east"))
+    page.locator(".curves").scroll_into_view_if_needed()
+    shoot(page, shots, "fields")
+
+
+def doubt(page):
+    """A date on which little was clear is a ring, and the line passes it by."""
+    marks = page.evaluate("""async () => {
+      const { plot } = await import('/series-plot.js');
+      const rows = [1, 0.01, 1].map((share, day) => ({ time: day * 864e5, label: '', value: share, share }));
+      const chart = plot('ndvi', rows);
+      return [chart.querySelectorAll('circle').length, chart.querySelectorAll('circle.doubtful').length];
+    }""")
+    assert marks == [3, 1], marks
+
+
+def main():
+    if len(sys.argv) < 4:
+        sys.exit(__doc__)
+    program, folder, work = sys.argv[1], pathlib.Path(sys.argv[2]).resolve(), pathlib.Path(sys.argv[3])
+    chromium = sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium"
+    shots = work / "shots"
+    shots.mkdir(parents=True, exist_ok=True)
+    port = free_port()
+    node = Node(program, work / "questions", port, free_port(), port, {"ARBUTUS_WORK_SCENE_ROOTS": str(folder)})
+    address = f"http://127.0.0.1:{node.web}"
+    try:
+        until("the node answers", 60, lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
+        until("it has read its folder", 60, lambda: len(node.get("/scenes")["scenes"]) == 2)
+        with sync_playwright() as player:
+            browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+            page = browser.new_page(viewport={"width": 1360, "height": 860})
+            problems = []
+            page.on("pageerror", lambda error: problems.append(str(error)))
+            ask(page, address, shots)
+            expect(page).to_have_url(re.compile("#/jobs/."), timeout=120000)
+            job = page.url.split("/")[-1]
+            until("the trend is made", 120, lambda: node.get(f"/jobs/{job}")["status"] == "successful")
+            title = node.get(f"/jobs/{job}")["title"]
+            assert re.fullmatch("trend (near|at) .*, 2024-07-10 to 2024-07-15", title), title
+            read_map(page, address, job, shots)
+            scenes = sorted(str(path) for path in folder.iterdir() if path.is_dir())
+            compare_fields(page, address, node, node.get(f"/jobs/{job}/tilejson.json")["bounds"], scenes, shots)
+            doubt(page)
+            assert not problems, f"the browser complains: {problems[:5]}"
+            browser.close()
+    finally:
+        node.kill()
+    print(f"questions: all held; screenshots in {shots}")
+
+
+main()
