@@ -2,7 +2,9 @@
 // and a search for other matches costs three times as long and finds chance.
 #include "deflate.h"
 
+#ifdef __x86_64__
 #include <immintrin.h>
+#endif
 
 #include "dispatch.h"
 
@@ -119,6 +121,7 @@ ARB_BODY void put_literals(const uint8_t *bytes, size_t count, const struct lite
     *writer = w;
 }
 
+#ifdef __x86_64__
 ARB_AVX512 ARB_BODY __m512i look_up(const uint8_t *table, __m512i bytes, __mmask64 wanted) {
     const __m512i *part = (const __m512i *)table;
     return _mm512_mask_blend_epi8(_mm512_movepi8_mask(bytes),
@@ -177,6 +180,9 @@ ARB_AVX512 ARB_BODY void put_many_literals(const uint8_t *bytes, size_t count, c
     w.bits = *w.next;
     *writer = w;
 }
+#else
+#define put_many_literals put_literals
+#endif
 
 ARB_BODY void take_apart(const uint32_t *codes, struct literals *literals) {
     for (int i = 0; i < 256; i++) {

@@ -104,7 +104,9 @@ void arb_hash_four_base(struct arb_hash *messages, const uint8_t *const *data, s
 
 /// Keeps the compiler from taking a value apart again.
 ARB_AVX2 ARB_BODY lanes whole(lanes x) {
+#ifdef __x86_64__
     __asm__("" : "+x"(x));
+#endif
     return x;
 }
 

@@ -2,6 +2,7 @@
 
 static int has_avx2, has_avx512;
 
+#ifdef __x86_64__
 __attribute__((constructor)) static void ask_processor(void) {
     __builtin_cpu_init();
     has_avx2 = __builtin_cpu_supports("avx2") && __builtin_cpu_supports("bmi") &&
@@ -9,6 +10,7 @@ __attribute__((constructor)) static void ask_processor(void) {
     has_avx512 = has_avx2 && __builtin_cpu_supports("avx512vl") && __builtin_cpu_supports("avx512bw") &&
                  __builtin_cpu_supports("avx512vbmi") && __builtin_cpu_supports("avx512vbmi2");
 }
+#endif
 
 int arb_has_avx2(void) { return has_avx2; }
 

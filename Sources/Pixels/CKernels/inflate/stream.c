@@ -5,6 +5,7 @@
 // starts several, a little less apart than each is expected to get, and takes a cursor's tokens from the bit
 // on at which the one before it ended. If none of its tokens begins there, the round ends: a guess costs time
 // and never a byte.
+#ifdef __x86_64__
 #include <immintrin.h>
 
 #include "codes.h"
@@ -274,3 +275,10 @@ size_t arb_inflate(void *space, const uint8_t *bytes, size_t size, uint8_t *out,
     return arb_has_avx2() && count > 0 && count <= 1 << 30 ? decode_stream(space, bytes, size, out, count)
                                                            : 0;
 }
+#else
+#include "inflate.h"
+
+size_t arb_inflate_space(void) { return 64; }
+
+size_t arb_inflate(void *space, const uint8_t *bytes, size_t size, uint8_t *out, size_t count) { return 0; }
+#endif

@@ -2,6 +2,7 @@
 //
 // All blocks walk through the same plane, pass and sample. Where the sample belongs to the pass in any of
 // them, a symbol is decoded for those, and the others wait.
+#ifdef __x86_64__
 #include "flock_bits.h"
 
 /// What a sample tells its neighbours. In a sum of these, the lower four bits count the significant ones, and
@@ -203,3 +204,10 @@ ARB_AVX2 void arb_jp2_flock_decode(void *space, const struct arb_jp2_coded *code
     }
     assemble(f, coded, count);
 }
+#else
+#include "flock.h"
+
+size_t arb_jp2_flock_space(void) { return 0; }
+
+void arb_jp2_flock_decode(void *space, const struct arb_jp2_coded *coded, int count) { __builtin_trap(); }
+#endif

@@ -254,4 +254,4 @@ static enum arb_jp2_result decode_tile(struct kernels kernels, const struct arb_
 
 DECODE_TILE(, arb_has_avx2())
 DECODE_TILE(_base, 0)
-DECODE_TILE(_avx2, 1)
+DECODE_TILE(_avx2, arb_has_avx2())
