@@ -76,6 +76,10 @@ extension FaultScenarios {
             var options = job(fault, nodes: 3, tasks: 6, [(15, .replace(1)), (30, .replace(2))])
             options.jobSpan = .seconds(30)
             return [options]
+        case .guestsTakeRoles:
+            var options = job(fault, nodes: 3, tasks: 6)
+            options.hosts = 1
+            return [options]
         case .leaversCountOnLeavers:
             return [job(fault, nodes: 4, tasks: 6, (0..<4).map { (20, .drain($0, isReplaced: false)) })]
         case .sheetGapsIgnored, .sheetsOutliveDeletion:

@@ -83,6 +83,8 @@ public struct Configuration: Equatable, Sendable {
     public var forgetDead = Span.seconds(24 * 3600)
     /// A dead member whose address another one has now is forgotten after this time.
     public var forgetReplaced = Span.seconds(60)
+    /// A guest that died or left is forgotten after this time.
+    public var forgetGuest = Span.seconds(60)
     /// Tombstones kept, the newest.
     public var maxTombstones = 1024
     /// Members kept; further ones are refused.

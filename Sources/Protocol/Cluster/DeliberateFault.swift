@@ -67,6 +67,7 @@
     /// | `leaversCountOnLeavers` | a node leaves because another that leaves has the files | S15 |
     /// | `sheetGapsIgnored` | a mosaic is complete though one of its sheets is not | L9 |
     /// | `sheetsOutliveDeletion` | the sheets of a deleted mosaic stay | L10 |
+    /// | `guestsTakeRoles` | guests coordinate, keep and hold like other nodes | S16 |
     public enum DeliberateFault: String, CaseIterable, Sendable {
         case lowerVersionAccepted, epochReused, recordMadeForAnother, deadRevivedBySync, frameRevivesTheDead
         case datagramOverfull, rumourToItsSubject, relayUnbounded, selfInTable, replayedAckAccepted
@@ -82,6 +83,7 @@
         case claimNeverExpires, releasedTasksLost, lateGrantAccepted, oldHeartbeatObeyed
         case pullsUnbounded, speculationUncapped, tooManyCopies, idleNeverAsks
         case contentsNeverCopied, leaversCountOnLeavers, sheetGapsIgnored, sheetsOutliveDeletion
+        case guestsTakeRoles
     }
 #else
     /// A type without values: no fault can be switched on.

@@ -92,6 +92,9 @@ public enum Input: Equatable, Sendable {
     case job(JobEvent)
     /// An operator says that this dead member will not come back.
     case remove(NodeID)
+    /// Seeds beside the configured ones, in the place of those that were found before: the addresses of a
+    /// name that has several, or of the processes that share a folder.
+    case seedsFound([Address])
     case shutDown(Farewell)
     /// `nextDeadline` is reached. Inputs that wait are handed in before it.
     case timer

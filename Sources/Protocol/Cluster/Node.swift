@@ -67,6 +67,7 @@ public struct Node: Sendable {
         case .persistFailed(let ticket): membership.persistFailed(ticket)
         case .keys(let request): membership.decide(request)
         case .remove(let id): membership.remove(id)
+        case .seedsFound(let seeds): membership.found(seeds)
         case .shutDown(let farewell): membership.shutDown(farewell)
         case .timer: membership.timer()
         case .job: break

@@ -12,6 +12,8 @@ public struct RunOptions: Sendable {
     public var jobSpan = Span.seconds(1500)
     /// The first so many machines are everybody's seeds.
     public var seeds = 3
+    /// The machines after the first so many are guests; nil: none is, unless the schedule says so.
+    public var hosts: Int?
     /// Nodes start within this time.
     public var joinSpan = Span.seconds(2)
     /// Whether the run starts with tables that are already complete, as after a long quiet time.
@@ -53,10 +55,11 @@ public struct RunOptions: Sendable {
         return configuration
     }
 
-    /// The same with the jobs in sheets, where the schedule says so.
+    /// The same with guests, and with the jobs in sheets, where the schedule says so.
     var cut: RunOptions {
-        guard kinds.contains(.sheets) else { return self }
         var (options, chance) = (self, SeededGenerator(seed: seed ^ 0x7368_6565_7473))
+        if kinds.contains(.guests) { options.hosts = hosts ?? Draw.hosts(among: nodes) }
+        guard kinds.contains(.sheets) else { return options }
         for number in jobs.indices {
             options.jobs[number].sheets = min(jobs[number].tasks.count - 1, 1 + chance.below(8))
         }

@@ -11,7 +11,7 @@ public import Cluster
 //   add
 //
 // Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
-// is being drained, 16 scene roots follow. Key ids ascend.
+// is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are. Key ids ascend.
 
 extension AliveClaim {
     /// What the subject signs: the canonical bytes of the claim. The address has at most 255 bytes, and at
@@ -32,6 +32,7 @@ extension AliveClaim {
         let flags = [
             (engine.takesWork, WireRecord.roomFlag), (!engine.isLegacy, WireRecord.currentFlag),
             (engine.isDraining, WireRecord.drainFlag), (engine.sceneRoots != nil, WireRecord.rootsFlag),
+            (engine.isGuest, WireRecord.guestFlag), (engine.knowsGuests, WireRecord.knowsGuestsFlag),
         ]
         bytes.append(flags.reduce(WireRecord.engineFlag) { $1.0 ? $0 | $1.1 : $0 })
         let print = engine.fingerprint.words
@@ -60,6 +61,8 @@ public enum WireRecord {
     static let currentFlag: UInt8 = 4
     static let drainFlag: UInt8 = 8
     static let rootsFlag: UInt8 = 16
+    static let guestFlag: UInt8 = 32
+    static let knowsGuestsFlag: UInt8 = 64
     static let keyByteCount = 32
     static let signatureByteCount = 64
     /// Bytes of a record at most, so that one always fits into a datagram.
@@ -182,6 +185,8 @@ private struct ClaimReader {
             hasRoom: flags & WireRecord.roomFlag != 0)
         engine.isLegacy = flags & WireRecord.currentFlag == 0
         engine.isDraining = flags & WireRecord.drainFlag != 0
+        engine.isGuest = flags & WireRecord.guestFlag != 0
+        engine.knowsGuests = flags & WireRecord.knowsGuestsFlag != 0
         return engine
     }
 }

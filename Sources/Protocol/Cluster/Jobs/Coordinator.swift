@@ -253,7 +253,7 @@ public struct Coordinator: Sendable {
         guard hasTurn else { return [] }
         let pinned = header.reign.fingerprint ?? view.commonestFingerprint
         guard let print = pinned else { return record.enter(.waitingForEngine) }
-        guard view.own.fingerprint == print, view.own.hasRoom else { return [] }
+        guard view.own.fingerprint == print, view.own.takesRoles else { return [] }
         phase = .planning(inherited, engine: print)
         let actions = record.change {
             $0.reign.fingerprint = print

@@ -31,6 +31,9 @@ public struct Duties: Equatable, Sendable {
     /// Nothing is left to hand on.
     public var isEmpty: Bool { coordinated + kept + tasks + held.count == 0 }
 
+    /// Nothing runs here, and no files wait for their copy on a node that stays: a guest may go.
+    public var isIdle: Bool { coordinated + tasks == 0 && (heldAlone.isEmpty || !hasHeir) }
+
     /// There is something that no other node could take.
     public var isBlocked: Bool { coordinated > 0 && !hasSuccessor || !heldAlone.isEmpty && !hasHeir }
 }
@@ -68,8 +71,8 @@ public struct Drain: Sendable {
 }
 
 extension Peer {
-    /// It can promise to keep files. A node that is never to hold anything belongs here, too.
-    var stays: Bool { standing == .alive && !isDraining && !isLegacy }
+    /// It can promise to keep files.
+    var stays: Bool { standing == .alive && !isDraining && !isLegacy && !isGuest }
 }
 
 extension NodeJobs {
@@ -98,7 +101,7 @@ extension NodeJobs {
     public func duties(now: Instant) -> Duties {
         var duties = Duties()
         let others = view.others
-        duties.hasSuccessor = others.contains(where: \.hasRoom)
+        duties.hasSuccessor = others.contains(where: \.takesRoles)
         let takers = others.filter { $0.stays && $0.hasRoom }.map(\.id)
         duties.hasHeir = !takers.isEmpty
         duties.tasks = worker.load.running
@@ -158,9 +161,9 @@ extension NodeJobs {
     mutating func promise(
         _ name: Digest, missing: [Digest], drain number: UInt64, _ header: JobHeader, to peer: NodeID
     ) -> [JobAction] {
-        guard drain == nil, let files = header.files, files.name == name, holds(files, of: header.id) else {
-            return []
-        }
+        guard drain == nil, !view.own.isGuest, let files = header.files, files.name == name,
+            holds(files, of: header.id)
+        else { return [] }
         guard missingContents(files, of: header.id)?.allSatisfy(missing.contains) == true else {
             contentCopies.want(header.id)
             return []

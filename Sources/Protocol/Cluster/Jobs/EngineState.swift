@@ -14,6 +14,10 @@ public struct EngineState: Hashable, Sendable {
     /// It runs release 0.3.0 or an earlier one, which keeps no plan with the outputs that it copies, promises
     /// nothing to a node that leaves, and knows sheets by their ids.
     public var isLegacy = false
+    /// It may vanish at any time, so it only renders while another node is there (Members.md, Guests).
+    public var isGuest = false
+    /// False: it runs a release that takes guests for ordinary nodes.
+    public var knowsGuests = true
     /// Hashes of the folders whose scenes it shares; nil: unknown, or more than `maxSceneRoots`.
     public var sceneRoots: [UInt32]?
 

@@ -185,14 +185,14 @@ public struct Keepers: Equatable, Sendable {
     /// Those that could keep the record, are not keepers and have not just refused it.
     private func candidates(_ view: PeerView, _ print: Digest?) -> [Peer] {
         view.ranked(for: job).filter { peer in
-            !confirmed.contains { $0.id == peer.id } && refused[peer.id] == nil && peer.hasRoom
+            !confirmed.contains { $0.id == peer.id } && refused[peer.id] == nil && peer.takesRoles
                 && (print == nil || peer.fingerprint == print)
         }
     }
 
     private func isFit(_ keeper: Keeper, _ view: PeerView, _ print: Digest?, _ now: Instant) -> Bool {
         if fault.is.keepersNeverReplaced { return true }
-        guard view.mayAnswer(keeper.id), let peer = view[keeper.id], peer.hasRoom else { return false }
+        guard view.mayAnswer(keeper.id), let peer = view[keeper.id], peer.takesRoles else { return false }
         return now - keeper.heard < Self.silence && (print == nil || peer.fingerprint == print)
     }
 

@@ -85,7 +85,8 @@ extension NodeJobs {
         guard var record = records[header.id] else { return [] }
         var actions = record.pinned.map { pin(header.id, $0, false) } ?? []
         // Until the outputs have their second copy, a death may want them made of the results again.
-        let isSafe = header.outputHolders.count >= OutputCopies.wanted || view.others.isEmpty
+        let nodes = view.peers.count { view.isAlive($0.id) && !$0.onlyRenders }
+        let isSafe = header.outputHolders.count >= OutputCopies.wanted || nodes < OutputCopies.wanted
         if case .complete = header.state.manifest, isSafe || hasObjectStore {
             (record.plan, record.done, record.holdings) = (nil, nil, nil)
         }

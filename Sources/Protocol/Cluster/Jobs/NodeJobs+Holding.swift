@@ -42,7 +42,7 @@ extension NodeJobs {
             }
             return [receipt, .send(message(header, .talk(.header(header))), to: peer)]
         }
-        guard view.own.hasRoom else { return [] }
+        guard view.own.takesRoles else { return [] }
         guard name == header.request else { return [.copyOutputs(header.id, name, from: peer)] }
         if header.files?.name == name { gatherContents(of: header.id) }
         return []
@@ -90,7 +90,7 @@ extension NodeJobs {
         var actions: [JobAction] = []
         if let files = header.files {
             // The others replaced this node while it was away. What it has counts when they lack a copy.
-            let isShort = header.outputHolders.count(where: view.mayAnswer) < OutputCopies.wanted
+            let isShort = header.outputHolders.count(where: view.isReliable) < OutputCopies.wanted
             let hasRecord = records[id]?.stored != nil || header.term.node == me
             let isHolder =
                 header.outputHolders.contains(me) || holds(files, of: id)
@@ -115,6 +115,8 @@ extension NodeJobs {
         guard !hasObjectStore, let files = header.files, holds(files, of: header.id),
             records[header.id]?.awaitsContents == false, let new = header.naming(me, view)
         else { return [] }
+        // A guest only says so that another node can copy them.
+        if view.own.onlyRenders, header.outputHolders.contains(where: view.isReliable) { return [] }
         return map(book.update(new, now: now), now) + [.persist(new, contentFrom: nil)]
     }
 

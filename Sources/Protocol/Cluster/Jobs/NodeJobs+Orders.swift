@@ -19,9 +19,12 @@ extension NodeJobs {
         case .keep(let new): return keep(new, from: peer, now: now)
         case .beat:
             watches[id]?.heard(message.term, now: now)
-            return [.send(self.message(header, .report(standing(id))), to: peer)]
+            let report = view.own.onlyRenders ? .notKept(reason: "a guest") : standing(id)
+            return [.send(self.message(header, .report(report)), to: peer)]
         case .handOver(let new):
-            let isFree = new.term == header.term && coordinators[id] == nil && view.own.hasRoom
+            // A node that knows no guests would ask for ever; the job is passed on from here.
+            let isAble = view[peer]?.knowsGuests == false ? view.own.hasRoom : view.own.takesRoles
+            let isFree = new.term == header.term && coordinators[id] == nil && isAble
             return peer != me && isFree ? takeOver(header, contentFrom: peer, now) : []
         case .wantResults(let plan, let tasks): return tell(tasks, of: plan, header, to: peer)
         case .reply(let reply):
@@ -58,8 +61,9 @@ extension NodeJobs {
     /// Takes the record of a job from its coordinator.
     mutating func keep(_ new: JobHeader, from peer: NodeID, now: Instant) -> [JobAction] {
         guard let header = book[new.id], peer != me else { return [] }
-        guard view.own.hasRoom else {
-            return [.send(message(header, .report(.notKept(reason: "no room"))), to: peer)]
+        guard view.own.takesRoles else {
+            let reason = view.own.hasRoom ? "a guest" : "no room"
+            return [.send(message(header, .report(.notKept(reason: reason))), to: peer)]
         }
         let wanted = JobRecord.Stored(term: new.term, revision: new.reign.revision)
         if let stored = records[new.id]?.stored, stored == wanted || stored.isNewer(than: wanted) {

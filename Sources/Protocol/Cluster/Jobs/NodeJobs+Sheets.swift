@@ -6,7 +6,7 @@ extension NodeJobs {
     public mutating func sheetPrepared(
         _ id: JobID, _ sheet: SheetOrigin, title: String, request: Digest, now: Instant
     ) -> [JobAction] {
-        guard book[id] == nil, coordinators[id] == nil, !book.isFull, view.own.hasRoom,
+        guard book[id] == nil, coordinators[id] == nil, !book.isFull, view.own.takesRoles,
             let whole = book[sheet.whole], whole.isLive, whole.state.run == sheet.run
         else { return [] }
         var header = JobHeader(
@@ -19,7 +19,7 @@ extension NodeJobs {
 
     /// The coordinator of a whole wants a sheet made here.
     func take(_ sheet: SheetOrigin, as id: JobID, plan: Digest, from peer: NodeID) -> [JobAction] {
-        guard book[id] == nil, coordinators[id] == nil, view.own.hasRoom else { return [] }
+        guard book[id] == nil, coordinators[id] == nil, view.own.takesRoles else { return [] }
         return [.prepareSheet(id, sheet, plan: plan, from: peer)]
     }
 

@@ -67,7 +67,7 @@ struct OutputCopies: Sendable {
 
     private mutating func review(_ header: JobHeader, _ view: PeerView, _ now: Instant) {
         let live = header.outputHolders.filter(view.mayAnswer)
-        let leaving = live.filter { view[$0]?.isDraining == true }
+        let leaving = live.filter { view[$0]?.isTransient == true }
         let isDraining = view.own.isDraining
         let lasting = live.count { !leaving.contains($0) && !(isDraining && view[$0]?.isLegacy == true) }
         // An older holder takes one that leaves for a copy, so that one looks after it.
@@ -75,7 +75,7 @@ struct OutputCopies: Sendable {
             return forget(header.id)
         }
         // Nobody can come back with a copy that was never made.
-        let isNew = header.outputHolders.count < Self.wanted || isDraining
+        let isNew = header.outputHolders.count < Self.wanted || view.own.isTransient
         let due = scarce[header.id]?.due ?? (isNew ? now : now + Self.rest)
         let hasCopy = asked[header.id].map { header.outputHolders.contains($0.node) } ?? false
         if hasCopy { asked[header.id] = nil }
@@ -97,11 +97,11 @@ struct OutputCopies: Sendable {
         guard let due = nextDeadline, due <= now else { return [] }
         for (id, ask) in asked {
             if now - ask.since >= Self.timeout { vain[id, default: []].insert(ask.node) }
-            let isFit = view.isAlive(ask.node) && view[ask.node]?.hasRoom == true
+            let isFit = view.isAlive(ask.node) && view[ask.node]?.takesRoles == true
             if !isFit || now - ask.since >= Self.timeout { asked[id] = nil }
         }
         var copies: [(job: JobID, node: NodeID)] = []
-        let isAnyoneThere = view.others.contains { $0.hasRoom }
+        let isAnyoneThere = view.others.contains { $0.takesRoles }
         for id in scarce.keys.sorted() where isAnyoneThere {
             if let ask = asked[id] {
                 guard now - ask.last >= Self.repetition else { continue }
@@ -121,7 +121,7 @@ struct OutputCopies: Sendable {
 
     /// The first by the job's own order that was not asked in vain; when all were, they are asked again.
     private mutating func candidate(for id: JobID, _ job: Scarce, _ view: PeerView) -> NodeID? {
-        let free = view.ranked(for: id).filter { $0.hasRoom && !job.holders.contains($0.id) }
+        let free = view.ranked(for: id).filter { $0.takesRoles && !job.holders.contains($0.id) }
         let able = (free.filter { !$0.isLegacy } + free.filter { $0.isLegacy && !job.needsCurrent }).map(\.id)
         if let next = able.first(where: { vain[id]?.contains($0) != true }) { return next }
         vain[id] = nil
@@ -149,7 +149,9 @@ extension JobHeader {
         if outputHolders.count == Self.holderLimit {
             let spare =
                 outputHolders.firstIndex { !view.mayAnswer($0) }
-                ?? outputHolders.lastIndex { view[$0]?.isDraining == true && view[node]?.isDraining != true }
+                ?? outputHolders.lastIndex {
+                    view[$0]?.isTransient == true && view[node]?.isTransient != true
+                }
             guard let gone = spare else { return nil }
             new.outputHolders.remove(at: gone)
             new.holderChanges += 1

@@ -20,6 +20,18 @@ public struct Peer: Hashable, Sendable {
     public var isDraining = false
     /// It runs release 0.3.0 or an earlier one (`EngineState.isLegacy`).
     public var isLegacy = false
+    /// It may vanish at any time (`EngineState.isGuest`).
+    public var isGuest = false
+    /// False: it takes guests for ordinary nodes, so they cannot leave their roles to it.
+    public var knowsGuests = true
+    /// It is a guest, and the view has a node that is none.
+    public internal(set) var onlyRenders = false
+
+    /// Whether it may be made a coordinator, a keeper or a holder.
+    public var takesRoles: Bool { hasRoom && !onlyRenders }
+
+    /// Whether what it holds is to be copied to other nodes.
+    var isTransient: Bool { isDraining || onlyRenders }
 
     /// A node as membership describes it.
     public init(
@@ -40,6 +52,7 @@ public struct Peer: Hashable, Sendable {
             id: id, start: start.bits, standing: standing, fingerprint: engine?.fingerprint,
             slots: engine?.slots ?? 1, hasRoom: engine?.takesWork ?? true, memory: engine?.memory ?? .max)
         (isDraining, isLegacy) = (engine?.isDraining ?? false, engine?.isLegacy ?? false)
+        (isGuest, knowsGuests) = (engine?.isGuest ?? false, engine?.knowsGuests ?? true)
     }
 }
 
@@ -55,7 +68,10 @@ public struct PeerView: Equatable, Sendable {
     /// Sorts the peers; `me` must be one of them.
     public init(me: NodeID, peers: [Peer]) {
         self.me = me
-        self.peers = peers.sorted { $0.id < $1.id }
+        var sorted = peers.sorted { $0.id < $1.id }
+        let hasHost = sorted.contains { !$0.isGuest && $0.knowsGuests && $0.standing.isPresent }
+        for at in sorted.indices { sorted[at].onlyRenders = hasHost && sorted[at].isGuest }
+        self.peers = sorted
         precondition(
             peers.contains { $0.id == me }, "node \(me) is missing in its own view of \(peers.count) peers")
     }
@@ -109,6 +125,9 @@ public struct PeerView: Equatable, Sendable {
         mayAnswer(id) && self[id]?.start == start
     }
 
+    /// Whether a copy there counts: the node may answer, and is no guest beside other nodes.
+    func isReliable(_ id: NodeID) -> Bool { mayAnswer(id) && self[id]?.onlyRenders == false }
+
     /// Others that are alive, sorted.
     public var others: [Peer] { peers.filter { $0.id != me && $0.standing == .alive } }
 
@@ -120,15 +139,17 @@ public struct PeerView: Equatable, Sendable {
         return others.sorted { (score($0), $0.id.short) < (score($1), $1.id.short) }
     }
 
-    /// The live nodes on which jobs can count: those that leave only when all do.
+    /// The live nodes on which jobs can count: guests, and those that leave, only when there are no others.
     private var lasting: [Peer] {
-        let live = peers.filter { isAlive($0.id) }
+        let alive = peers.filter { isAlive($0.id) && !$0.onlyRenders }
+        // A guest whose other nodes are all suspect waits for them.
+        let live = alive.isEmpty ? peers.filter { isReliable($0.id) } : alive
         return live.allSatisfy(\.isDraining) ? live : live.filter { !$0.isDraining }
     }
 
     /// Whether one of these has the engine.
     func offers(_ engine: Digest) -> Bool {
-        peers.contains { isAlive($0.id) && !$0.isDraining && $0.fingerprint == engine }
+        peers.contains { isAlive($0.id) && !$0.isTransient && $0.fingerprint == engine }
             || lasting.contains { $0.fingerprint == engine }
     }
 

@@ -53,7 +53,7 @@ struct SheetDealer: Sendable {
         }
         asked = asked.filter { chosen[$0.key] == nil }
         let nodes = view.peers.filter {
-            view.isAlive($0.id) && $0.hasRoom && $0.fingerprint == whole.reign.fingerprint
+            view.isAlive($0.id) && $0.takesRoles && $0.fingerprint == whole.reign.fingerprint
         }
         guard !nodes.isEmpty else { return verdict }
         // If all ran at once, all would end together and keep their results until then.

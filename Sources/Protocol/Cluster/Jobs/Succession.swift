@@ -29,7 +29,7 @@ struct Succession: Sendable {
     /// Since when no live node has the engine.
     private var engineMissing: Instant?
 
-    /// Without the job's engine, or without room, the role goes to another node; the keepers come first.
+    /// Without the job's engine or room, or from a guest, the role goes to another node; keepers come first.
     ///
     /// - Parameter isGranting: tasks are granted, which the header says again when nothing is amiss any more.
     mutating func advance(
@@ -37,7 +37,7 @@ struct Succession: Sendable {
     ) -> [JobAction] {
         let needed = record.header.reign.fingerprint ?? view.commonestFingerprint
         let hasEngine = needed == nil || view.own.fingerprint == needed
-        guard !hasEngine || !view.own.hasRoom else {
+        guard !hasEngine || !view.own.takesRoles else {
             (asked, tried) = (nil, [])
             let waited = [.waitingForRoom, .waitingForEngine].contains(record.header.reign.phase)
             return waited && isGranting ? record.enter(.running) : []
@@ -48,7 +48,7 @@ struct Succession: Sendable {
             return [record.send(.order(.handOver(record.header)), to: asked.node)]
         }
         let ranked = view.ranked(for: record.header.id).filter {
-            $0.hasRoom && (needed == nil || $0.fingerprint == needed)
+            $0.takesRoles && (needed == nil || $0.fingerprint == needed)
         }.map(\.id)
         let keepers = record.keepers.ids
         let order = keepers.filter(ranked.contains) + ranked.filter { !keepers.contains($0) }

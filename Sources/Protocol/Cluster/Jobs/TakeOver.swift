@@ -102,7 +102,7 @@ public struct TakeOver: Equatable, Sendable {
         _ header: JobHeader, _ view: PeerView, now: Instant
     ) -> [Action] {
         let bearers = [header.term.node] + header.reign.keepers
-        guard bearers.allSatisfy({ !view.mayAnswer($0) }) else {
+        guard !view.own.onlyRenders, bearers.allSatisfy({ !view.mayAnswer($0) }) else {
             state = .watching(since: now)
             return []
         }
@@ -149,10 +149,10 @@ public struct TakeOver: Equatable, Sendable {
 }
 
 extension PeerView {
-    /// Our own place in the order of the rendezvous hash among all that are alive.
+    /// Our own place in the order of the rendezvous hash among all that may take a job over.
     func rank(for job: JobID) -> Int {
         func score(_ id: NodeID) -> UInt64 { scrambled(job.high ^ scrambled(job.low ^ scrambled(id.short))) }
         let mine = (score(me), me.short)
-        return others.filter { (score($0.id), $0.id.short) < mine }.count
+        return others.filter { !$0.onlyRenders && (score($0.id), $0.id.short) < mine }.count
     }
 }

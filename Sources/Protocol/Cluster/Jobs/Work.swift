@@ -76,7 +76,7 @@ struct Work: Sendable {
 
     /// The plan is on every keeper's disk: the first task may start.
     mutating func startWhenShared(_ record: inout KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
-        guard view.own.hasRoom, record.keepers.copies > 0 || isInherited,
+        guard view.own.takesRoles, record.keepers.copies > 0 || isInherited,
             record.keepers.allHave(
                 plan: plan.digest, view, needing: record.header.reign.fingerprint, now: now)
         else { return [] }
@@ -96,7 +96,7 @@ struct Work: Sendable {
         dealer?.nextLook = now + SheetDealer.lookEvery
         let sheets = plan.sheets
         // Without room or engine `Succession` has the word.
-        guard view.own.hasRoom, view.own.fingerprint == record.header.reign.fingerprint,
+        guard view.own.takesRoles, view.own.fingerprint == record.header.reign.fingerprint,
             let verdict = dealer?.look(at: sheets, of: record.header, book, view, now: now)
         else { return [] }
         let (tally, note) = (verdict.tally, record.fault.is.sheetGapsIgnored ? nil : verdict.note)

@@ -77,6 +77,9 @@ public struct AliveRecord: Equatable, Sendable {
     /// The keys that the subject holds.
     public var keys: [KeyID] { content.claim.keys }
 
+    /// Whether the subject is a guest (Members.md, Guests).
+    public var isGuest: Bool { content.claim.engine?.isGuest == true }
+
     /// A record beats another by its version; between two starts with one version the higher start id wins.
     public func beats(_ version: Version, _ start: StartID) -> Bool {
         self.version == version ? self.start > start : self.version > version

@@ -17,10 +17,12 @@ public struct Absentee: Equatable, Sendable {
 }
 
 extension Membership {
-    /// Members that are away, without those whose address another node has now.
+    /// Members that are away, without guests and those whose address another node has now.
     public var absentees: [Absentee] {
         let (replaced, taken) = (replaced, addressesInUse)
-        let rows = table.rows.filter { [.suspect, .dead].contains($0.standing) && !replaced.contains($0.id) }
+        let rows = table.rows.filter {
+            [.suspect, .dead].contains($0.standing) && !replaced.contains($0.id) && !$0.record.isGuest
+        }
         let unseen = remembered.filter { table.slot(of: $0.id) == nil && !taken.contains($0.address) }
         return rows.map {
             Absentee(
@@ -28,6 +30,17 @@ extension Membership {
                 engine: $0.record.claim.engine)
         } + unseen.map { Absentee(id: $0.id, engine: $0.claim.engine) }
     }
+
+    /// The seeds and members that this node dials until they answer; guests are not missed.
+    public var sought: [DialTarget] {
+        reconnector.wanted.map(\.target).filter { target in
+            guard case .member(let id, _) = target else { return true }
+            return table[id]?.record.isGuest != true
+        }
+    }
+
+    /// Whether the first dial of every seed has ended.
+    public var hasHeardSeeds: Bool { reconnector.hasHeardAllSeeds }
 
     /// Whether a member is dead, or was not heard of since this node started.
     public func isRemovable(_ id: NodeID) -> Bool {

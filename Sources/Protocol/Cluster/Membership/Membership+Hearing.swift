@@ -41,7 +41,7 @@ extension Membership {
         if record.version > row.version || lower {
             let moved = row.record.address != record.address
             change(slot, to: .alive, record.version, record)
-            if moved { persist(.peer(record)) }
+            if moved || row.record.isGuest != record.isGuest { remember(record) }
         } else if record.beats(row.record.version, row.start) {
             change(slot, to: row.standing, row.version, record)
         } else if record.version == row.version {
@@ -137,6 +137,8 @@ extension Membership {
 
     private mutating func insertFromTable(_ entry: TableEntry, from sender: NodeID) {
         guard admits(entry.record, from: sender) else { return }
+        // Or guests that come and go would hand their dead on for ever.
+        guard entry.standing.isPresent || !entry.record.isGuest else { return }
         if let grave = tombstone(of: entry.record.id), grave.version >= entry.version { return }
         insert(
             entry.record, entry.standing.isPresent ? .alive : entry.standing, entry.version,
@@ -179,7 +181,14 @@ extension Membership {
             }
         }
         settle(slot, was: nil)
-        persist(.peer(record))
+        remember(record)
+    }
+
+    /// A member is dialled after a restart, unless it is a guest.
+    private mutating func remember(_ record: AliveRecord) {
+        guard record.isGuest else { return persist(.peer(record)) }
+        remembered.removeAll { $0.id == record.id }
+        persist(.gone(record.id))
     }
 
     /// The one place where a row's belief changes.
@@ -253,8 +262,11 @@ extension Membership {
         let now = now
         let (afterDead, afterLeft) = (configuration.forgetDead, configuration.forgetLeft)
         let (replaced, afterReplaced) = (replaced, configuration.forgetReplaced)
+        let afterGuest = configuration.forgetGuest
         let isOver = { (member: Member) -> Bool in
             switch member.standing {
+            case .dead where member.record.isGuest, .left where member.record.isGuest:
+                now - member.since >= afterGuest
             case .dead: now - member.since >= (replaced.contains(member.id) ? afterReplaced : afterDead)
             case .left: now - member.since >= afterLeft
             case .alive, .suspect: false

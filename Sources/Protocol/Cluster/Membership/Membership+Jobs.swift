@@ -17,8 +17,9 @@ extension Membership {
         let others = table.rows.map {
             Peer(id: $0.id, start: $0.record.start, standing: $0.standing, engine: $0.record.claim.engine)
         }
-        return PeerView(
-            me: me, peers: others + [Peer(id: me, start: start, standing: .alive, engine: engine)])
+        var peers = others + [Peer(id: me, start: start, standing: .alive, engine: engine)]
+        if configuration.fault.is.guestsTakeRoles { for at in peers.indices { peers[at].isGuest = false } }
+        return PeerView(me: me, peers: peers)
     }
 
     /// Sends a frame on the link to a member. Without a link one is dialled, and the answer is false.

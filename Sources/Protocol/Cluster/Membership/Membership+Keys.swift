@@ -13,11 +13,12 @@ extension Membership {
     }
 
     mutating func decide(_ request: KeyRequest) {
-        // A node that another one replaced does not come back, so no key waits for it.
+        // A node that another one replaced does not come back, nor need a guest: no key waits for them.
         let (replaced, taken) = (replaced, addressesInUse)
-        var members = table.ring.map { table.rows[Int($0)] }.filter { !replaced.contains($0.id) }.map {
-            KeyRing.Holder(id: $0.id, standing: $0.standing, keys: $0.record.keys)
+        let rows = table.ring.map { table.rows[Int($0)] }.filter {
+            !replaced.contains($0.id) && ($0.standing.isPresent || !$0.record.isGuest)
         }
+        var members = rows.map { KeyRing.Holder(id: $0.id, standing: $0.standing, keys: $0.record.keys) }
         for peer in remembered where table.slot(of: peer.id) == nil && !taken.contains(peer.address) {
             members.append(KeyRing.Holder(id: peer.id, standing: .dead, keys: peer.keys))
         }

@@ -29,6 +29,8 @@ extension Membership {
         sayReady()
     }
 
+    mutating func found(_ seeds: [Address]) { reconnector.found(seeds, at: now, &generator) }
+
     /// Without seeds there is nothing to try.
     mutating func sayReady() {
         guard !saidReady, record != nil, reconnector.hasTriedAllSeeds else { return }
@@ -156,7 +158,9 @@ extension Membership {
         if keys.table.isDenied(peer), !configuration.fault.is.deniedLetIn {
             return outbox.append(.dropped(peer, .deniedNode))
         }
-        if case .hello(let record, _, _, let ofUs, _) = frame {
+        if case .hello(let record, _, _, let ofUs, let seen) = frame {
+            // A guest without an address would refuse the record of a node that listens on loopback.
+            if engine?.isGuest == true { adoptAddress(seen) }
             hear(.alive(record), from: peer)
             // Two that forgot each other after days apart have only this to go by: one has to rise first.
             if table.slot(of: peer) == nil, let ofUs, ofUs.subject == me { hear(ofUs, from: peer) }

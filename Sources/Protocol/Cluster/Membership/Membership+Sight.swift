@@ -35,11 +35,11 @@ extension Membership {
     /// Whether half of the cluster fell silent within the last five minutes.
     ///
     /// A machine that refuses connections can be reached, so its node was killed; a node that said that it
-    /// shuts down is not missed.
+    /// shuts down is not missed, nor is a guest.
     public var suspectedPartition: SuspectedPartition? {
         let replaced = replaced
         let expected = table.rows.filter {
-            $0.standing != .left && !$0.hasShutDown && !replaced.contains($0.id)
+            $0.standing != .left && !$0.hasShutDown && !$0.record.isGuest && !replaced.contains($0.id)
         }
         let silent = expected.filter { $0.standing != .alive && $0.dialFailure == .timedOut }
         guard expected.count >= 2, silent.count * 2 > expected.count,

@@ -26,6 +26,8 @@ public struct Reconnector: Sendable {
         var due: Instant
         var dialling = false
         var tries = 0
+        /// A seed that the shell found, and that goes when it is found no more.
+        var isFound = false
     }
 
     private(set) var wanted: [Wanted] = []
@@ -50,6 +52,26 @@ public struct Reconnector: Sendable {
             if case .seed = $0.target { return $0.tries > 0 }
             return true
         }
+    }
+
+    /// Whether the first dial of every seed has ended.
+    var hasHeardAllSeeds: Bool {
+        wanted.allSatisfy {
+            if case .seed = $0.target { return $0.tries > ($0.dialling ? 1 : 0) }
+            return true
+        }
+    }
+
+    /// These seeds take the place of those that were found before; new ones are due at once.
+    mutating func found(_ seeds: [Address], at now: Instant, _ generator: inout SeededGenerator) {
+        for at in wanted.indices.reversed() where wanted[at].isFound {
+            if !seeds.contains(wanted[at].target.address) { remove(at) }
+        }
+        for seed in seeds where !wanted.contains(where: { $0.target == .seed(seed) }) {
+            want(.seed(seed), urgently: true, at: now, &generator)
+            wanted[wanted.count - 1].isFound = true
+        }
+        refreshDeadline()
     }
 
     /// Adds a target, due after a jittered wait (`urgently`: at once).

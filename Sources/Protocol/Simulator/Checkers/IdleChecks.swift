@@ -85,6 +85,8 @@ extension Checks {
             guard let leader = watch.leaders[id], leader.running != nil, let header = jobs.book[id],
                 header.isLive, header.reign.fingerprint == own.fingerprint, own.hasRoom
             else { continue }
+            // Beside other nodes, an engine that only guests have counts as missing.
+            if own.onlyRenders, header.reign.phase == .waitingForEngine { continue }
             let host = world.machines[leader.machine]
             var ask = jobs.question(about: id, now: machine.local(world.time))
             if let lead = host.node.jobs, let coordinator = lead.coordinators[id], lead.view.own.hasRoom {

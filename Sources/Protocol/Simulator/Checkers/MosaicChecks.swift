@@ -40,7 +40,7 @@ extension Checks {
             }
         }
         guard let leaver = running.first(where: \.node.isDraining),
-            running.contains(where: { !$0.node.isDraining })
+            running.contains(where: { !$0.node.isDraining && !$0.isGuest })
         else { return nil }
         let duties = leaver.node.jobs?.duties(now: leaver.local(world.time))
         return ("L11", "node \(leaver.identity.id) does not leave: \(duties.map { "\($0)" } ?? "")")

@@ -8,12 +8,15 @@ extension Checks {
     private static let copiedWithin: Int64 = 25_000_000_000
 
     /// S10: the outputs of an ended job are on two live disks again, also after many deaths one by one.
+    /// The disks of guests count only where there are no others.
     func checkOutputCopies(_ world: World) {
         guard isConnected(world, loss: 0.05), world.bulk.capacity == nil else {
             watch.single = [:]
             return
         }
         let running = counted(world)
+        let hosts = running.filter { !$0.isGuest }
+        let lasting = hosts.isEmpty ? running : hosts
         for id in jobIDs {
             let headers = running.compactMap { $0.node.jobs?.book[id] }
             guard let header = headers.max(by: { $0.state < $1.state }), !header.isLive,
@@ -23,10 +26,11 @@ extension Checks {
                 continue
             }
             let holders = running.filter { $0.work.hasOutputs(outputs) }
-            let hasHelper = running.contains {
+            let hasHelper = lasting.contains {
                 !$0.work.hasOutputs(outputs) && !$0.disk.isFull && !$0.node.isDraining
             }
-            guard holders.count == 1, hasHelper else {
+            let copies = lasting.count { $0.work.hasOutputs(outputs) }
+            guard !holders.isEmpty, copies < 2, hasHelper else {
                 watch.single[id] = nil
                 continue
             }

@@ -8,6 +8,7 @@ extension Checks {
     /// Called before a shell carries out what a job machine wants.
     func acted(_ action: JobAction, by machine: Machine, _ world: World) {
         guard options.checks else { return }
+        if machine.isGuest { checkGuest(action, machine, world) }
         switch action {
         case .start(let id, let task, _, _): began(id, task, machine, world)
         case .stop(let id, let task): ended(id, task, machine, world.time)
@@ -20,6 +21,19 @@ extension Checks {
             .refused, .answered, .changed, .forget, .erase, .conflict, .drop:
             break
         }
+    }
+
+    /// S16: a guest that knows of a node that is none plans nothing and copies no mosaic to itself. With S10,
+    /// which counts no guest's copy, the loss of all guests at once loses nothing.
+    private func checkGuest(_ action: JobAction, _ machine: Machine, _ world: World) {
+        var isRole = false
+        if case .plan = action { isRole = true }
+        if case .copyOutputs = action { isRole = true }
+        let rows = machine.node.membership.table.rows
+        guard isRole, let host = rows.first(where: { $0.standing == .alive && !$0.record.isGuest }) else {
+            return
+        }
+        fail("S16", "guest \(machine.identity.id) takes a role beside node \(host.id)", world.time)
     }
 
     /// S6: under one fingerprint a task has one digest.
@@ -178,7 +192,7 @@ extension Checks {
             // A worker that took over may have the plan alone: that is not the record.
             let disks = world.machines.count { $0.isRunning && $0.work.holds(header) }
             let helpers = jobs.view.others.count { peer in
-                peer.hasRoom && (header.reign.fingerprint.map { $0 == peer.fingerprint } ?? true)
+                peer.takesRoles && (header.reign.fingerprint.map { $0 == peer.fingerprint } ?? true)
                     && runningAt[secrets[peer.id]?.number ?? 0] != nil
             }
             let isGone = disks == 0 && watch.lost.contains(id)

@@ -130,6 +130,22 @@ extension Draw {
         }
     }
 
+    /// How many machines are no guests where the schedule has some.
+    static func hosts(among nodes: Int) -> Int { max(1, nodes / 3) }
+
+    /// An allocation ends: with a farewell, with a kill, or with the machines.
+    mutating func guests() {
+        for _ in 0..<1 + chance.below(2) {
+            let (at, end) = (chance.chance(0.7) ? moment(of: job()) : moment(), chance.below(3))
+            for index in Self.hosts(among: nodes)..<nodes {
+                add(at, [.farewell(index, .left), .kill(index), .crash(index)][end])
+                // Seeds come back, or those that start later would find nobody.
+                let back = min(span, at + chance.span(from: .seconds(1), to: .seconds(40)))
+                if index < 3 || chance.chance(0.5) { add(back, .replace(index)) }
+            }
+        }
+    }
+
     mutating func requests() {
         for _ in 0..<1 + chance.below(5) {
             let job = job()

@@ -51,9 +51,11 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case replacements
     /// The jobs are cut into sheets.
     case sheets
+    /// Two thirds of the machines are guests, which vanish all at once and come back empty.
+    case guests
 
     /// What is deleted is looked at no longer, and the others change the whole run: these happen less often.
-    private static let rare: [ScheduleKind] = [.deletions, .drains, .replacements, .sheets]
+    private static let rare: [ScheduleKind] = [.deletions, .drains, .replacements, .sheets, .guests]
 
     /// Faults of this kind for `nodes` machines within `span`.
     func faults(nodes: Int, span: Span, jobs: [Workload], seed: UInt64) -> [ScheduledFault] {
@@ -90,6 +92,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         case .drains: draw.drains()
         case .replacements: draw.replacements()
         case .sheets: break  // `RunOptions.cut`
+        case .guests: draw.guests()
         }
         return draw.faults
     }

@@ -21,6 +21,8 @@ final class Machine {
     var isLeaving = false
     /// When its node has been drained, an empty machine takes its place.
     var isReplaced = false
+    /// Its node is a guest.
+    var isGuest = false
 
     /// Local clock = offset + true time × (1 + drift).
     var clockOffset: Int64 = 0

@@ -90,7 +90,7 @@ extension World {
             index: machines.count, identity: original.identity, keys: original.disk.keys, node: original.node)
         copy.disk = original.disk
         copy.clockOffset = original.clockOffset
-        (copy.work, copy.engine) = (original.work, original.engine)
+        (copy.work, copy.engine, copy.isGuest) = (original.work, original.engine, original.isGuest)
         machines.append(copy)
         bulk.ports.append(BulkTraffic.Port())
         // What blocks the original is lifted from the original alone.

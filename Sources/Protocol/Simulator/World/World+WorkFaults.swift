@@ -84,9 +84,11 @@ extension World {
             return EngineState(fingerprint: Workload.engine(1), slots: checks.options.slots)
         }
         let machine = machines[index]
-        return EngineState(
+        var engine = EngineState(
             fingerprint: Workload.engine(machine.engine), slots: checks.options.slots,
             hasRoom: !machine.disk.isFull)
+        engine.isGuest = machine.isGuest
+        return engine
     }
 
     // MARK: Jobs

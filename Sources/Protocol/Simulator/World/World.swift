@@ -69,6 +69,7 @@ final class World {
         let node = makeNode(identity, StartID(bits: 0), Persisted(epoch: 0, peers: [], keys: keys), index)
         let machine = Machine(index: index, identity: identity, keys: keys, node: node)
         machine.clockOffset = Int64(generator.below(1_000_000_000_000))
+        machine.isGuest = checks.options.hosts.map { index >= $0 } ?? false
         machine.secondsPerCost = 1 / checks.options.speed(of: index)
         machines.append(machine)
         bulk.ports.append(BulkTraffic.Port())
@@ -222,6 +223,7 @@ final class World {
             case .keys: 10
             case .job: 13
             case .remove: 14
+            case .seedsFound: 15
             case .shutDown: 11
             case .timer: 12
             }
