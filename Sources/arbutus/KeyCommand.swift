@@ -38,12 +38,27 @@ enum SecretFile {
         guard stat(path, &facts) == 0, let bytes = FileManager.default.contents(atPath: path),
             bytes.count <= 4096, let text = String(data: bytes, encoding: .utf8)
         else { throw SettingsError("cannot read the \(kind) file \(path); check its path and owner") }
-        guard facts.st_mode & 0o077 == 0 else {
+        guard isClosed(facts) else {
             throw SettingsError("other users can read the \(kind) file \(path); run: chmod 600 \(path)")
         }
         let trimmed = text.trimmingCharacters(in: .whitespacesAndNewlines)
         guard !trimmed.isEmpty else { throw SettingsError("the \(kind) file \(path) is empty") }
         return trimmed
+    }
+
+    /// Whether only its owner can read a file, or root has given it to a group of ours to read, as Kubernetes
+    /// does with secrets. Root itself needs no group for that.
+    static func isClosed(_ facts: stat, user: uid_t = geteuid(), groups: [gid_t] = ownGroups) -> Bool {
+        facts.st_mode & 0o077 == 0
+            || facts.st_mode & 0o077 == 0o040 && facts.st_uid == 0 && user != 0
+                && groups.contains(facts.st_gid)
+    }
+
+    /// The groups of this process.
+    static var ownGroups: [gid_t] {
+        var groups = [gid_t](repeating: 0, count: Int(max(0, getgroups(0, nil))))
+        let count = getgroups(Int32(groups.count), &groups)
+        return groups.prefix(Int(max(0, count))) + [getegid()]
     }
 
     /// The same as text, for the HTTP API.

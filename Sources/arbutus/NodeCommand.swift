@@ -33,7 +33,10 @@ struct NodeCommand: ParsableCommand {
         completion: .directory)
     var data: String?
 
-    @Option(help: ArgumentHelp("Address and port for other nodes, TCP and UDP.", valueName: "host:port"))
+    @Option(
+        help: ArgumentHelp(
+            "Address and port for other nodes, TCP and UDP; port 0 takes a free one.", valueName: "host:port")
+    )
     var listen: String?
 
     @Option(help: ArgumentHelp("Address at which other nodes reach this one.", valueName: "host:port"))
@@ -87,6 +90,16 @@ struct NodeCommand: ParsableCommand {
             valueName: "level"), completion: .list(LogLines.levels))
     var logLevel: String?
 
+    @Flag(
+        help: ArgumentHelp(
+            "Join as a guest: a node that only renders and may vanish at any time.",
+            discussion: "Unless they are set, a guest takes free ports and a temporary data folder."))
+    var guest = false
+
+    @Option(
+        help: ArgumentHelp("Leave after this time without work, such as 5m; for guests.", valueName: "time"))
+    var leaveWhenIdle: String?
+
     @Flag(name: .shortAndLong, help: "Same as --log-level debug.")
     var verbose = false
 
@@ -98,7 +111,9 @@ struct NodeCommand: ParsableCommand {
 
     mutating func run() throws {
         if check { return try runCheck() }
-        let table = try table()
+        var table = try table()
+        let temporary = try Self.temporaryData(in: &table)
+        defer { temporary?.remove() }
         let settings = try Self.settings(table)
         let level = settings.logLevel
         let logger = Logger(label: settings.name) { LogLines(node: $0, level: level) }
@@ -106,7 +121,8 @@ struct NodeCommand: ParsableCommand {
             logger.warning("\(text)")
         }
         let token = try Self.token(settings)
-        let setup = try setup(settings, logger, secret: try Self.secret(settings))
+        var setup = try setup(settings, logger, secret: try Self.secret(settings))
+        setup.isTemporary = temporary != nil
         let cancellation = StopSignal()
         let stop = DispatchSemaphore(value: 0)
         let signals = StopSignals(cancellation) { stop.signal() }
@@ -114,6 +130,17 @@ struct NodeCommand: ParsableCommand {
             // It makes the node's key: only when nothing is wrong with the settings.
             while try life(settings, setup, token: token).run(until: stop) {}
         }
+    }
+
+    /// Gives a guest without a data folder one of its own: the home folder is that of all hosts of a batch
+    /// system.
+    private static func temporaryData(in table: inout SettingsTable) throws -> TemporaryData? {
+        guard table.list("node.guest")?.first?.lowercased() == "true", table.values["node.data"] == nil else {
+            return nil
+        }
+        let data = try TemporaryData()
+        try table.set("node.data", [data.path], from: "--guest")
+        return data
     }
 
     /// A node with its server, which have not started.
@@ -129,13 +156,21 @@ struct NodeCommand: ParsableCommand {
             access: AccessRules(
                 token: token, names: settings.names, origins: settings.origins,
                 isPrivate: settings.isPrivate, isOwnUserOnly: settings.isOwnUserOnly),
-            parts: ShareExtension.routes, logger: quiet)
+            parts: settings.isGuest ? [] : ShareExtension.routes, logger: quiet)
         return NodeLife(node: node, server: server, settings: settings, logger: logger)
     }
 
     private func runCheck() throws {
         var check = NodeCheck()
-        if let settings = check.settings(of: { try table($0) }, { try Self.settings($0) }) {
+        var temporary: TemporaryData?
+        defer { temporary?.remove() }
+        let settings = check.settings(
+            of: {
+                var table = try table($0)
+                temporary = try Self.temporaryData(in: &table)
+                return table
+            }, { try Self.settings($0) })
+        if let settings {
             if let table = check.attempt({ try table { _ in } }) {
                 check.warn(SettingsAdvice.warnings(table, from: config, Self.environment))
             }
@@ -187,7 +222,8 @@ struct NodeCommand: ParsableCommand {
             ("web.advertise", webAdvertise, "--web-advertise"),
             ("web.token_file", webTokenFile, "--web-token-file"),
             ("work.slots", slots, "--slots"), ("work.memory", memory, "--memory"),
-            ("outputs.store", outputs, "--outputs"),
+            ("outputs.store", outputs, "--outputs"), ("node.guest", guest ? "true" : nil, "--guest"),
+            ("node.leave_when_idle", leaveWhenIdle, "--leave-when-idle"),
             ("log.level", logLevel ?? (verbose ? "debug" : nil), "--log-level"),
         ]
         for (key, text, flag) in flags { if let text { try table.set(key, [text], from: flag) } }
@@ -208,7 +244,8 @@ struct NodeCommand: ParsableCommand {
         // Whoever joins the cluster can do all that its HTTP API offers, and without a key anybody can.
         setup.isOwnUserOnly = settings.isOwnUserOnly && settings.keyFile == nil
         setup.store = settings.store
-        settings.share.join(&setup)
+        setup.isGuest = settings.isGuest
+        if !settings.isGuest { settings.share.join(&setup) }
         setup.keepJobs = settings.keepJobs
         settings.services.boundRequests()
         let search = SceneSearch(settings.services, environment: Self.environment)
@@ -256,7 +293,13 @@ private struct NodeLife {
         let serving = Task {
             try await server.run { logger.info("HTTP API on port \($0)") }
         }
-        let sharing = Task { await settings.share.serve(node, settings, logger) }
+        let sharing = Task { if !settings.isGuest { await settings.share.serve(node, settings, logger) } }
+        let idling = Task {
+            guard let seconds = settings.leaveWhenIdle else { return }
+            try await node.idle(for: .seconds(seconds))
+            logger.notice("leaving: no work for \(Quantity.duration(seconds))")
+            serving.cancel()
+        }
         DispatchQueue(label: "arbutus stop").async {
             stop.wait()
             // Also for whoever waits in the next life.
@@ -273,6 +316,7 @@ private struct NodeLife {
             serving.cancel()
         }
         let end = await serving.result
+        idling.cancel()
         sharing.cancel()
         await sharing.value
         if case .failure(let error) = end, !(error is CancellationError) {

@@ -47,6 +47,24 @@ import Web
         }
     }
 
+    @Test func guestsTakeFreePorts() throws {
+        let guest = try settings("node: {guest: true, leave_when_idle: 5m}\ncluster: {advertise: 'vm1:0'}")
+        #expect(guest.isGuest && guest.leaveWhenIdle == 300)
+        #expect([guest.listen.port, guest.web.port, guest.advertise?.port] == [0, 0, 0])
+        #expect(try settings("cluster: {listen: '127.0.0.1:0'}").listen.port == 0)
+    }
+
+    @Test func rootMayGiveASecretToAGroupOfOurs() {
+        func isClosed(_ mode: mode_t, owner: uid_t = 0, group: gid_t = 7, user: uid_t = 999) -> Bool {
+            var facts = stat()
+            (facts.st_mode, facts.st_uid, facts.st_gid) = (mode, owner, group)
+            return SecretFile.isClosed(facts, user: user, groups: [7])
+        }
+        #expect(isClosed(0o440) && isClosed(0o640) && isClosed(0o600, owner: 999))
+        #expect(!isClosed(0o444) && !isClosed(0o460) && !isClosed(0o440, group: 8))
+        #expect(!isClosed(0o640, owner: 999) && !isClosed(0o640, user: 0))
+    }
+
     @Test func everythingHasADefault() throws {
         let settings = try settings()
         #expect(settings.name == "vm1")
@@ -126,7 +144,11 @@ import Web
         ("cluster: { listen: \"0.0.0.0:7480\" }", ["cluster.listen", "cluster.key_file", "arbutus key new"]),
         ("cluster: { seeds: [vm1] }", ["cluster.seeds", "vm1", "addresses with ports"]),
         ("cluster: { listen: \"127.0.0.1:99999\" }", ["cluster.listen", "99999"]),
-        ("cluster: { listen: \"127.0.0.1:0\" }", ["cluster.listen", "127.0.0.1:0"]),
+        ("cluster: { listen: \"127.0.0.1:0\", advertise: \"vm1:7480\" }", ["cluster.advertise", "vm1:0"]),
+        ("cluster: { advertise: \"vm1:0\" }", ["cluster.advertise", "vm1:0"]),
+        ("node: { guest: perhaps }", ["node.guest", "perhaps"]),
+        ("node: { guest: true, leave_when_idle: 5 }", ["node.leave_when_idle", "5m"]),
+        ("node: { leave_when_idle: 5m }", ["node.leave_when_idle", "--guest"]),
         (
             "cluster: { advertise: \"\(String(repeating: "a", count: 250)):7480\" }", ["cluster.advertise"]
         ),

@@ -80,12 +80,15 @@ import Transport
         try await eventually { try await readiness().1.contains("its cluster key is not the one of \(seed)") }
         #expect(try await readiness().0 == 200, "keys may just be changing")
         let missed = station.node.wires.missed
-        missed.failed(Address("vm1:7480"), .handshake(.noCommonKey), at: .now - MissedDials.timeout)
+        missed.reached(seed)
+        missed.failed(seed, .handshake(.noCommonKey), at: .now - MissedDials.timeout)
         let answer = try await readiness()
         #expect(answer.0 == 503)
         #expect(answer.1.contains("cluster key"))
-        missed.failed(Address("vm2:7480"), .rejected)
-        #expect(try await readiness().1.contains("it was banned"))
+        try await eventually {
+            missed.failed(seed, .rejected)
+            return try await readiness().1.contains("it was banned")
+        }
         try await station.stop()
         try await other.stop()
     }

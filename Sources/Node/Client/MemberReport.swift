@@ -13,6 +13,8 @@ public struct MemberReport: Codable, Equatable, Sendable {
     public var hasRoom: Bool?
     /// It is being drained; nil for others, and for a node of an older version.
     public var isDraining: Bool?
+    /// It is a guest; nil for others, and for a node of an older version.
+    public var isGuest: Bool?
     /// Why it is in this state, in a sentence.
     public var why: String?
     /// What it says of itself; nil while it was not heard.

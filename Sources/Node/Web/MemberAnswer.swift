@@ -24,6 +24,8 @@ struct MemberAnswer: Codable, Equatable {
     let hasRoom: Bool?
     /// It is being drained; nil for others.
     let isDraining: Bool?
+    /// It is a guest; nil for others.
+    let isGuest: Bool?
     /// It is the node that answers.
     let isSelf: Bool
     /// Seconds from a question to its answer.
@@ -40,8 +42,9 @@ struct MemberAnswer: Codable, Equatable {
         let engine = view.standing.isPresent ? view.engine : nil
         (slots, hasRoom) = (engine?.slots, engine?.takesWork)
         isDraining = engine?.isDraining == true ? true : nil
+        isGuest = view.engine?.isGuest == true ? true : nil
         hasShutDown = view.standing == .dead ? view.hasShutDown : nil
-        why = Self.reason(view, facts)
+        why = (isGuest == nil ? "" : "guest; ") + Self.reason(view, facts)
         self.roundTrip = view.isSelf ? nil : roundTrip
         self.facts = facts
     }
@@ -58,6 +61,7 @@ struct MemberAnswer: Codable, Equatable {
         case .suspect: return silence
         case .dead where view.hasShutDown: return "shut down"
         case .dead: return view.isRefused ? "\(silence); its machine is up, the node is not" : silence
+        case .left where view.engine?.isGuest == true && !view.isDenied: return "it has left"
         case .left: return view.isDenied ? "banned from the cluster" : "removed from the cluster"
         }
     }

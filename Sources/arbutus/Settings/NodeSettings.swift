@@ -48,6 +48,10 @@ struct NodeSettings: Equatable {
     var name: String
     /// The folder of journal, key and blob store.
     var data: String
+    /// It only renders, and may vanish at any time.
+    var isGuest: Bool
+    /// Seconds without work after which a guest leaves; nil: it stays.
+    var leaveWhenIdle: Double?
     /// TCP and UDP of the cluster.
     var listen: HostPort
     /// The address that others are told; nil: the one that they see.
@@ -91,6 +95,8 @@ struct NodeSettings: Equatable {
     static let known = ShareExtension.known.merging(OutputSettings.known) { $1 }.merging([
         "node.name": "a name of up to 64 letters, digits, dots and dashes",
         "node.data": "the path of a folder",
+        "node.guest": "true (the node only renders, and may vanish at any time) or false",
+        "node.leave_when_idle": "a time such as 90s, 5m or 2h",
         "cluster.listen": "an address with its port, such as 0.0.0.0:7480",
         "cluster.advertise": "the address and port at which other nodes reach this one, such as vm1:7480",
         "cluster.seeds": "a list of addresses with ports, such as [\"vm1:7480\", \"vm2:7480\"]",
@@ -128,9 +134,13 @@ struct NodeSettings: Equatable {
         name = try table.text("node.name") ?? Self.plainName(hostName)
         guard Self.isName(name) else { throw table.wrong("node.name", name) }
         data = try table.path("node.data") ?? home + "/.local/share/arbutus"
+        isGuest = try Self.isGuest(table)
+        leaveWhenIdle = try Self.idleTime(table, isGuest: isGuest)
         keyFile = try table.path("cluster.key_file")
         let open = keyFile == nil ? "127.0.0.1" : "0.0.0.0"
-        listen = try Self.address("cluster.listen", table) ?? HostPort(host: open, port: 7480)
+        listen =
+            try Self.address("cluster.listen", table, lowest: 0)
+            ?? HostPort(host: open, port: isGuest ? 0 : 7480)
         guard keyFile != nil || listen.isLoopback else {
             throw table.wrong(
                 "cluster.listen", "\(listen)",
@@ -139,12 +149,14 @@ struct NodeSettings: Equatable {
                     + "key with arbutus key new)"
             )
         }
-        advertise = try Self.address("cluster.advertise", table)
+        advertise = try Self.advertised(table, listen: listen)
         seeds = try (table.list("cluster.seeds") ?? []).map { text in
             guard let seed = HostPort(text) else { throw table.wrong("cluster.seeds", text) }
             return seed
         }
-        web = try Self.address("web.listen", table, lowest: 0) ?? HostPort(host: "127.0.0.1", port: 8480)
+        web =
+            try Self.address("web.listen", table, lowest: 0)
+            ?? HostPort(host: "127.0.0.1", port: isGuest ? 0 : 8480)
         webAdvertise = try Self.pages(table)
         tokenFile = try table.path("web.token_file")
         origins = try (table.list("web.origins") ?? []).map { text in
@@ -185,6 +197,39 @@ struct NodeSettings: Equatable {
         guard let text = try table.text(key) else { return nil }
         guard let address = HostPort(text, lowest: lowest) else { throw table.wrong(key, text) }
         return address
+    }
+
+    /// Port 0 stands for the one that the node listens at.
+    private static func advertised(_ table: SettingsTable, listen: HostPort) throws -> HostPort? {
+        let address = try address("cluster.advertise", table, lowest: listen.port == 0 ? 0 : 1)
+        guard let address, listen.port == 0, address.port != 0 else { return address }
+        throw table.wrong(
+            "cluster.advertise", "\(address)",
+            because:
+                "because the node listens at a free port (write \(address.host):0, or set cluster.listen)")
+    }
+
+    private static func isGuest(_ table: SettingsTable) throws -> Bool {
+        guard let text = try table.text("node.guest") else { return false }
+        guard let isGuest = Bool(text.lowercased()) else { throw table.wrong("node.guest", text) }
+        return isGuest
+    }
+
+    private static func idleTime(_ table: SettingsTable, isGuest: Bool) throws -> Double? {
+        let (key, units): (String, [Character: Double]) = (
+            "node.leave_when_idle", ["s": 1, "m": 60, "h": 3600]
+        )
+        guard let text = try table.text(key) else { return nil }
+        guard let unit = text.last.flatMap({ units[$0] }), let count = UInt16(text.dropLast()), count > 0
+        else {
+            throw table.wrong(key, text)
+        }
+        guard isGuest else {
+            throw SettingsError(
+                "\(key) is for guests, because other nodes keep jobs and mosaics; add --guest (node.guest)",
+                key: key)
+        }
+        return Double(count) * unit
     }
 
     /// `vm1:8480`, `http://vm1:8480` or `https://vm1.example.org` as a URL without a slash at its end.

@@ -12,9 +12,13 @@ struct DataFolder {
     ///
     /// - Parameters:
     ///   - patience: how long to wait for a process that is shutting down (Members.md).
+    ///   - isTemporary: it was made for this process alone, and needs no lock.
     ///   - say: told once, in a sentence, that it waits.
     /// - Throws: `RuntimeError` when another process keeps the folder, or it cannot be made.
-    init(_ path: String, timeout: Duration = .seconds(30), say: (String) -> Void = { _ in }) throws {
+    init(
+        _ path: String, timeout: Duration = .seconds(30), isTemporary: Bool = false,
+        say: (String) -> Void = { _ in }
+    ) throws {
         self.path = path
         do {
             try FileManager.default.createDirectory(
@@ -33,8 +37,13 @@ struct DataFolder {
         }
         let end = ContinuousClock.now + timeout
         var isWaiting = false
-        while flock(lock, LOCK_EX | LOCK_NB) != 0 {
-            guard errno == EWOULDBLOCK || errno == EINTR, .now < end else {
+        while !isTemporary, flock(lock, LOCK_EX | LOCK_NB) != 0 {
+            guard errno == EWOULDBLOCK || errno == EINTR else {
+                let error = RuntimeError(Self.lackOfLocks(path, errno))
+                close(lock)
+                throw error
+            }
+            guard .now < end else {
                 close(lock)
                 throw RuntimeError(
                     "another node uses the data folder \(path); stop it, or choose another folder with "
@@ -49,6 +58,12 @@ struct DataFolder {
             }
             Thread.sleep(forTimeInterval: 0.1)
         }
+    }
+
+    /// What to say when a file system refuses every lock, as Lustre and NFS may.
+    static func lackOfLocks(_ path: String, _ code: Int32) -> String {
+        "cannot lock the data folder \(path): \(String(cString: strerror(code))). Its file system has no "
+            + "locks, which the journal needs; choose a folder on a local disk with node.data"
     }
 
     /// Takes away what other users may do in the folder, unless that would shut them out of more than this

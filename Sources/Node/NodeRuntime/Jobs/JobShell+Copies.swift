@@ -70,6 +70,9 @@ extension JobShell {
         do {
             try parts.outputs.checkIsThere()
             let known = try contents.plan(plan, of: job)
+            if let owner = parts.owner {
+                return owner.finish(known.content.job(reading: try parts.scenes.opener(of: known)))
+            }
             let holes = missing.tasks.map { ($0.index, "the task was cancelled") }
             let made = makers.map { task, maker in
                 (task.index, JobAssembler.Maker(node: "\(maker.node)", seconds: maker.took.seconds))

@@ -65,6 +65,7 @@ extension JobShell {
     private func report(
         _ outcome: TaskPool.Outcome, _ task: TaskID, _ job: JobID, _ plan: Digest
     ) {
+        parts.owner?.taskEnded(task.index, outcome)
         switch outcome {
         case .finished(let entry, _, _):
             // Until the protocol says what it needs, the job keeps all of its blobs.

@@ -33,6 +33,8 @@ final class JobShell: Sendable {
         /// A header as the journal keeps it.
         let encode: @Sendable (JobHeader) -> [UInt8]
         let logger: Logger
+        /// Plans and assembles in the shell's place.
+        var owner: (any JobOwner)?
     }
 
     /// What the shell knows of one job in work.
@@ -274,7 +276,8 @@ final class JobShell: Sendable {
             let request = try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
             let work = work(on: job, run, isWanted)
             let content =
-                try sheetContent(request, of: job)
+                try parts.owner?.plan(fingerprint: parts.fingerprint, isWanted: isWanted)
+                ?? sheetContent(request, of: job)
                 ?? cutIfNeeded(self.content(of: job, request, work, asking: &asked), of: job)
             let known = try contents.keep(content, of: job)
             if isWanted() { post(.planned(job, run, known.plan)) }

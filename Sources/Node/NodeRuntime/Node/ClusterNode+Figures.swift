@@ -19,6 +19,7 @@ extension ClusterNode {
             members = ["alive": 1]
             let replaced = node.membership.replaced
             for member in node.membership.table.rows where !replaced.contains(member.id) {
+                guard member.standing == .alive || !member.record.isGuest else { continue }
                 members["\(member.standing)", default: 0] += 1
             }
             tally = node.workTally
@@ -86,7 +87,11 @@ extension ClusterNode {
             let record = member?.record
             nodeLog.member(
                 change, at: record?.claim.address,
-                hasShutDown: change.standing == .dead && member?.hasShutDown == true)
+                hasShutDown: change.standing == .dead && member?.hasShutDown == true,
+                isGuest: record?.isGuest == true)
+            if node.membership.record?.isGuest == true, record?.claim.engine?.knowsGuests == false {
+                nodeLog.knowsNoGuests(change.id)
+            }
             if let theirs = record?.claim.engine?.fingerprint,
                 let ours = node.membership.record?.claim.engine?.fingerprint
             {

@@ -74,6 +74,7 @@ extension ClusterNode.Setup {
         var engine = EngineState(
             fingerprint: Digest(of: Array(fingerprint.utf8)), slots: limits.threads,
             memory: MemoryNeed.forWorkers(within: limits))
+        engine.isGuest = isGuest
         if roots.roots.count <= EngineState.maxSceneRoots {
             engine.sceneRoots = roots.roots.map(SceneAbsentees.hash)
         }
@@ -157,7 +158,7 @@ struct NodeStorage {
     /// - Throws: a sentence: the folder is in use or cannot be written, or the key file is damaged.
     init(_ setup: ClusterNode.Setup) throws {
         let logger = setup.logger
-        folder = try DataFolder(setup.data) { logger.notice("\($0)") }
+        folder = try DataFolder(setup.data, isTemporary: setup.isTemporary) { logger.notice("\($0)") }
         keyFile = NodeKeyFile(path: folder.path("node.key"), machine: NodeKeyFile.machineName())
         let (identity, origin) = try keyFile.load()
         logger.info("\(origin)", metadata: ["id": "\(identity.id)"])
@@ -172,7 +173,7 @@ struct NodeStorage {
                 """)
         }
         journal = NodeJournal(journal: opened, logger: logger)
-        store = try BlobStore(folder: folder.path("store"), limit: setup.storeLimit)
+        store = try BlobStore(folder: setup.blobs ?? folder.path("store"), limit: setup.storeLimit)
         outputs = try Self.outputs(setup, node: identity.id, opened)
         try FoundOutputs(outputs: outputs, journal: opened, own: identity.id, logger: logger).restore()
         fingerprint = try setup.fingerprint()

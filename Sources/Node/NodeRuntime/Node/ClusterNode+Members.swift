@@ -38,7 +38,8 @@ extension ClusterNode {
     private static func solitude(of membership: Membership, _ missed: MissedDials) -> IsolationReason? {
         let others = membership.table.rows
         if others.contains(where: \.standing.isPresent) { return nil }
-        return missed.solitude() ?? (others.isEmpty ? nil : .silence)
+        return missed.solitude(seeking: membership.sought)
+            ?? (others.allSatisfy(\.record.isGuest) ? nil : .silence)
     }
 
     /// Changes of members' states from now on.

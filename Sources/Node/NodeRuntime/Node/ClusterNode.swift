@@ -31,11 +31,19 @@ public final class ClusterNode: Sendable {
         public var secret: [UInt8]
         /// Whether nodes of other users of this machine are refused, root's excepted.
         public var isOwnUserOnly = false
+        /// It may vanish at any time, and leaves for good when it is shut down (Members.md, Guests).
+        public var isGuest = false
+        /// The data folder was made for this process alone.
+        public var isTemporary = false
+        /// The command whose one job the node works on; nil: it takes any.
+        public var owner: (any JobOwner)?
         public var limits: MachineLimits
         /// The folder of finished mosaics.
         public var outputs: String
         /// Where they are copied besides; nil: nowhere.
         public var store: StoreSettings?
+        /// The folder of the blob store; nil: in the data folder.
+        public var blobs: String?
         /// Bytes of the blob store; nil: its default.
         public var storeLimit: Int?
         /// Seconds after which finished jobs are deleted in the whole cluster; nil: never.
@@ -164,7 +172,7 @@ public final class ClusterNode: Sendable {
             limits: setup.limits, fingerprint: storage.fingerprint, scenes: finder,
             isolation: TaskIsolation(command: setup.childCommand, store: storage.store, files: files),
             ledger: try TaskLedger(folder: setup.data), room: room,
-            encode: { WireHeader.encode($0) }, logger: logger)
+            encode: { WireHeader.encode($0) }, logger: logger, owner: setup.owner)
         shell = JobShell(work) { event in
             tally.note(event)
             madeLog.note(event)
@@ -196,10 +204,12 @@ public final class ClusterNode: Sendable {
     public func start() async throws -> Int {
         let port = try await transport.open()
         wires.listens(at: port)
-        let own = setup.advertise ?? setup.listen.specific(port: port) ?? Address("")
+        let advertised = setup.advertise.map { $0.text.hasSuffix(":0") ? $0.with(port: port) : $0 }
+        let own = advertised ?? setup.listen.specific(port: port) ?? Address("")
         instructions.begin { [weak self] in try self?.obey($0, from: $1) }
         shell.maxRoom.withLock { $0 = { [weak self] in self?.maxRoom(enough: $0) ?? .max } }
         loop.start(setup.node(id, startID, at: own, engine, storage.persisted))
+        if !setup.seeds.isEmpty { lookUp(SeedNames(setup.seeds), after: .zero) }
         answers.live.start()
         answers.part?.start()
         answers.scenes.disk.start { [weak shell] in shell.map { $0.pool.count > 0 } ?? false }
@@ -229,7 +239,7 @@ public final class ClusterNode: Sendable {
 
     /// Takes leave of the cluster, stops the work and closes everything.
     public func shutDown(_ farewell: Farewell = .restarting) async {
-        loop.post(.shutDown(farewell))
+        loop.post(.shutDown(setup.isGuest ? .left : farewell))
         await waiters.ended(within: .seconds(3))
         await answers.copies?.shutDown()
         answers.live.stop()
@@ -283,6 +293,18 @@ public final class ClusterNode: Sendable {
         }
         wires.bulkStands(dial, with: link.peer.id)
         return bulk.linkStands(link)
+    }
+
+    /// Tells the protocol again and again which addresses the names of its seeds have.
+    private func lookUp(_ names: SeedNames, after pause: Duration) {
+        DispatchQueue.global().asyncAfter(deadline: .now() + pause.inSeconds) { [weak self] in
+            guard let self, !shell.isClosing.isSet else { return }
+            var names = names
+            let own = wires.ownAddresses
+            let found = names.found().filter { !own.contains($0) }
+            if !found.isEmpty { loop.post(.seedsFound(found)) }
+            lookUp(names, after: SeedNames.pause)
+        }
     }
 
     /// Dials a bulk link to a member at the address of its record.

@@ -17,6 +17,7 @@ final class NodeLinks: Sendable {
     /// Dials that led to nobody.
     let missed = MissedDials()
     private let port = Mutex(0)
+    private let lastOwn = Mutex<[Address]>([])
     private let dials = Mutex<(last: UInt64, pending: [UInt64: Purpose])>((0, [:]))
 
     private enum Purpose {
@@ -40,6 +41,9 @@ final class NodeLinks: Sendable {
 
     /// The port at which this node can be reached.
     func listens(at port: Int) { self.port.withLock { $0 = port } }
+
+    /// The last addresses at which a dial met this node itself.
+    var ownAddresses: [Address] { lastOwn.withLock { $0 } }
 
     // MARK: Out
 
@@ -124,6 +128,9 @@ final class NodeLinks: Sendable {
         case .control(let target)?:
             nodeLog.dialFailed(target, failure)
             missed.failed(target.address, failure)
+            if failure == .handshake(.ourselves) {
+                lastOwn.withLock { $0 = $0.suffix(15) + [target.address] }
+            }
             return .input(.dialFailed(target, DialFailure(failure)))
         case .bulk(let peer)?:
             let isLost = [.timedOut, .mute, .cut, .rejected].contains(failure)

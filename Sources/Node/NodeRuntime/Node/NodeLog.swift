@@ -9,6 +9,7 @@ import Transport
 final class NodeLog: Sendable {
     private struct State {
         var members: [NodeID: MemberChange] = [:]
+        var guests: Set<NodeID> = []
         var engines: [NodeID: Digest] = [:]
         var jobs: [JobID: JobHeader] = [:]
         /// When a complaint was written last.
@@ -31,7 +32,7 @@ final class NodeLog: Sendable {
     /// A member's row changed.
     ///
     /// - Parameter hasShutDown: it is dead, and said itself that it shuts down.
-    func member(_ change: MemberChange, at address: Address?, hasShutDown: Bool) {
+    func member(_ change: MemberChange, at address: Address?, hasShutDown: Bool, isGuest: Bool = false) {
         let old = state.withLock { $0.members.updateValue(change, forKey: change.id) }
         var facts: Logger.Metadata = [
             "member": "\(change.id)", "epoch": "\(change.version.epoch)",
@@ -40,6 +41,11 @@ final class NodeLog: Sendable {
         if let address { facts["address"] = "\(address)" }
         var (level, message, reason) = Self.words(old, change)
         if hasShutDown { (level, reason) = (.notice, "it was shut down") }
+        if isGuest {
+            state.withLock { _ = $0.guests.insert(change.id) }
+            (level, message) = (min(level, .info), message.replacing("node", with: "guest"))
+            if change.standing == .left { reason = nil }
+        }
         if let reason { facts["reason"] = "\(reason)" }
         logger.log(level: level, "\(message)", metadata: facts)
     }
@@ -60,6 +66,13 @@ final class NodeLog: Sendable {
             (.warning, "node dead", "other nodes found it dead")
         case (_, .left): (.notice, "node left", "it was drained or banned")
         }
+    }
+
+    /// This node is a guest, and a member takes it for an ordinary node.
+    func knowsNoGuests(_ member: NodeID) {
+        complain(
+            "a node runs a release without guests, and may leave jobs and mosaics to this one", ["guests"],
+            ["member": "\(member)", "remedy": "upgrade the nodes that are no guests"])
     }
 
     /// A member offers this engine.
@@ -157,6 +170,9 @@ final class NodeLog: Sendable {
     func dialFailed(_ target: DialTarget, _ failure: FailedDial) {
         let address = target.address
         var facts: Logger.Metadata = ["address": "\(address)", "reason": "\(failure)"]
+        if case .member(let id, _) = target, state.withLock({ $0.guests.contains(id) }) {
+            return logger.debug("no connection", metadata: facts)
+        }
         switch failure {
         case .handshake(.ourselves), .handshake(.busy), .crossed, .closing, .unwelcome:
             logger.debug("no connection", metadata: facts)

@@ -15,6 +15,33 @@ struct Port {
     /// Whether the host is an address, or a name that has one.
     var isKnown: Bool { withPlaces(SOCK_STREAM) { _ in true } ?? false }
 
+    /// Every address that the host's name has now, with the port, in order. May wait for a name server.
+    var addresses: [Address] {
+        var wanted = addrinfo()
+        wanted.ai_socktype = Int32(SOCK_STREAM.rawValue)
+        var found: UnsafeMutablePointer<addrinfo>?
+        guard getaddrinfo(host, port, &wanted, &found) == 0, let first = found else { return [] }
+        defer { freeaddrinfo(found) }
+        let hosts = sequence(first: first) { $0.pointee.ai_next }.compactMap {
+            Self.host(of: $0.pointee.ai_addr)
+        }
+        return Set(hosts).sorted().map { Address("\($0):\(port)") }
+    }
+
+    /// An address as it is written before a port: `10.0.0.7`, `[fd00::7]`; nil unless it is one of IP.
+    static func host(of place: UnsafeMutablePointer<sockaddr>?) -> String? {
+        guard let place, [AF_INET, AF_INET6].contains(Int32(place.pointee.sa_family)) else { return nil }
+        let isShort = Int32(place.pointee.sa_family) == AF_INET
+        let size = socklen_t(isShort ? MemoryLayout<sockaddr_in>.size : MemoryLayout<sockaddr_in6>.size)
+        var text = [CChar](repeating: 0, count: 128)
+        guard getnameinfo(place, size, &text, socklen_t(text.count), nil, 0, NI_NUMERICHOST) == 0 else {
+            return nil
+        }
+        let host = String(
+            decoding: text.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+        return isShort ? host : "[\(host)]"
+    }
+
     /// Why nobody can listen there now; nil: one can, or its name has no address.
     func occupied(_ kind: __socket_type) -> String? {
         withPlaces(kind) { place -> String? in

@@ -55,6 +55,9 @@ extension ClusterNode.Setup {
         if let refusal = Self.refusal(data) {
             found.append(PreflightFinding("node.data: cannot write to \(data): \(refusal)", isFatal: true))
         }
+        if !isTemporary, let code = FolderLock.refusal(at: Self.nearest(data)) {
+            found.append(PreflightFinding(DataFolder.lackOfLocks(data, code), isFatal: true))
+        }
         let key = NodeKeyFile(path: data + "/node.key", machine: NodeKeyFile.machineName())
         do {
             guard let origin = try key.look() else { return found }
@@ -116,12 +119,18 @@ extension ClusterNode.Setup {
         return found
     }
 
-    /// Why a folder cannot be written, or made where it does not exist; nil: it can.
-    private static func refusal(_ folder: String) -> String? {
+    /// The folder, or the nearest one above it that exists.
+    private static func nearest(_ folder: String) -> String {
         var place = NamedFolder(folder).path
         while access(place, F_OK) != 0, errno == ENOENT, place != "/" {
             place = NamedFolder(URL(filePath: place).deletingLastPathComponent().path).path
         }
+        return place
+    }
+
+    /// Why a folder cannot be written, or made where it does not exist; nil: it can.
+    private static func refusal(_ folder: String) -> String? {
+        let place = nearest(folder)
         guard access(place, W_OK | X_OK) != 0 else { return nil }
         return
             "\(String(cString: strerror(errno))) (\(place)); let this user write there, or choose another "
@@ -131,6 +140,15 @@ extension ClusterNode.Setup {
 
 /// The lock of a data folder, seen from outside.
 enum FolderLock {
+    /// Why the file system of a folder gives no locks; nil: it does, or that cannot be told.
+    static func refusal(at folder: String) -> Int32? {
+        let file = open(folder, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return nil }
+        defer { close(file) }
+        return flock(file, LOCK_SH | LOCK_NB) != 0 && [ENOSYS, ENOLCK, EOPNOTSUPP].contains(errno)
+            ? errno : nil
+    }
+
     /// Whether a process holds it.
     static func isHeld(_ path: String) -> Bool {
         let file = open(path, O_RDONLY | O_CLOEXEC)

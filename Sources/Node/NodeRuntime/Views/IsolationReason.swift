@@ -28,10 +28,15 @@ final class MissedDials: Sendable {
     /// While keys are changed, a node may be refused for a moment.
     static let timeout = Duration.seconds(10)
     private static let maxNamed = 3
+    /// With more, the old ones go: guests have ever new addresses.
+    private static let maxKept = 4096
 
     /// A dial ended without a link.
     func failed(_ address: Address, _ failure: FailedDial, at now: ContinuousClock.Instant = .now) {
         misses.withLock { misses in
+            if misses.count >= Self.maxKept {
+                misses = misses.filter { now - $0.value.since < .seconds(600) }
+            }
             switch failure {
             case .closing, .crossed: return
             case .handshake(.ourselves): misses[address] = nil
@@ -46,18 +51,28 @@ final class MissedDials: Sendable {
     func reached(_ address: Address) { misses.withLock { $0[address] = nil } }
 
     /// What the failures mean for a node that has no other; nil without any.
-    func solitude(at now: ContinuousClock.Instant = .now) -> IsolationReason? {
-        let missed = misses.withLock { $0 }.sorted { $0.key.text < $1.key.text }
+    ///
+    /// - Parameter sought: whom the node dials now.
+    func solitude(seeking sought: [DialTarget], at now: ContinuousClock.Instant = .now) -> IsolationReason? {
+        let addresses = Set(sought.map(\.address))
+        let missed = misses.withLock { $0 }.filter { addresses.contains($0.key) }
+            .sorted { $0.key.text < $1.key.text }
         guard !missed.isEmpty else { return nil }
         for refusal in [FailedDial.rejected, .handshake(.noCommonKey)] {
-            let refusals = missed.filter { $0.value.failure == refusal }
+            // Where a dead member was, anybody may run a node of another cluster now.
+            let refusals = missed.filter {
+                $0.value.failure == refusal && (refusal == .rejected || sought.contains(.seed($0.key)))
+            }
             guard !refusals.isEmpty else { continue }
             return IsolationReason(
                 reason: "This node is not in the cluster: "
                     + Self.explain(refusal, by: Self.list(refusals.map(\.key.text))),
                 isShutOut: refusals.contains { now - $0.value.since >= Self.timeout })
         }
-        let places = missed.map { "\($0.key) (\($0.value.failure))" }
+        let places = missed.map { address, miss in
+            let isStranger = miss.failure == .handshake(.noCommonKey)
+            return "\(address) (\(isStranger ? "a node with another cluster key" : "\(miss.failure)"))"
+        }
         return IsolationReason(
             reason:
                 "This node is alone: it found no other node at \(Self.list(places)). It keeps trying; start "

@@ -125,7 +125,8 @@ const here = document.getElementById('here');
 const tellHere = (text) => fill(here, 'At ', h('b', {}, called(cluster.node)), h('br'), text);
 onMembers(({ members }) => {
   const alive = members.filter((member) => member.state === 'alive').length;
-  tellHere(`${alive} of ${members.length} nodes alive`);
+  const expected = members.filter((member) => member.state === 'alive' || !member.isGuest).length;
+  tellHere(`${alive} of ${expected} nodes alive`);
 });
 onReach((isUp) => isUp || tellHere('no answer'));
 watchReach();

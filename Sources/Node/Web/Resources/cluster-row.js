@@ -10,6 +10,7 @@ import { send } from './api.js';
  * @property {string} why
  * @property {number} since seconds in this state
  * @property {boolean} [hasShutDown]
+ * @property {boolean} [isGuest]
  * @property {string} address
  * @property {number} epoch
  * @property {number} incarnation
@@ -58,8 +59,9 @@ function identity(member, facts) {
   ];
 }
 
-/** The class of its colours: a node that was shut down is no cause for alarm. */
-const look = (member) => (member.hasShutDown ? 'left' : member.state);
+/** The class of its colours: a node that was shut down is no cause for alarm, nor is a guest that is gone. */
+const look = (member) =>
+  member.hasShutDown || (member.isGuest && member.state !== 'alive') ? 'left' : member.state;
 
 /** The state of a node in words. @param {Member} member */
 export const stateOf = (member) => (member.hasShutDown ? 'shut down' : member.state);

@@ -108,7 +108,9 @@ public struct NodeKeyFile: Sendable {
         guard status.st_mode & S_IFMT == S_IFREG else {
             throw Failure(description: "the node key \(path) is not a file")
         }
-        guard status.st_mode & 0o077 == 0 else {
+        // Kubernetes opens the files of a volume to the pod's group whenever it mounts it.
+        let isOwnGroup = status.st_uid == geteuid() && status.st_mode & 0o077 == 0o060
+        guard status.st_mode & 0o077 == 0 || isOwnGroup && fchmod(file, 0o600) == 0 else {
             throw Failure(
                 description: "other users can read the node key \(path); run chmod 600 on it. If others may "
                     + "have copied it, remove it: the node then gets a new identity")

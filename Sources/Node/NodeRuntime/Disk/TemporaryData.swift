@@ -1,0 +1,28 @@
+import Foundation
+
+/// The data folder of a node that lives as long as its process: on the machine's own disk, closed to other
+/// users.
+public struct TemporaryData: Sendable {
+    public let path: String
+
+    /// Makes it in the first place that can be written and has locks, which the journal needs.
+    ///
+    /// - Throws: `RuntimeError` when no place can be written.
+    public init() throws {
+        let environment = ProcessInfo.processInfo.environment
+        let named = ["SLURM_TMPDIR", "TMPDIR"].compactMap { environment[$0] }.filter { $0.hasPrefix("/") }
+        let places = named + ["/tmp", "/dev/shm"]
+        for place in places.filter({ FolderLock.refusal(at: $0) == nil }) + places {
+            let path = "\(place)/arbutus-node-\(String(UInt64.random(in: 0 ... .max), radix: 16))"
+            guard mkdir(path, 0o700) == 0 else { continue }
+            self.path = path
+            return
+        }
+        throw RuntimeError(
+            "cannot create a folder in \(places.joined(separator: ", ")); set TMPDIR to a writable one"
+        )
+    }
+
+    /// Removes it with all that it holds. What stays goes when the system clears its temporary files.
+    public func remove() { try? FileManager.default.removeItem(atPath: path) }
+}

@@ -1,0 +1,39 @@
+import Cluster
+import Testing
+import Transport
+
+@testable import NodeRuntime
+
+@Suite struct FindingNodesTests {
+    private func addresses(_ texts: String...) -> [Address] { texts.map { Address($0 + ":7480") } }
+
+    @Test func aNameIsOpenedUpWhenItHasSeveralAddressesOrMoves() {
+        var names = SeedNames(addresses("nodes"))
+        #expect(names.found { _ in addresses("10.0.0.1", "[fd00::1]") } == [])
+        #expect(names.found { _ in addresses("10.0.0.2") } == addresses("10.0.0.2"))
+        #expect(names.found { _ in addresses("10.0.0.2", "10.0.0.3") } == addresses("10.0.0.2", "10.0.0.3"))
+        #expect(names.found { _ in [] } == addresses("10.0.0.2", "10.0.0.3"), "the name server is away")
+        #expect(names.found { _ in (10..<99).flatMap { addresses("10.0.0.\($0)") } }.count == 8)
+        #expect(Port(Address("127.0.0.7:7480")).addresses == addresses("127.0.0.7"))
+    }
+
+    @Test func aStrangerShutsUsOutOnlyAtASeed() throws {
+        let (missed, address) = (MissedDials(), Address("vm2:7480"))
+        missed.failed(address, .handshake(.noCommonKey), at: .now - MissedDials.timeout)
+        let alone = try #require(missed.solitude(seeking: [.member(NodeID(short: 2), address)]))
+        #expect(!alone.isShutOut && !alone.reason.contains("Copy the key"))
+        #expect(missed.solitude(seeking: [.seed(address)])?.isShutOut == true)
+        #expect(missed.solitude(seeking: []) == nil)
+    }
+
+    @Test func theAddressOfAMachineIsOneThatOthersReach() {
+        let all = [
+            ("lo", "127.0.0.1"), ("docker0", "172.17.0.1"), ("eth0", "[fe80::1%eth0]"), ("eth0", "10.0.0.7"),
+            ("ib0", "10.1.0.7"),
+        ]
+        #expect(MachineAddress.choose(named: ["10.1.0.7"], among: all, route: "eth0") == "10.1.0.7")
+        #expect(MachineAddress.choose(named: ["127.0.1.1"], among: all, route: "eth0") == "10.0.0.7")
+        #expect(MachineAddress.choose(named: ["203.0.113.9"], among: all, route: "eth0") == "10.0.0.7")
+        #expect(MachineAddress.choose(named: [], among: [all[0], all[2]], route: nil) == "127.0.0.1")
+    }
+}
