@@ -3,6 +3,7 @@ import Blobs
 import Dispatch
 import Engine
 import Mosaic
+import NodeRuntime
 
 struct RunCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -11,6 +12,9 @@ struct RunCommand: ParsableCommand {
         usage: "arbutus run <scene> ... --out <dir> [<options>]",
         discussion: """
             Run the same command again to resume after an interruption.
+
+            With --together, several processes share the work, on one machine or on many: srun arbutus run \
+            SCENES --out mosaic --together meeting
             """)
 
     @OptionGroup(title: "Request")
@@ -24,6 +28,22 @@ struct RunCommand: ParsableCommand {
 
     @Option(help: ArgumentHelp("Output folder.", valueName: "dir"), completion: .directory)
     var out: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Share the work with all processes that run the same command; they meet in this folder.",
+            discussion: """
+                For srun, mpirun and job arrays. All processes must see this folder, the scenes and the \
+                output folder. Any of them may be killed; the others exit with the job's code. The folder \
+                holds the finished tasks until the job is done, unless --store names another.
+                """, valueName: "dir"), completion: .directory)
+    var together: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "With --together: address at which the others reach this process (default: the host's).",
+            valueName: "host"))
+    var listen: String?
 
     @Flag(help: "Write the summary as JSON to stdout; show no progress.")
     var json = false
@@ -42,6 +62,10 @@ struct RunCommand: ParsableCommand {
         }
         let output = try RunOutput(json: json, jsonLines: jsonLines)
         let limits = try machine.limits()
+        if let together { return try run(wanted, into: out, meetingIn: together, limits, output) }
+        guard listen == nil else {
+            throw RequestError("--listen is for --together; add that, or leave it out")
+        }
         let found = try request.search.settled(wanted, on: cluster)
         let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
             threads: limits.threads, showing: output.style)
@@ -53,6 +77,35 @@ struct RunCommand: ParsableCommand {
         let summary = try watched(runner, into: out, showing: ProgressPrinter(output.style))
         try output.finish(summary)
         if summary.state == .partial { throw ExitCode(ExitStatus.partial) }
+    }
+
+    /// Works on the job with other processes. Only the one that coordinates searches and plans.
+    private func run(
+        _ wanted: MosaicRequest, into out: String, meetingIn meeting: String, _ limits: MachineLimits,
+        _ output: RunOutput
+    ) throws {
+        guard !meeting.isEmpty else { throw RequestError("--together is empty; give a folder") }
+        let host =
+            listen.map { $0.contains(":") && !$0.hasPrefix("[") ? "[\($0)]" : $0 } ?? MachineAddress.host
+        guard HostPort("\(host):1")?.isAny == false, listen?.wholeMatch(of: /[^:]*:\d+/) == nil else {
+            throw RequestError(
+                "invalid address \(RequestError.quoted(listen ?? host)) for --listen: use a name or "
+                    + "an IP address of this machine, without a port")
+        }
+        let named = machine.place.store == nil ? nil : try machine.place.folder()
+        let folder = try MeetingFolder(meeting, command: try TogetherRun.name(of: wanted, into: out))
+        let order = SharedJob.Order(
+            out: out, inputs: request.requestFile.map { [$0] } ?? [], limits: limits, output: output,
+            store: named ?? folder.path + "/store", isOwnStore: named == nil
+        ) { [search = request.search, cluster, machine] work in
+            let found = try search.settled(wanted, on: cluster)
+            let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(work: work)
+            try output.warn(plan.findings)
+            try machine.verify(plan, from: sources)
+            return (found.request, plan, sources)
+        }
+        try TogetherRun.run(
+            wanted, order, in: folder, at: host, signer: try request.search.signer(for: wanted))
     }
 
     /// Runs the job to its end while signals may stop it and its progress is shown.

@@ -13,6 +13,7 @@ public final class JobRunner: Sendable {
     private let job: RenderPlan
     private let store: BlobStore
     private let limits: MachineLimits
+    private let isWhole: Bool
     private let phases = Mutex<Phases?>(nil)
 
     private struct Phases {
@@ -22,8 +23,10 @@ public final class JobRunner: Sendable {
         var isRendered = false
     }
 
-    public init(job: RenderPlan, store: BlobStore, limits: MachineLimits) {
+    /// - Parameter isWhole: each task has one result for all indices, as nodes render it.
+    public init(job: RenderPlan, store: BlobStore, limits: MachineLimits, isWhole: Bool = false) {
         self.job = job
+        self.isWhole = isWhole
         self.store = store
         self.limits = limits
     }
@@ -58,7 +61,7 @@ public final class JobRunner: Sendable {
         let assembly = AssemblyPhase(stop: stop)
         defer { assembly.waitForCogs() }
         let cacheBytes = need.maxCacheBytes(within: limits, threads: threads)
-        let renders = job.passes(cacheBytes: cacheBytes).map { parts in
+        let renders = (isWhole ? [[job]] : job.passes(cacheBytes: cacheBytes)).map { parts in
             RenderPhase(parts: parts, store: store) { stop() || assembly.hasFailed }
         }
         let keys = renders.flatMap(\.parts).flatMap(\.keys)

@@ -71,6 +71,15 @@ extension SearchOptions {
         return (found, ServiceSigner(signatures))
     }
 
+    /// Who signs the files of the request's search, for a process that may not search itself.
+    ///
+    /// - Throws: `SettingsError` when a setting is wrong.
+    func signer(for request: MosaicRequest) throws -> (any FileSigner)? {
+        guard request.search?.asksNodes == false else { return nil }
+        let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
+        return ServiceSigner(FileSignatures(search))
+    }
+
     private static func interruptibly<T: Sendable>(_ body: @escaping @Sendable () async throws -> T) throws
         -> T
     {

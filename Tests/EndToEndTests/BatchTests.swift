@@ -1,0 +1,132 @@
+import Foundation
+import Testing
+
+/// Processes as batch systems start and end them.
+@Suite(.enabled(if: Program.isBuilt, Program.reason), .serialized, .timeLimit(.minutes(5)))
+final class BatchTests {
+    private let folder = NSTemporaryDirectory() + "arbutus-batch-" + UUID().uuidString
+    private var processes: [Process] = []
+
+    init() throws {
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+    }
+
+    deinit {
+        for process in processes where process.isRunning { kill(process.processIdentifier, SIGKILL) }
+        try? FileManager.default.removeItem(atPath: folder)
+    }
+
+    /// Starts the program in the folder; stdout and stderr go to files of its number.
+    private func start(_ words: [String]) throws -> Process {
+        let process = Process()
+        process.executableURL = URL(filePath: Program.path)
+        (process.arguments, process.currentDirectoryURL) = (words, URL(filePath: folder))
+        process.environment = ["TMPDIR": folder, "HOME": folder, "SLURM_CPUS_PER_TASK": "1"]
+        let files = try ["out", "err"].map { kind in
+            let file = URL(filePath: "\(folder)/\(processes.count).\(kind)")
+            try Data().write(to: file)
+            return try FileHandle(forWritingTo: file)
+        }
+        (process.standardOutput, process.standardError) = (files[0], files[1])
+        try process.run()
+        processes.append(process)
+        return process
+    }
+
+    private func text(_ kind: String, of process: Process) -> String {
+        let path = "\(folder)/\(processes.firstIndex(of: process) ?? 0).\(kind)"
+        return String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
+    }
+
+    private func wait(until isSo: () -> Bool) async throws {
+        while !isSo() { try await Task.sleep(for: .milliseconds(10)) }
+    }
+
+    private func codes(_ some: [Process]) async throws -> [Int32] {
+        try await wait { !some.contains(where: \.isRunning) }
+        return some.map(\.terminationStatus)
+    }
+
+    private func together(_ words: [String], count: Int = 1) throws -> [Process] {
+        let meeting = ["--out", "mosaic", "--together", "meeting", "--listen", "127.0.0.1", "--json"]
+        return try (0..<count).map { _ in try start(["run"] + words + meeting) }
+    }
+
+    private var storedTasks: Int {
+        let paths = (try? FileManager.default.subpathsOfDirectory(atPath: folder + "/meeting")) ?? []
+        return paths.count { $0.contains(/tasks\/..\/[0-9a-f]/) }
+    }
+
+    /// The summary, which one of them prints.
+    private func summary(_ some: [Process]) throws -> [String: Any] {
+        let all = Data(some.map { text("out", of: $0) }.joined().utf8)
+        return try #require(JSONSerialization.jsonObject(with: all) as? [String: Any])
+    }
+
+    private func expectBytesOfOneRun(_ words: [String], code: Int32 = 0) async throws {
+        let alone = try start(["run"] + words + ["--out", "alone", "--json"])
+        #expect(try await codes([alone]) == [code])
+        for name in try #require(summary([alone])["files"] as? [String]) where name != "provenance.json" {
+            #expect(
+                FileManager.default.contentsEqual(
+                    atPath: "\(folder)/alone/\(name)", andPath: "\(folder)/mosaic/\(name)"),
+                "\(name)")
+        }
+    }
+
+    @Test func aJobOutlivesATimeLimitAndItsFirstProcess() async throws {
+        _ = try NoiseScene.write(folder + "/noise", columns: 3000, rows: 2000)
+        // Indices without a common band, which `run` alone renders one after the other.
+        let request = ["noise", "--expression", "a=red*2", "--expression", "b=nir*2"]
+        let stopped = try together(request)[0]
+        try await wait { storedTasks > 0 }
+        stopped.terminate()
+        try await Task.sleep(for: .milliseconds(5))
+        stopped.terminate()
+        #expect(try await codes([stopped]) == [130])
+
+        let before = storedTasks
+        let first = try together(request)[0]
+        try await wait { storedTasks > before }
+        kill(first.processIdentifier, SIGKILL)
+        let others = try together(request, count: 2)
+        #expect(try await codes(others) == [0, 0], "\(others.map { text("err", of: $0) })")
+        #expect(try summary(others)["tasksReused"] as? Int ?? 0 > before)
+        try await expectBytesOfOneRun(request)
+
+        let late = try together(request)
+        #expect(try await codes(late) == [0] && summary(late)["bytesWritten"] as? Int == 0)
+    }
+
+    @Test func allEndWithTheCodeOfTheJob() async throws {
+        let failed = try together(["noise", "--index", "ndvi"], count: 2)
+        #expect(try await codes(failed) == [1, 1])
+        #expect(failed.allSatisfy { text("err", of: $0).contains("noise") })
+
+        _ = try NoiseScene.write(folder + "/noise", columns: 600, rows: 600)
+        #expect(try await codes(together(["noise", "--index", "ndvi"], count: 2)) == [0, 0])
+        try FileManager.default.removeItem(atPath: folder + "/mosaic/ndvi.tif")
+        #expect(try await codes(together(["noise", "--index", "ndvi"])) == [0])
+        try await expectBytesOfOneRun(["noise", "--index", "ndvi"])
+    }
+
+    @Test func guestsLeaveWhenIdleOrTold() async throws {
+        let (port, web) = (try FreePort.take(), "127.0.0.1:\(try FreePort.take())")
+        let host = try start(["node", "--data", "host", "--listen", "127.0.0.1:\(port)", "--web", web])
+        try await wait { text("err", of: host).contains("HTTP API") }
+        let words = ["node", "--guest", "--seed", "127.0.0.1:\(port)"]
+        let (told, idle) = (try start(words), try start(words + ["--leave-when-idle", "1s"]))
+        try await wait { text("err", of: told).contains("node joined") }
+        told.terminate()
+        try await Task.sleep(for: .milliseconds(5))
+        told.terminate()
+        #expect(try await codes([told, idle]) == [0, 0])
+        try await wait { text("err", of: host).contains("guest left") }
+        let members = try Program.run(["members", "--node", "http://" + web])
+        #expect(members.contains("guest; it has left") && !members.contains("warning"), "\(members)")
+        #expect(
+            try !FileManager.default.contentsOfDirectory(atPath: folder).contains {
+                $0.hasPrefix("arbutus-node")
+            })
+    }
+}
