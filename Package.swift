@@ -49,7 +49,8 @@ let package = Package(
             name: "Wire",
             dependencies: ["Cluster", .product(name: "SwiftProtobuf", package: "swift-protobuf")],
             exclude: ["Protos"]),
-        .target(name: "Vectors", dependencies: ["Mosaic", "Raster", "CGDAL"]),
+        .target(name: "Features", dependencies: ["Mosaic", "CISAL"]),
+        .target(name: "Vectors", dependencies: ["Features", "Mosaic", "Raster", "CGDAL"]),
         .target(name: "Archives", dependencies: ["Raster", "CGDAL"]),
         .target(name: "ObjectStorage", dependencies: ["Raster", "CGDAL"]),
         .target(name: "Gazetteer", dependencies: ["Mosaic", "Raster", "CGDAL"]),
@@ -69,7 +70,7 @@ let package = Package(
             name: "Web",
             dependencies: [
                 "NodeRuntime", "Cluster", "Wire", "Mosaic", "Raster", "Scenes", "Sodium", "Blobs",
-                "Transport", "Gazetteer", "API", "Engine",
+                "Transport", "Gazetteer", "API", "Engine", "Vectors",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -81,7 +82,7 @@ let package = Package(
         .target(name: "Services", dependencies: ["HTTP", "Mosaic", "Scenes", "Sodium"]),
         .target(name: "API"),
         .target(name: "Client", dependencies: ["API", "Sodium", "HTTP"]),
-        .target(name: "Entries", dependencies: ["Mosaic", "CISAL"]),
+        .target(name: "Entries", dependencies: ["Features", "Mosaic"]),
         .target(
             name: "ShareNode",
             dependencies: [
@@ -122,7 +123,7 @@ let package = Package(
         .testTarget(name: "HTTPTests", dependencies: ["HTTP"]),
         .testTarget(
             name: "RasterTests",
-            dependencies: ["Raster", "Mosaic", "Vectors", "Archives", "CKernels", "CGDAL"]),
+            dependencies: ["Raster", "Mosaic", "Features", "Vectors", "Archives", "CKernels", "CGDAL"]),
         .testTarget(name: "GeodataTests", dependencies: ["ObjectStorage", "Gazetteer", "Raster", "Mosaic"]),
         .testTarget(
             name: "JournalsTests", dependencies: ["Journals", .product(name: "GRDB", package: "GRDB.swift")]),
@@ -182,7 +183,7 @@ let package = Package(
                 "DataShare", "NodeRuntime", "Cluster", "Entries", "Mosaic",
                 .product(name: "Logging", package: "swift-log"),
             ]),
-        .testTarget(name: "EntriesTests", dependencies: ["Entries", "Fuzzing"]),
+        .testTarget(name: "EntriesTests", dependencies: ["Entries", "Features", "Fuzzing"]),
         .testTarget(name: "SampleTests", dependencies: ["Sample", "Mosaic", "Raster"]),
         .testTarget(name: "EndToEndTests", dependencies: ["arbutus", "Raster", "CGDAL", "Fuzzing"]),
         .testTarget(
@@ -199,7 +200,7 @@ let package = Package(
 // The folders below Sources; Sources/README.md says what each is for.
 let groups = [
     "Pixels": ["Mosaic", "Raster", "Engine", "CKernels", "Blobs", "Sample"],
-    "Geodata": ["Scenes", "Services", "Vectors", "Archives", "ObjectStorage", "Gazetteer"],
+    "Geodata": ["Scenes", "Services", "Features", "Vectors", "Archives", "ObjectStorage", "Gazetteer"],
     "Protocol": ["Cluster", "Wire", "Transport", "Simulator"],
     "Node": ["NodeRuntime", "Journals", "Web", "Client", "API"],
     "Share": ["Entries", "ShareNode", "ShareWeb", "DataShare"],

@@ -48,12 +48,8 @@ import Testing
             "geometry":{"type":"Point","coordinates":[1718717.28,5953621.76]}}]}
             """#
         }
-        guard case .point(let place) = try Samples.read(file("3857")).entries[0].shape else {
-            Issue.record("no point")
-            return
-        }
-        #expect(abs(place.longitude - 15.4395) < 1e-5 && abs(place.latitude - 47.0707) < 1e-5)
-        #expect(Samples.failure(file("31256")).contains("in urn:ogc:def:crs:EPSG::31256; save it in WGS 84"))
+        #expect(Samples.failure(file("900913")).hasSuffix("no way from EPSG:3857"))
+        #expect(Samples.failure(file("31256")).hasSuffix("no way from EPSG:31256"))
         #expect(Samples.failure(file("4326")).contains("save the coordinates in degrees"))
     }
 

@@ -6,14 +6,18 @@ import Testing
 extension EntryFile {
     /// Reads a file where no library for maps is.
     static func read(_ bytes: [UInt8], name: String) throws -> ReadEntries {
-        try read(bytes, name: name) { files, _ in throw EntryError("no reader for \(files.keys.sorted())") }
+        try read(bytes, name: name) { files, _ in
+            throw EntryError("no reader for \(files.keys.sorted())")
+        } projection: {
+            throw EntryError("no way from \($0.system ?? "")")
+        }
     }
 }
 
 /// GeoPackages and Shapefiles, which somebody else reads.
 @Suite struct MapFilesTests {
     /// An archive of files as they are.
-    private static func archive(_ files: [(name: String, bytes: [UInt8])]) -> [UInt8] {
+    static func archive(_ files: [(name: String, bytes: [UInt8])]) -> [UInt8] {
         func little(_ value: Int, _ size: Int) -> [UInt8] {
             (0..<size).map { UInt8(value >> (8 * $0) & 0xFF) }
         }
@@ -41,8 +45,13 @@ extension EntryFile {
         let read = try EntryFile.read(bytes, name: "x.zip") { files, most in
             seen.append(files)
             #expect(most == 200_000)
-            let point = Array(#"{"type":"Point","coordinates":[15,47]}"#.utf8)
-            return ([[(point, [("Standort", "Süd")]), (nil, [("Standort", "Nord")])]], ["Look twice."])
+            let features = [
+                Feature(at: "feature 1", [("Standort", "Süd")]) { .point(Position(15, 47)) },
+                Feature(at: "feature 2", [("Standort", "Nord")]) { nil },
+            ]
+            return ([FeatureLayer(features)], ["Look twice."])
+        } projection: {
+            $0
         }
         #expect(seen == [["shp": [1], "dbf": [2], "prj": [3]], ["shp": [4]]])
         #expect(read.entries.map(\.name) == ["Süd", "Süd"])

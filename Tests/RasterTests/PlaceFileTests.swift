@@ -1,4 +1,5 @@
 import CGDAL
+import Features
 import Foundation
 import Testing
 
@@ -26,7 +27,14 @@ import Testing
     private func read(_ parts: [String: [UInt8]]) throws -> (texts: [[String?]], warnings: [String]) {
         let file = try PlaceFile(parts, maxFeatures: 3)
         return (
-            file.layers.map { $0.map { $0.geometry.map { String(decoding: $0, as: UTF8.self) } } },
+            file.layers.map { layer in
+                layer.features.map { feature in
+                    guard case .shape(let shape) = feature.geometry else { return nil }
+                    var text: [UInt8] = []
+                    text.write(shape)
+                    return String(decoding: text, as: UTF8.self)
+                }
+            },
             file.warnings
         )
     }
@@ -41,7 +49,7 @@ import Testing
             let path = try fixture.write(name, driver, epsg: 32633, [("b", [Self.square])])
             let (texts, warnings) = try read(try parts(path))
             #expect(texts.count == 1 && texts[0].count == 1 && warnings == [])
-            #expect(texts[0][0]?.contains("[ 15.0, 46.9") == true, "\(texts)")
+            #expect(texts[0][0]?.contains("[15,46.9") == true, "\(texts)")
         }
     }
 
@@ -56,7 +64,7 @@ import Testing
         var bytes = try parts(path)
         let (texts, warnings) = try read(bytes)
         #expect(texts.count == 2 && texts[0][0]?.contains("Polygon") == true && warnings == [])
-        #expect(texts[1][0]?.contains("[ 1.0, 2.0 ]") == true)
+        #expect(texts[1][0]?.contains("[1,2]") == true)
         // As QGIS leaves it while it has the file open.
         bytes["gpkg"]?[18] = 2
         bytes["gpkg"]?[19] = 2

@@ -1,4 +1,5 @@
 import CGDAL
+import Features
 public import Mosaic
 public import Raster
 
@@ -11,7 +12,7 @@ extension Clip {
         "its polygons near the scenes take more than the \(VectorFile.maxBytes >> 20) MiB that a job can "
             + "carry; simplify them with ogr2ogr -simplify")
 
-    /// Reads a file as a user has it: GeoJSON, GeoPackage, Shapefile, KML or KMZ, in any system.
+    /// Reads a file as a user has it: whatever `FeatureFile` knows, in any system.
     ///
     /// GeoJSON in longitude and latitude stays as it is written. All else is written anew in that form, in
     /// which a plan carries it.
@@ -26,21 +27,54 @@ extension Clip {
     ///
     /// - Throws: `RasterError` when the file cannot be read, has no polygon, or one that is broken.
     public static func read(_ access: SourceAccess, near area: Area) throws -> Clip {
-        let (file, text) = try VectorFile.open(access, for: "clip")
-        if let text { return try read(file, geoJSON: text, near: area) }
-        let layers = try layers(of: file, near: area)
-        if let complaint = file.complaints.first {
-            throw RasterError(
-                "GDAL cannot read all of it: \(complaint.asReason); repair it, or export it again")
+        try read(VectorSource(access, for: "clip"), near: area)
+    }
+
+    /// The same for a file that was uploaded.
+    ///
+    /// - Throws: `RasterError` when the file cannot be read, has no polygon, or one that is broken.
+    public static func read(uploaded bytes: [UInt8]) throws -> Clip {
+        try read(VectorSource(bytes), near: Area(west: -180, south: -90, east: 180, north: 90))
+    }
+
+    private static func read(_ source: VectorSource, near area: Area) throws -> Clip {
+        switch source.content {
+        case .text(let bytes):
+            guard VectorSource.isJSON(bytes), !isSequence(bytes) else {
+                return try written(layers(ofText: bytes), near: area)
+            }
+            let text = String(decoding: bytes, as: UTF8.self)
+            return try read(VectorFile(geoJSON: text), geoJSON: text, near: area)
+        case .files(let files):
+            let layers = try files.flatMap { try self.layers(of: $0, near: area) }
+            for file in files { try file.checkWhole() }
+            let names = layers.filter { !$0.polygons.isEmpty }.map(\.name)
+            guard names.count < 2 else { throw RasterError(inLayers: names, of: "polygons", for: "clip") }
+            return try written(layers, near: area)
         }
-        let names = layers.filter { !$0.polygons.isEmpty }.map(\.name)
-        guard names.count < 2 || file.hasFolders else {
-            throw RasterError(
-                "it has polygons in \(names.count) layers "
-                    + "(\(names.joined(separator: ", ").onOneLine)); export one of them: ogr2ogr "
-                    + "clip.gpkg FILE LAYER")
+    }
+
+    /// Whether JSON has a feature a line.
+    private static func isSequence(_ text: [UInt8]) -> Bool {
+        guard let end = text.firstIndex(of: 0x0A), text[end...].contains(where: { $0 > 0x20 }) else {
+            return false
         }
-        return try written(layers, near: area)
+        return (try? Json(Array(text[..<end]))) != nil
+    }
+
+    private static func layers(ofText text: [UInt8]) throws -> [VectorFile.Layer] {
+        let most = FieldLimit.ofNodes.rows
+        return try VectorSource.worded { try FeatureFile(text: text, limit: most) }.layers.map { layer in
+            guard layer.features.count <= most else {
+                throw RasterError("it has more than \(most) features; convert it: ogr2ogr new.gpkg FILE")
+            }
+            let polygons = PolygonList()
+            for feature in layer.features {
+                if case .broken(let reason) = feature.geometry { throw RasterError(reason) }
+                feature.copyPolygons(to: polygons)
+            }
+            return VectorFile.Layer(name: "1", crs: try layer.crs, polygons: polygons, others: 0)
+        }
     }
 
     /// The layers of a file; of a large one, only the polygons near an area.
@@ -165,4 +199,17 @@ extension VectorFile.Layer {
     }
 
     private static func rounded(_ degrees: Double) -> Double { (degrees * 1e9).rounded() / 1e9 }
+}
+
+extension RasterError {
+    /// Of a file that leaves open which of its layers is meant.
+    init(inLayers names: [String], of shapes: String, for option: String) {
+        let remedy =
+            names.contains { $0.lowercased().hasSuffix(".shp") }
+            ? "unpack it, and give `\(option)` one of them"
+            : "export one of them: ogr2ogr \(option).gpkg FILE LAYER"
+        self.init(
+            "it has \(shapes) in \(names.count) layers (\(names.joined(separator: ", ").onOneLine)); \(remedy)"
+        )
+    }
 }

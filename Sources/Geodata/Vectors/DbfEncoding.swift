@@ -6,6 +6,16 @@ struct DbfEncoding: Equatable {
     /// Nothing says that it is this one.
     private(set) var isGuess = false
 
+    /// What GDAL opens the file with.
+    var options: [String] { name.map { ["ENCODING=\($0)"] } ?? [] }
+    /// A sentence where it is a guess.
+    var warnings: [String] {
+        let sentence =
+            "The file does not name its encoding and was read as Windows-1252. "
+            + "Check letters such as “ä” and “é”."
+        return isGuess ? [sentence] : []
+    }
+
     /// Names of encodings that programs write without a look at the texts.
     private static let usual: Set<String> = [
         "", "UTF8", "65001", "CPUTF8", "1252", "CP1252", "ANSI1252", "WINDOWS1252", "ISO88591", "88591",
@@ -19,6 +29,12 @@ struct DbfEncoding: Equatable {
         let key = said.filter { $0.isLetter || $0.isNumber }
         // The language driver: none, or one of Windows-1252.
         let isWestern = [0, 0x03, 0x57, 0x58, 0x59].contains(dbf[29])
+        // ArcGIS writes `ANSI 1250`, which GDAL does not know.
+        if !Self.usual.contains(key), let page = ["ANSI", "OEM"].first(where: key.hasPrefix),
+            let number = Int(key.dropFirst(page.count))
+        {
+            name = "CP\(number)"
+        }
         guard Self.usual.contains(key), !key.isEmpty || isWestern else { return }
         let start = Int(dbf[8]) | Int(dbf[9]) << 8
         let (letters, faults) = Self.count(dbf.dropFirst(start))

@@ -1,4 +1,5 @@
 import CGDAL
+import Features
 import Mosaic
 import Raster
 
@@ -11,76 +12,215 @@ public struct FieldLimit: Equatable, Sendable {
     public static let none = FieldLimit(rows: .max, corners: .max)
     /// What a node reads within its gigabyte.
     public static let ofNodes = FieldLimit(rows: 1_000_000, corners: 12_000_000)
+
+    /// Counts a row against what is left of `whole`.
+    ///
+    /// - Throws: `RasterError` past the limit.
+    fileprivate mutating func take(corners: Int, of whole: FieldLimit) throws {
+        (rows, self.corners) = (rows - 1, self.corners - corners)
+        guard rows < 0 || self.corners < 0 else { return }
+        throw RasterError(
+            "it has more than \(whole.rows) rows or \(whole.corners) corners, the most that a node reads; "
+                + "split it, or use arbutus run")
+    }
 }
 
-/// A layer of a file of fields: its polygons, and the columns that may name them. Used by one thread.
+/// Where a field is.
+struct FieldShape {
+    /// Not overlapping, each with its outer ring first.
+    var polygons: [[Ring]]
+    /// Of a row without polygons: beside them, a point is the place of a label.
+    var points: Ring
+
+    var isEmpty: Bool { polygons.isEmpty && points.x.isEmpty }
+}
+
+/// A layer of a file of fields: its shapes, and the columns that may name them. Used by one thread.
 struct FieldLayer {
     let name: String
     /// nil where the file names none that lies on the Earth.
     let crs: CRS?
-    /// The polygons of each row.
-    private(set) var rows: [[[Ring]]] = []
+    private(set) var rows: [FieldShape] = []
     /// All columns, in the layer's order.
     private(set) var columns: [String] = []
-    /// The values of those that may name the rows.
+    /// The values of those that may name the rows, or are kept.
     private(set) var values: [String: [String]] = [:]
+    /// Those that hold a number with a fraction.
+    private(set) var fractional: Set<String> = []
+    /// What the format keeps beside the columns: the key of a GeoPackage, the ids of GeoJSON.
+    private(set) var key: (name: String, values: [String])?
+    /// Why rows have no shape, where the file tells more than that.
+    private(set) var faults: [String] = []
 
-    /// The layers that have rows.
+    /// The layers of a file that have rows.
     ///
-    /// - Parameter column: the one that names them; nil: one with different values.
-    /// - Throws: `RasterError` past the limit.
-    static func all(of file: VectorFile, naming column: String?, limit: FieldLimit) throws -> [FieldLayer] {
-        var left = limit
-        return try (0..<GDALDatasetGetLayerCount(file.handle)).compactMap { number in
-            try GDALDatasetGetLayer(file.handle, number).map { layer in
-                try FieldLayer(layer, naming: column) { feature in
-                    let parts = PolygonList()
-                    file.copyPolygons(of: feature, to: parts)
-                    left = FieldLimit(rows: left.rows - 1, corners: left.corners - parts.corners)
-                    guard left.rows >= 0, left.corners >= 0 else {
-                        throw RasterError(
-                            "it has more than \(limit.rows) rows or \(limit.corners) corners, the most that "
-                                + "a node reads; split it, or use arbutus run")
-                    }
-                    return parts
-                }
-            }
-        }.filter { !$0.rows.isEmpty }
+    /// - Throws: `RasterError` when the file cannot be read, and past the limit.
+    static func all(
+        of source: VectorSource, _ choice: FieldColumns, limit: FieldLimit, warnings: inout [String]
+    ) throws -> [FieldLayer] {
+        warnings += source.warnings
+        let text: [UInt8]
+        switch source.content {
+        case .files(let files): return try all(of: files, choice, limit: limit)
+        case .text(let bytes): text = bytes
+        }
+        let isJSON = VectorSource.isJSON(text)
+        if isJSON { try LongGeometries.check(text) }
+        let file: FeatureFile
+        do { file = try FeatureFile(text: text, limit: limit.rows) } catch {
+            // GDAL takes NaN, which Python writes for missing numbers, and other slips.
+            guard isJSON, (try? Json(text)) == nil,
+                let lenient = try? VectorFile(geoJSON: String(decoding: text, as: UTF8.self), for: "fields")
+            else { throw RasterError("\(error)") }
+            return try all(of: [lenient], choice, limit: limit)
+        }
+        warnings += file.kind == .table ? file.warnings : []
+        let layers = try file.layers.map { try FieldLayer($0, of: file.kind, limit: limit) }
+        guard file.kind != .table, let fault = layers.lazy.flatMap(\.faults).first else { return layers }
+        throw RasterError(
+            (isJSON ? GeoJSONFault.first(in: String(decoding: text, as: UTF8.self)) : nil) ?? fault)
     }
 
-    private init(_ layer: OGRLayerH, naming column: String?, parts: (OGRFeatureH) throws -> PolygonList)
+    private static func all(of files: [VectorFile], _ choice: FieldColumns, limit: FieldLimit) throws
+        -> [FieldLayer]
+    {
+        var left = limit
+        return try files.flatMap { file in
+            let (layers, complaints) = VectorFile.collecting {
+                Result {
+                    try (0..<GDALDatasetGetLayerCount(file.handle)).compactMap { number in
+                        try GDALDatasetGetLayer(file.handle, number).map { layer in
+                            try FieldLayer(layer, of: file, choice) { try left.take(corners: $0, of: limit) }
+                        }
+                    }
+                }
+            }
+            file.complaints += complaints
+            let read = try layers.get()
+            try file.checkWhole()
+            return read.filter { !$0.rows.isEmpty }
+        }
+    }
+
+    private init(_ layer: FeatureLayer, of kind: FeatureFile.Kind, limit: FieldLimit) throws {
+        (name, crs) = (layer.system ?? "degrees", try layer.crs)
+        var left = limit
+        for (row, feature) in layer.features.enumerated() {
+            let polygons = PolygonList()
+            feature.copyPolygons(to: polygons)
+            let points = feature.parts.compactMap { if case .point(let place) = $0 { place } else { nil } }
+            try left.take(corners: polygons.corners + points.count, of: limit)
+            add(polygons, Ring(x: points.map(\.longitude), y: points.map(\.latitude)))
+            if case .broken(let reason) = feature.geometry { faults.append(reason) }
+            for (column, value) in feature.attributes {
+                if values[column] == nil { columns.append(column) }
+                let known = values[column, default: []].count
+                if known <= row {
+                    values[column, default: []] += repeatElement("", count: row - known) + [value]
+                }
+            }
+        }
+        for column in columns {
+            let missing = rows.count - values[column, default: []].count
+            values[column, default: []] += repeatElement("", count: missing)
+        }
+        if let typed = layer.fractional { fractional = typed } else if kind == .table { readNumbers() }
+        // Whatever their order, a placemark's name is the first of its columns.
+        if kind != .geoJSON, !layer.isTable, let place = columns.firstIndex(of: "name") {
+            columns.insert(columns.remove(at: place), at: 0)
+        }
+        let ids = layer.features.map { $0.id ?? "" }
+        guard values["id"] == nil, ids.contains(where: { !$0.isEmpty }) else { return }
+        if layer.hasNumberedIDs {
+            key = ("id", ids)
+        } else {
+            columns.insert("id", at: 0)
+            values["id"] = ids
+        }
+    }
+
+    /// Where all values are text, a column is one of numbers when all of them look so.
+    private mutating func readNumbers() {
+        for column in columns {
+            let texts = values[column, default: []]
+            let isNumeric = texts.allSatisfy { text in
+                text.isEmpty
+                    || text.utf8.allSatisfy { "-.,0123456789".utf8.contains($0) }
+                        && Double(text.replacing(",", with: ".")) != nil
+            }
+            guard isNumeric else { continue }
+            let whole = texts.map { $0.replacing(",", with: ".").asWholeNumber ?? $0 }
+            if whole.contains(where: { $0.contains { ".,".contains($0) } }) {
+                fractional.insert(column)
+            } else {
+                values[column] = whole
+            }
+        }
+    }
+
+    /// - Parameter count: gets the corners of each row.
+    private init(_ layer: OGRLayerH, of file: VectorFile, _ choice: FieldColumns, count: (Int) throws -> Void)
         throws
     {
-        name = String(cString: OGR_L_GetName(layer))
+        name = file.title ?? String(cString: OGR_L_GetName(layer))
         crs = OGR_L_GetSpatialRef(layer).flatMap(VectorFile.system)
-        let definition = OGR_L_GetLayerDefn(layer)
-        columns = (0..<OGR_FD_GetFieldCount(definition)).map {
-            String(cString: OGR_Fld_GetNameRef(OGR_FD_GetFieldDefn(definition, $0)))
-        }
-        let wanted = column.map { FieldNames.column($0, of: columns) }
-        var open = columns.indices.filter { place in
-            wanted.map { $0 == columns[place] } ?? !FieldNames.isRowNumber(columns[place])
-        }
-        var seen = columns.map { _ in Set<String>() }
-        var found = columns.map { _ in [String]() }
+        let all = LayerColumn.all(of: layer)
+        columns = all.map(\.name)
+        let needed = choice.named(among: columns)
+        var open = all.indices.filter { choice.id == nil || needed.contains(all[$0].name) }
+        var (seen, found, ids) = (all.map { _ in Set<String>() }, all.map { _ in [String]() }, [String]())
+        let driver = String(cString: GDALGetDriverShortName(GDALGetDatasetDriver(file.handle)))
+        let keyName = driver == "GeoJSON" ? "id" : String(cString: OGR_L_GetFIDColumn(layer))
+        var isCounted = true
         OGR_L_ResetReading(layer)
         while let feature = OGR_L_GetNextFeature(layer) {
             defer { OGR_F_Destroy(feature) }
-            rows.append(Self.polygons(of: try parts(feature)))
+            let polygons = PolygonList()
+            var points = Ring(x: [], y: [])
+            file.copyPolygons(of: feature, to: polygons)
+            if polygons.isEmpty, let shape = OGR_F_GetGeometryRef(feature) {
+                Self.copyPoints(of: shape, to: &points)
+            }
+            try count(polygons.corners + points.x.count)
+            isCounted = isCounted && OGR_F_GetFID(feature) == rows.count
+            if !keyName.isEmpty { ids.append("\(OGR_F_GetFID(feature))") }
+            add(polygons, points)
             open.removeAll { place in
-                let isThere = OGR_F_IsFieldSetAndNotNull(feature, Int32(place)) != 0
-                let value = isThere ? String(cString: OGR_F_GetFieldAsString(feature, Int32(place))) : ""
+                let (column, value) = (all[place], all[place].text(feature))
                 found[place].append(value)
-                guard wanted == nil else { return false }
+                if column.hasFraction(feature) { fractional.insert(column.name) }
+                guard !needed.contains(column.name) else { return false }
                 // Most columns drop out after a few rows.
                 return value.isEmpty || !seen[place].insert(value).inserted
             }
         }
         for place in open { values[columns[place]] = found[place] }
+        // GDAL counts features without an id from 0.
+        if !keyName.isEmpty, !columns.contains(keyName), driver != "GeoJSON" || !isCounted {
+            key = (keyName, ids)
+        }
+    }
+
+    private mutating func add(_ polygons: PolygonList, _ points: Ring) {
+        let rings = Self.polygons(of: polygons)
+        rows.append(FieldShape(polygons: rings, points: rings.isEmpty ? points : Ring(x: [], y: [])))
+    }
+
+    private static func copyPoints(of shape: OGRGeometryH, to points: inout Ring) {
+        switch OGR_GT_Flatten(OGR_G_GetGeometryType(shape)) {
+        case wkbPoint where OGR_G_IsEmpty(shape) == 0:
+            points.x.append(OGR_G_GetX(shape, 0))
+            points.y.append(OGR_G_GetY(shape, 0))
+        case wkbMultiPoint, wkbGeometryCollection:
+            for number in 0..<OGR_G_GetGeometryCount(shape) {
+                if let part = OGR_G_GetGeometryRef(shape, number) { copyPoints(of: part, to: &points) }
+            }
+        default: break
+        }
     }
 
     /// The polygons of a row without overlaps: what several of them cover counts once.
-    private static func polygons(of parts: PolygonList) -> [[Ring]] {
+    static func polygons(of parts: PolygonList) -> [[Ring]] {
         guard !parts.isEmpty, !isSound(parts) else { return parts.map(Ring.all) }
         let mended = PolygonList()
         parts.visit { part in
@@ -108,61 +248,5 @@ struct FieldLayer {
         defer { OGR_G_DestroyGeometry(whole) }
         parts.visit { _ = OGR_G_AddGeometry(whole, $0) }
         return body(whole)
-    }
-}
-
-/// What a table calls its fields.
-enum FieldNames {
-    /// Columns in which formats and programs number the rows.
-    static func isRowNumber(_ column: String) -> Bool {
-        ["fid", "ogc_fid", "objectid", "fid_"].contains(column.lowercased())
-    }
-
-    /// A column by its name in any case; the text itself when there is none.
-    static func column(_ text: String, of columns: [String]) -> String {
-        columns.first { $0 == text } ?? columns.first { $0.lowercased() == text.lowercased() } ?? text
-    }
-
-    /// The names of all rows of a file's layers.
-    ///
-    /// - Throws: `RasterError` when the column asked for is missing, or does not tell the rows apart.
-    static func names(of layers: [FieldLayer], _ wanted: String?) throws -> [String] {
-        let count = layers.reduce(0) { $0 + $1.rows.count }
-        guard let wanted else {
-            let shared = layers[0].columns.first { column in
-                let values = layers.flatMap { $0.values[column] ?? [] }
-                return values.count == count && Set(values).count == count
-            }
-            return shared.map { column in layers.flatMap { $0.values[column] ?? [] } }
-                ?? (1...count).map(String.init)
-        }
-        let values = try layers.flatMap { layer in
-            guard let values = layer.values[column(wanted, of: layer.columns)] else {
-                throw RasterError(
-                    "it has no column \(wanted.quoted); `field_id` may name one of "
-                        + layer.columns.joined(separator: ", ").onOneLine)
-            }
-            return values
-        }
-        if let row = values.firstIndex(of: "") {
-            throw RasterError(
-                "the column \(wanted.quoted) is empty in row \(row + 1); choose another `field_id`, or leave "
-                    + "it out")
-        }
-        var first: [String: Int] = [:]
-        for (row, value) in values.enumerated() {
-            if let earlier = first.updateValue(row, forKey: value) {
-                throw RasterError(
-                    "the column \(wanted.quoted) has \(value.quoted) in rows \(earlier + 1) and \(row + 1), "
-                        + "and names each field once; choose another `field_id`, or leave it out")
-            }
-        }
-        return values
-    }
-
-    /// `a, b, c and 4 more`.
-    static func some(_ names: [String]) -> String {
-        let shown = names.prefix(3).map(\.onOneLine).joined(separator: ", ")
-        return names.count > 3 ? "\(shown) and \(names.count - 3) more" : shown
     }
 }

@@ -3,30 +3,54 @@ import Mosaic
 import Raster
 
 extension FieldFile {
-    /// GeoJSON with the fields, their names and nothing else. Who reads it finds the same fields: corners
-    /// keep all digits, and systems with an EPSG code stay what they are (GeoJSON 2008, section 3).
+    /// The property of `geoJSON` that has the names.
+    public var nameProperty: String {
+        nameColumn ?? ["field", "row"].first { name in !kept.contains { $0.name == name } } ?? "row number"
+    }
+
+    /// GeoJSON with the fields, their names, the columns that are kept, and nothing else. Who reads it finds
+    /// the same fields: corners keep all digits, and systems with an EPSG code stay what they are (GeoJSON
+    /// 2008, section 3).
     ///
     /// - Throws: `RasterError` when a corner has no place on the Earth.
     public func geoJSON() throws -> String {
-        let code = crs.name.hasPrefix("EPSG:") ? crs.name.dropFirst(5) : nil
-        let transform = code == nil && crs != .wgs84 ? try CoordinateTransform(from: crs, to: .wgs84) : nil
+        try geoJSON(in: crs.name.hasPrefix("EPSG:") ? crs : .wgs84, kept.filter { $0.name != nameProperty })
+    }
+
+    /// The fields in degrees, for a map; nil where `geoJSON` has them so.
+    ///
+    /// - Throws: as the other.
+    public func geoJSONInDegrees() throws -> String? {
+        crs == .wgs84 || !crs.name.hasPrefix("EPSG:") ? nil : try geoJSON(in: .wgs84, [])
+    }
+
+    private func geoJSON(in system: CRS, _ others: [FieldColumn]) throws -> String {
+        let transform = system == crs ? nil : try CoordinateTransform(from: crs, to: system)
+        let (encoder, columns) = (JSONEncoder(), [FieldColumn(name: nameProperty, values: names)] + others)
+        func quoted(_ text: String) throws -> String {
+            String(decoding: try encoder.encode(text), as: UTF8.self)
+        }
+        let keys = try columns.map { try quoted($0.name) }
         var text = #"{"type":"FeatureCollection","#
-        if let code, crs != .wgs84 {
+        if system != .wgs84 {
+            let code = system.name.dropFirst("EPSG:".count)
             text += #""crs":{"type":"name","properties":{"name":"urn:ogc:def:crs:EPSG::\#(code)"}},"#
         }
         text += #""features":["#
-        for (number, field) in fields.enumerated() {
-            let name = String(decoding: try JSONEncoder().encode(field.name), as: UTF8.self)
+        for (number, shape) in shapes.enumerated() {
+            let properties = try zip(keys, columns).map { "\($0):\(try quoted($1.values[number]))" }
             text += number == 0 ? "" : ","
-            text += #"{"type":"Feature","properties":{"field":\#(name)},"geometry":"#
-            if field.polygons.isEmpty {
+            text += #"{"type":"Feature","properties":{\#(properties.joined(separator: ","))},"geometry":"#
+            if shape.isEmpty {
                 text += "null}"
-                continue
+            } else if shape.polygons.isEmpty {
+                text += #"{"type":"MultiPoint","coordinates":\#(try Self.text(shape.points, transform))}}"#
+            } else {
+                let polygons = try shape.polygons.map { try $0.map { try Self.text($0, transform) } }
+                text += #"{"type":"MultiPolygon","coordinates":["#
+                text += polygons.map { "[\($0.joined(separator: ","))]" }.joined(separator: ",")
+                text += "]}}"
             }
-            let polygons = try field.polygons.map { try $0.map { try Self.text($0, transform) } }
-            text += #"{"type":"MultiPolygon","coordinates":["#
-            text += polygons.map { "[\($0.joined(separator: ","))]" }.joined(separator: ",")
-            text += "]}}"
         }
         return text + "]}"
     }

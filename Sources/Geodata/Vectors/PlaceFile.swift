@@ -1,15 +1,13 @@
 import CGDAL
+public import Features
 import Foundation
 import Mosaic
 import Raster
 
 /// The places of a GeoPackage or Shapefile, in longitude and latitude whatever their system was.
 public struct PlaceFile {
-    /// A geometry as GeoJSON, nil where there is none; and the columns that have a value.
-    public typealias Feature = (geometry: [UInt8]?, fields: [(name: String, value: String)])
-
-    /// The features of each layer.
-    public private(set) var layers: [[Feature]] = []
+    /// In degrees.
+    public private(set) var layers: [FeatureLayer] = []
     /// Sentences for the person who has the file.
     public private(set) var warnings: [String] = []
     private let isShapefile: Bool
@@ -21,44 +19,35 @@ public struct PlaceFile {
     /// - Throws: `RasterError` with the reason and what to do.
     public init(_ parts: [String: [UInt8]], maxFeatures: Int) throws {
         isShapefile = parts["shp"] != nil
-        let folder = "/vsimem/places-\(UUID().uuidString)"
-        defer { VSIRmdirRecursive(folder) }
-        for (ending, bytes) in parts {
-            let own = ending == "gpkg" ? withoutLog(bytes) : bytes
-            guard VectorFile.copy(own, to: "\(folder)/places.\(ending)") else {
-                throw RasterError("there is not enough memory for it; split the file")
-            }
-        }
-        let encoding = isShapefile ? DbfEncoding(dbf: parts["dbf"], cpg: parts["cpg"]) : nil
-        if encoding?.isGuess == true {
-            warnings.append(
-                "The file does not name its encoding and was read as Windows-1252. Check letters such as "
-                    + "“ä” and “é”."
-            )
-        }
-        // The index can be made again.
-        let file = try GDALRuntime.with("SHAPE_RESTORE_SHX", parts["shx"] == nil ? "YES" : "NO") {
-            try VectorFile(
-                "\(folder)/places.\(isShapefile ? "shp" : "gpkg")",
-                driver: isShapefile ? "ESRI Shapefile" : "GPKG",
-                options: encoding?.name.map { ["ENCODING=\($0)"] } ?? [])
-        }
-        try read(file, maxFeatures)
-        if isShapefile, parts["dbf"] == nil {
-            warnings.append("The names are in the .dbf file. Upload it together with the .shp file.")
-        }
+        try read(try VectorFile.open(parts, warnings: &warnings), maxFeatures)
     }
 
-    /// A GeoPackage that a program has open keeps its latest changes in a file beside it (SQLite's WAL mode).
-    /// Without that file SQLite opens it only when the header says that there is none.
-    private mutating func withoutLog(_ bytes: [UInt8]) -> [UInt8] {
-        guard bytes.count > 19, bytes[18] == 2 || bytes[19] == 2 else { return bytes }
-        warnings.append(
-            "If another program has the GeoPackage open, its latest changes are missing. Close it there, and "
-                + "upload it again.")
-        var bytes = bytes
-        (bytes[18], bytes[19]) = (1, 1)
-        return bytes
+    /// A layer of a text that names its system, in degrees.
+    ///
+    /// - Throws: `RasterError` when PROJ does not know the system.
+    public static func inDegrees(_ layer: FeatureLayer) throws -> FeatureLayer {
+        let crs = try layer.crs
+        let transform = try CoordinateTransform(from: crs, to: .wgs84)
+        var layer = layer
+        layer.system = nil
+        for (number, feature) in layer.features.enumerated() {
+            guard case .shape(let shape) = feature.geometry else { continue }
+            layer.features[number].geometry =
+                Feature(at: feature.place, []) {
+                    try shape.moved { positions in
+                        var (x, y) = (positions.map(\.longitude), positions.map(\.latitude))
+                        transform.transform(x: &x, y: &y)
+                        guard !x.contains(where: \.isNaN) else {
+                            throw FeatureError("it is outside the area of \(crs.name.prefix(40))")
+                        }
+                        // Seven digits are a centimetre.
+                        return zip(x, y).map {
+                            Position(($0 * 1e7).rounded() / 1e7, ($1 * 1e7).rounded() / 1e7)
+                        }
+                    }
+                }.geometry
+        }
+        return layer
     }
 
     private mutating func read(_ file: VectorFile, _ maxFeatures: Int) throws {
@@ -75,10 +64,10 @@ public struct PlaceFile {
         for layer in all {
             let (read, heard) = VectorFile.collecting { Result { try features(of: layer) } }
             complaints += heard
-            if let features = try read.get() { layers.append(features) }
+            if let features = try read.get() { layers.append(FeatureLayer(features)) }
         }
         if let complaint = complaints.first {
-            let hasPlaces = layers.contains { $0.contains { $0.geometry != nil } }
+            let hasPlaces = layers.contains { $0.features.contains { !$0.parts.isEmpty } }
             guard hasPlaces else { throw VectorFile.damaged(complaint) }
             warnings.append(
                 "Part of the file cannot be read (\(VectorFile.reason(complaint))). Export it again to get "
@@ -112,18 +101,25 @@ public struct PlaceFile {
         }
         let crs = OGR_L_GetSpatialRef(layer).flatMap(VectorFile.system)
         let transform = try crs.flatMap { $0 == .wgs84 ? nil : try CoordinateTransform(from: $0, to: .wgs84) }
-        let columns = Column.all(of: layer)
+        let columns = LayerColumn.all(of: layer)
         var (features, lost): ([Feature], Int) = ([], 0)
         OGR_L_ResetReading(layer)
         while let feature = OGR_L_GetNextFeature(layer) {
             defer { OGR_F_Destroy(feature) }
-            let fields = columns.compactMap { column in column.text(feature).map { (column.name, $0) } }
+            let fields = columns.map {
+                ($0.name, $0.text(feature).trimmingCharacters(in: .whitespacesAndNewlines))
+            }
+            let place = "feature \(features.count + lost + 1)"
             guard let shape = OGR_F_GetGeometryRef(feature), OGR_G_IsEmpty(shape) == 0 else {
-                features.append((nil, fields))
+                features.append(Feature(at: place, fields) { nil })
                 continue
             }
             if crs == nil { try checkDegrees(shape, of: name) }
-            if let text = Self.text(shape, transform) { features.append((text, fields)) } else { lost += 1 }
+            guard let text = Self.text(shape, transform) else {
+                lost += 1
+                continue
+            }
+            features.append(Feature(at: place, fields) { try FeatureShape(geoJSON: Json(text)) })
         }
         if crs == nil, !features.isEmpty {
             warnings.append(
@@ -169,42 +165,5 @@ public struct PlaceFile {
         guard let written else { return nil }
         defer { VSIFree(written) }
         return Array(String(cString: written).utf8)
-    }
-}
-
-/// A column of a layer.
-private struct Column {
-    let name: String
-    private let place: Int32
-    private let type: OGRFieldType
-    private let isFlag: Bool
-
-    /// All that have texts or numbers.
-    static func all(of layer: OGRLayerH) -> [Column] {
-        let definition = OGR_L_GetLayerDefn(layer)
-        return (0..<OGR_FD_GetFieldCount(definition)).compactMap { place in
-            let field = OGR_FD_GetFieldDefn(definition, place)
-            let type = OGR_Fld_GetType(field)
-            guard type != OFTBinary else { return nil }
-            return Column(
-                name: String(cString: OGR_Fld_GetNameRef(field)), place: place, type: type,
-                isFlag: OGR_Fld_GetSubType(field) == OFSTBoolean)
-        }
-    }
-
-    /// What a feature has there; nil for nothing.
-    func text(_ feature: OGRFeatureH) -> String? {
-        guard OGR_F_IsFieldSetAndNotNull(feature, place) != 0 else { return nil }
-        if isFlag { return OGR_F_GetFieldAsInteger(feature, place) == 0 ? "false" : "true" }
-        var text = String(cString: OGR_F_GetFieldAsString(feature, place))
-        if type == OFTDate || type == OFTDateTime { text = text.replacing("/", with: "-") }
-        // A .dbf has room for so many bytes, which may end within a letter.
-        while text.last == "\u{FFFD}" { text.removeLast() }
-        text = text.trimmingCharacters(in: .whitespacesAndNewlines)
-        // Columns of a .dbf have as many decimals as there is room.
-        if type == OFTReal, text.contains("."), !text.contains("e") {
-            text = String(text.reversed().drop { $0 == "0" }.drop { $0 == "." }.reversed())
-        }
-        return text.isEmpty ? nil : text
     }
 }

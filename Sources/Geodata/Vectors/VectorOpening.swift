@@ -1,76 +1,209 @@
+import CGDAL
+import Features
+import Foundation
 import Mosaic
 import Raster
 
-// The one way from a clip or fields, as a request names them, to GDAL.
+/// A file with fields or a clip, opened: the one way from what a request names to its shapes. `FeatureFile`
+/// reads text and archives; GDAL reads databases, and GeoJSON of any length.
+struct VectorSource {
+    /// What has the features.
+    enum Content {
+        /// Files that GDAL has open.
+        case files([VectorFile])
+        /// GeoJSON, KML, GPX or a table, in UTF-8.
+        case text([UInt8])
+    }
 
-extension VectorFile {
-    /// Bytes of GeoJSON that are read whole, and of the text that a plan carries.
-    static let maxBytes = 64 << 20
-    /// Bytes of KML, which GDAL holds in memory several times over.
-    static let maxKMLBytes = 128 << 20
+    private(set) var content = Content.files([])
+    /// Sentences for the person who has the file.
+    private(set) var warnings: [String] = []
+    /// Bytes of an archive that is unpacked in memory; a larger one is read where it lies.
+    private static let maxArchiveBytes = 16 << 20
 
-    /// Opens GeoJSON, a GeoPackage, a Shapefile, KML or KMZ; an address that is GeoJSON itself is the text.
+    /// Opens a file; an address that is GeoJSON itself is the text.
     ///
     /// - Parameter option: named the file.
-    /// - Returns: also the text of GeoJSON, unless it is long.
     /// - Throws: `RasterError` when the file may not or cannot be read, or is too large.
-    static func open(_ access: SourceAccess, for option: String) throws -> (file: VectorFile, text: String?) {
-        func whole(_ text: String) throws -> (VectorFile, String?) {
-            (try VectorFile(geoJSON: text, for: option), text)
+    init(_ access: SourceAccess, for option: String) throws {
+        if access.address.hasPrefix("{") {
+            content = .text(Array(access.address.utf8))
+            return
         }
-        if access.address.hasPrefix("{") { return try whole(access.address) }
         try access.fence.check(access.path, beside: SceneFence.besideVectors)
         try VirtualFile.refuseSpecial(access)
-        guard let outer = VirtualFile.status(access) else {
+        guard let status = VirtualFile.status(access) else {
             // Says why.
             _ = try VirtualFile.start(access, bytes: 1)
             throw RasterError("no such file; check `\(option)`")
         }
-        guard !outer.isFolder else {
+        guard !status.isFolder else {
             throw RasterError("it is a folder; give `\(option)` a file, such as a GeoJSON file")
         }
-        let name = access.path.lowercased()
-        let isZip = name.hasSuffix(".zip") && !name.hasPrefix("/vsizip/")
-        let path = isZip ? "/vsizip/\(access.path)" : access.path
-        // Of an archive with one file, GDAL takes that file.
-        if let status = isZip ? VirtualFile.status(path) : outer, !status.isFolder {
-            let start = try VirtualFile.start(path, called: access.address, bytes: 6000)
-            if name.hasSuffix("json") || isJSON(start) {
-                if status.size <= maxBytes { return try whole(text(at: path, called: access.address)) }
-                guard LongGeometries.isReadByFeature(start) else {
-                    throw LongGeometries.tooLarge("\(maxBytes >> 20) MiB in one piece")
-                }
-            } else if try kmlBytes(path, start, status) > maxKMLBytes {
+        try open(access.path, of: status.size, called: access.address, for: option)
+    }
+
+    /// Opens a file that was uploaded.
+    ///
+    /// - Throws: `RasterError` with the reason and what to do.
+    init(_ bytes: [UInt8]) throws { try take(bytes) }
+
+    private mutating func open(_ path: String, of size: Int, called address: String, for option: String)
+        throws
+    {
+        let start = try VirtualFile.start(path, called: address, bytes: 6000)
+        let ending = path.lowercased().suffix(4)
+        if start.starts(with: "PK".utf8), size > Self.maxArchiveBytes, let members = Self.maps(in: path) {
+            for member in members { try open(map: member, for: option) }
+        } else if MapFiles(start) != nil || start.starts(with: "fgb".utf8)
+            || [".dbf", ".shx"].contains(ending)
+        {
+            try open(map: path, for: option)
+        } else if Self.isJSON(start), size > VectorFile.maxBytes {
+            guard LongGeometries.isReadByFeature(start) else {
+                throw LongGeometries.tooLarge("\(VectorFile.maxBytes >> 20) MiB in one piece")
+            }
+            content = .files([try VectorFile(opening: path, for: option)])
+        } else if size > FeatureFile.maxBytes {
+            let kind = String(decoding: start, as: UTF8.self).contains("<kml") ? " of KML" : ""
+            throw RasterError(
+                "it has more than \(FeatureFile.maxBytes >> 20) MiB\(kind); convert it: ogr2ogr new.gpkg FILE"
+            )
+        } else {
+            let bytes = try VirtualFile.read(path, called: address, limit: FeatureFile.maxBytes)
+            try take(bytes, limit: FeatureFile.maxBytes * (start.starts(with: "PK".utf8) ? 2 : 1))
+        }
+    }
+
+    private mutating func take(_ bytes: [UInt8], limit: Int = FeatureFile.maxBytes) throws {
+        switch try Self.worded({ try FeatureFile.Content(bytes, limit: limit) }) {
+        case .text(let text, let said): (content, warnings) = (.text(text), said)
+        case .maps(let all):
+            content = .files(
+                try all.map { name, parts in
+                    let file = try VectorFile.open(parts, warnings: &warnings)
+                    if parts["shp"] != nil { file.title = name }
+                    return file
+                })
+        }
+    }
+
+    /// Adds a file that GDAL reads where it lies.
+    private mutating func open(map path: String, for option: String) throws {
+        func beside(_ ending: String, bytes: Int) -> [UInt8]? {
+            let names = [ending, ending.uppercased()].map { String(path.dropLast(3)) + $0 }
+            // Of one that cannot be read, GDAL complains.
+            return names.first { VirtualFile.status($0)?.isSpecial == false }
+                .flatMap { try? VirtualFile.start($0, bytes: bytes) }
+        }
+        let isShapefile = [".shp", ".dbf", ".shx"].contains(path.lowercased().suffix(4))
+        let encoding =
+            isShapefile
+            ? DbfEncoding(dbf: beside("dbf", bytes: 16 << 20), cpg: beside("cpg", bytes: 100)) : nil
+        warnings += encoding?.warnings ?? []
+        guard case .files(let others) = content else { return }
+        content = .files(
+            others + [try VectorFile(opening: path, for: option, options: encoding?.options ?? [])])
+    }
+
+    /// The paths of the Shapefiles and GeoPackages in an archive, else of its only GeoJSON; nil without any.
+    private static func maps(in archive: String) -> [String]? {
+        let folder = "/vsizip/{\(archive)}"
+        let listed = GDALRuntime.capturing { VSIReadDirRecursive(folder) }.value
+        defer { CSLDestroy(listed) }
+        let names = StringList.strings(listed).filter { !FeatureFile.isClutter($0) }.sorted()
+        return [[".shp", ".gpkg"], [".geojson"]].lazy.map { endings in
+            names.filter { endings.contains(where: $0.lowercased().hasSuffix) }.map { "\(folder)/\($0)" }
+        }.first { !$0.isEmpty }
+    }
+
+    /// Whether a text is one object of JSON, as far as its beginning tells.
+    static func isJSON(_ start: [UInt8]) -> Bool {
+        let text = start.starts(with: [0xEF, 0xBB, 0xBF]) ? start.dropFirst(3) : start[...]
+        return text.first { $0 > 0x20 } == UInt8(ascii: "{")
+    }
+
+    /// Runs `body`, and throws what it finds wrong with a file as all readers here do.
+    static func worded<T>(_ body: () throws -> T) throws -> T {
+        do { return try body() } catch let error as FeatureError { throw RasterError("\(error)") }
+    }
+}
+
+extension VectorFile {
+    /// Bytes of GeoJSON that are read whole, and of the text that a plan carries.
+    static let maxBytes = 64 << 20
+
+    /// Opens a GeoPackage or Shapefile in memory.
+    ///
+    /// - Throws: `RasterError` with the reason and what to do.
+    static func open(_ parts: MapFiles, warnings: inout [String]) throws -> VectorFile {
+        let (isShapefile, folder) = (parts["shp"] != nil, "/vsimem/places-\(UUID().uuidString)")
+        var file: VectorFile?
+        defer { if let file { file.folder = folder } else { VSIRmdirRecursive(folder) } }
+        for (ending, bytes) in parts {
+            let own = ending == "gpkg" ? withoutLog(bytes, &warnings) : bytes
+            guard copy(own, to: "\(folder)/places.\(ending)") else {
                 throw RasterError(
-                    "it has more than \(maxKMLBytes >> 20) MiB of KML; convert it: ogr2ogr new.gpkg FILE")
+                    "its .\(ending) file is empty, or too large for the memory; export it again")
             }
         }
-        return (try VectorFile(opening: path, for: option), nil)
-    }
-
-    private static func text(at path: String, called address: String) throws -> String {
-        guard let text = String(ofFile: try VirtualFile.read(path, called: address, limit: maxBytes)) else {
-            throw RasterError("it is not text; save it as GeoJSON in UTF-8, or as a GeoPackage")
+        let encoding = isShapefile ? DbfEncoding(dbf: parts["dbf"], cpg: parts["cpg"]) : nil
+        warnings += encoding?.warnings ?? []
+        // The index can be made again.
+        let opened = try GDALRuntime.with("SHAPE_RESTORE_SHX", parts["shx"] == nil ? "YES" : "NO") {
+            try VectorFile(
+                "\(folder)/places.\(isShapefile ? "shp" : "gpkg")",
+                driver: isShapefile ? "ESRI Shapefile" : "GPKG", options: encoding?.options ?? [])
         }
-        return text
-    }
-
-    private static func isJSON(_ start: [UInt8]) -> Bool {
-        if start.starts(with: [0xFF, 0xFE]) || start.starts(with: [0xFE, 0xFF]) { return true }
-        let text = start.starts(with: [0xEF, 0xBB, 0xBF]) ? start.dropFirst(3) : start[...]
-        return text.first { !" \t\r\n".utf8.contains($0) } == UInt8(ascii: "{")
-    }
-
-    /// 0 for a file that is neither KML nor KMZ.
-    private static func kmlBytes(_ path: String, _ start: [UInt8], _ status: VirtualFile.Status) throws -> Int
-    {
-        guard path.lowercased().hasSuffix(".kmz"), start.starts(with: "PK".utf8) else {
-            return String(decoding: start, as: UTF8.self).contains("<kml") ? status.size : 0
+        if isShapefile, parts["dbf"] == nil {
+            warnings.append("The names are in the .dbf file. Upload it together with the .shp file.")
         }
-        let folder = "/vsizip/{\(path)}"
-        // What is damaged, GDAL has the words for.
-        guard let names = try? VirtualFile.list(folder) else { return 0 }
-        return names.filter { $0.lowercased().hasSuffix(".kml") }
-            .reduce(0) { $0 + (VirtualFile.status("\(folder)/\($1)")?.size ?? 0) }
+        file = opened
+        return opened
+    }
+
+    /// A GeoPackage that a program has open keeps its latest changes in a file beside it (SQLite's WAL mode).
+    /// Without that file SQLite opens it only when the header says that there is none.
+    private static func withoutLog(_ bytes: [UInt8], _ warnings: inout [String]) -> [UInt8] {
+        guard bytes.count > 19, bytes[18] == 2 || bytes[19] == 2 else { return bytes }
+        warnings.append(
+            "If another program has the GeoPackage open, its latest changes are missing. Close it there, and "
+                + "upload it again.")
+        var bytes = bytes
+        (bytes[18], bytes[19]) = (1, 1)
+        return bytes
+    }
+
+    /// - Throws: `RasterError` when GDAL could not read all of it.
+    func checkWhole() throws {
+        guard let complaint = complaints.first else { return }
+        throw RasterError("GDAL cannot read all of it: \(complaint.asReason); repair it, or export it again")
+    }
+}
+
+extension FeatureLayer {
+    /// The system that it names, or degrees.
+    ///
+    /// - Throws: `RasterError` when PROJ does not know it.
+    var crs: CRS {
+        get throws {
+            // PROJ would open a grid file wherever it lies.
+            if let system, system.contains("../") || system.contains(/[=",@](\.|~)?\//) {
+                throw RasterError("its coordinate system names a file; name the system by its EPSG code")
+            }
+            return try system.map { try CoordinateSystem(text: $0).crs } ?? .wgs84
+        }
+    }
+}
+
+extension Feature {
+    /// Its points, lines and areas.
+    var parts: [FeatureShape] { if case .shape(let shape) = geometry { shape.parts } else { [] } }
+
+    /// Copies its polygons into a list.
+    func copyPolygons(to list: PolygonList) {
+        for case .area(let rings) in parts where !rings.isEmpty {
+            list.copy(rings.map { Ring(x: $0.map(\.longitude), y: $0.map(\.latitude)) })
+        }
     }
 }

@@ -1,3 +1,4 @@
+public import Features
 public import Foundation
 
 /// What somebody added to the map: an observation, or a picture of their own. This is one version of it.
@@ -27,25 +28,15 @@ public struct Entry: Equatable, Sendable {
         (photos, overlay) = ([], nil)
     }
 
-    /// Where it is.
-    public indirect enum Shape: Hashable, Sendable {
-        case point(Position)
-        case line([Position])
-        /// An outline, then its holes; each ends where it begins.
-        case area([[Position]])
-        case several([Shape])
-    }
+    /// Where it is, in degrees (WGS 84).
+    public typealias Shape = FeatureShape
+    /// A place in degrees.
+    public typealias Position = Features.Position
 
-    /// A place in degrees (WGS 84).
-    public struct Position: Hashable, Sendable {
-        public var longitude: Double
-        public var latitude: Double
-
-        /// A place; the order is GeoJSON's.
-        public init(_ longitude: Double, _ latitude: Double) {
-            (self.longitude, self.latitude) = (longitude, latitude)
-        }
-    }
+    /// The most characters of a name.
+    public static let nameLimit = 200
+    /// The most characters of a note.
+    public static let noteLimit = 10_000
 
     /// A file that belongs to an entry, known by its content.
     public struct File: Hashable, Sendable {

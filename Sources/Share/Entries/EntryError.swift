@@ -1,10 +1,8 @@
-/// Something that is no entry, file or photo, as a sentence: what is wrong, where, what to do.
-public struct EntryError: Error, Hashable, Sendable, CustomStringConvertible {
-    public let description: String
+// An entry's shape is that of a feature, so whoever has entries sees what shapes can do.
+@_exported public import Features
 
-    /// An error with its whole sentence.
-    public init(_ description: String) { self.description = description }
-}
+/// Something that is no entry, file or photo, as a sentence: what is wrong, where, what to do.
+public typealias EntryError = FeatureError
 
 extension String {
     /// The text with the mark that ends a sentence.

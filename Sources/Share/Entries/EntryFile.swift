@@ -1,3 +1,4 @@
+public import Features
 import Foundation
 import Mosaic
 
@@ -18,73 +19,91 @@ public enum EntryFile {
         }
     }
 
-    /// The most bytes of a file.
-    public static let sizeLimit = EntryLimits.bytes
+    /// Reads what only libraries for maps read, up to so many features: layers in degrees, and sentences for
+    /// the person who has the file.
+    public typealias MapReader = (MapFiles, Int) throws -> (layers: [FeatureLayer], warnings: [String])
+    /// Brings a layer that names a system to degrees.
+    public typealias Projection = (FeatureLayer) throws -> FeatureLayer
 
-    /// Reads GeoJSON, CSV with coordinates, KML, KMZ, GPX, GeoPackage and Shapefile; the content decides.
+    /// The most bytes of a file.
+    public static let sizeLimit = FeatureFile.maxBytes
+
+    /// Reads GeoJSON, CSV with coordinates, workbooks, KML, KMZ, GPX, GeoPackage and Shapefile; the content
+    /// decides.
     ///
     /// - Parameters:
     ///   - name: the file's name, for messages.
     ///   - maps: reads GeoPackages and Shapefiles.
+    ///   - projection: knows other coordinate systems than degrees.
     /// - Throws: `EntryError` with the line or the element that is wrong.
-    public static func read(_ bytes: [UInt8], name: String, maps: MapReader) throws -> ReadEntries {
+    public static func read(_ bytes: [UInt8], name: String, maps: MapReader, projection: Projection) throws
+        -> ReadEntries
+    {
         let name = String(name.tidyLine.prefix(100))
         do {
             guard bytes.count <= sizeLimit else {
                 throw EntryError("it is larger than \(sizeLimit >> 20) MiB; split the file")
             }
-            return try read(bytes, maps)
+            return try read(bytes, maps, projection)
         } catch { throw EntryError("cannot read “\(name)”: \(error)") }
     }
 
-    private static func read(_ bytes: [UInt8], _ maps: MapReader) throws -> ReadEntries {
-        if let other = foreign(bytes) { throw EntryError(other) }
-        if let files = MapFiles(bytes) { return try read([files], maps) }
-        let isZip = bytes.starts(with: [0x50, 0x4B, 3, 4])
-        switch isZip ? try ZipFile(bytes).content() : .text(bytes) {
-        case .text(let text): return try readText(text)
-        case .maps(let files): return try read(files, maps)
-        }
-    }
-
-    private static func read(_ files: [MapFiles], _ maps: MapReader) throws -> ReadEntries {
+    private static func read(_ bytes: [UInt8], _ maps: MapReader, _ projection: Projection) throws
+        -> ReadEntries
+    {
+        if let other = picture(bytes) { throw EntryError(other) }
         var collector = EntryCollector()
-        for files in files { try collector.add(files, by: maps) }
+        switch try FeatureFile.Content(bytes) {
+        case .maps(let all):
+            for (_, files) in all {
+                let (layers, warnings) = try maps(files, EntryLimits.entries)
+                for warning in warnings { collector.warn(warning) }
+                for layer in layers { try collector.add(layer) }
+            }
+        case .text(let text, let warnings):
+            let file = try FeatureFile(text: text, limit: EntryLimits.entries)
+            guard file.layers.reduce(0, { $0 + $1.features.count }) <= EntryLimits.entries else {
+                throw EntryError("it has more than \(EntryLimits.entries) entries; split the file")
+            }
+            for warning in warnings + file.warnings { collector.warn(warning) }
+            // GPX has no shape of several parts; they share an id.
+            collector.joinsParts = file.kind == .gpx
+            for var layer in file.layers {
+                if layer.system != nil { layer = try projection(layer) }
+                for place in layer.features.indices where file.kind == .geoJSON {
+                    layer.features[place].attributes = fields(ofGeoJSON: layer.features[place], &collector)
+                }
+                try collector.add(layer)
+            }
+        }
         return try collector.finished("it has no features; export a layer that has some")
     }
 
-    private static func readText(_ bytes: [UInt8]) throws -> ReadEntries {
-        let file = try FileBytes(bytes)
-        var collector = EntryCollector()
-        if let warning = file.warning { collector.warn(warning) }
-        switch file.text.first(where: { $0 > 0x20 }) {
-        case nil: throw EntryError("it is empty")
-        case UInt8(ascii: "{"), UInt8(ascii: "["): return try GeoJSONReader.read(file.text, collector)
-        case UInt8(ascii: "<"): return try readMarkup(file.text, collector)
-        default: return try TableReader.read(file.text, collector)
+    /// The id and the properties, without those that `EntryFeature` derives from the others.
+    private static func fields(ofGeoJSON feature: Feature, _ collector: inout EntryCollector)
+        -> [EntryCollector.Field]
+    {
+        let isOurs = ["kind", "shared"].allSatisfy { key in feature.attributes.contains { $0.name == key } }
+        var fields: [EntryCollector.Field] = feature.id.map { [("id", $0)] } ?? []
+        for (key, value) in feature.attributes where key != "id" || value != feature.id {
+            guard isOurs, EntryFeature.known.contains(key) else {
+                fields.append((key, value.trimmingCharacters(in: .whitespacesAndNewlines)))
+                continue
+            }
+            if key == "photos" || key == "overlay", value.contains("\"") {
+                collector.warn("GeoJSON files cannot contain photos and overlays; they were left out.")
+            }
         }
+        return fields
     }
 
-    private static func readMarkup(_ text: [UInt8], _ collector: EntryCollector) throws -> ReadEntries {
-        let document = try XmlDocument(text)
-        switch document.root.name.lowercased() {
-        case "kml", "document", "folder", "placemark": return try KmlReader.read(document, collector)
-        case "gpx": return try GpxReader.read(document, collector)
-        case "html":
-            throw EntryError("it is a web page; download the file itself, as GeoJSON, CSV, KML or GPX")
-        case let name: throw EntryError("<\(name.prefix(40))> is not KML or GPX")
-        }
-    }
-
-    /// Says what to do with well-known files of other kinds.
-    private static func foreign(_ bytes: [UInt8]) -> String? {
+    /// Says what to do with pictures.
+    private static func picture(_ bytes: [UInt8]) -> String? {
         let kinds: [(start: [UInt8], reason: String)] = [
-            ([0xD0, 0xCF, 0x11, 0xE0], "it is an Excel workbook; save it as CSV"),
             ([0xFF, 0xD8, 0xFF], "it is a photo; add it to an entry"),
             ([0x89, 0x50, 0x4E, 0x47], "it is a picture; add it to an entry, or as an overlay"),
             ([0x49, 0x49, 0x2A, 0], "it is a TIFF; add it as an overlay"),
             ([0x4D, 0x4D, 0, 0x2A], "it is a TIFF; add it as an overlay"),
-            (Array("%PDF".utf8), "it is a PDF; use GeoJSON, CSV, KML or GPX"),
         ]
         return kinds.first { bytes.starts(with: $0.start) }?.reason
     }

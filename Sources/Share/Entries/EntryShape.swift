@@ -1,3 +1,5 @@
+public import Features
+
 extension Entry {
     /// What people call an entry by its shape.
     public enum Kind: String, CaseIterable, Sendable {

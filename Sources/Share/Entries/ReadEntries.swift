@@ -1,3 +1,4 @@
+import Features
 import Foundation
 
 /// What a file holds, and what of it was left out or read with a doubt.
@@ -10,7 +11,7 @@ public struct ReadEntries: Equatable, Sendable {
 /// Makes entries of shapes and fields as files have them, and keeps account of what does not fit.
 struct EntryCollector {
     /// A name and a value, as the file has them.
-    typealias Field = (name: String, value: String)
+    typealias Field = Feature.Attribute
 
     /// The file's shapes with the same id are parts of one entry.
     var joinsParts = false
@@ -28,8 +29,19 @@ struct EntryCollector {
     /// The column that names the entries, where its own name does not say so.
     private var nameColumn: String?
 
+    /// Adds the features of a layer in degrees.
+    mutating func add(_ layer: FeatureLayer) throws {
+        if layer.isTable { chooseName(among: layer.features.lazy.map(\.attributes)) }
+        for feature in layer.features {
+            switch feature.geometry {
+            case .shape(let shape): try add(shape, feature.attributes, at: feature.place)
+            case .missing(let reason), .broken(let reason): passOver(reason)
+            }
+        }
+    }
+
     /// Decides by the first rows which column names the entries.
-    mutating func chooseName(among rows: some Sequence<[Field]>) {
+    private mutating func chooseName(among rows: some Sequence<[Field]>) {
         var names = NameColumn()
         for fields in rows.prefix(NameColumn.maxRows) { names.add(fields) }
         (nameColumn, uses) = (names.choice, [:])

@@ -31,6 +31,8 @@ extension WebServer {
             var read = try EntryFile.read(bytes, name: name) { files, maxFeatures in
                 let places = try PlaceFile(files, maxFeatures: maxFeatures)
                 return (places.layers, places.warnings)
+            } projection: {
+                try PlaceFile.inDegrees($0)
             }
             for index in read.entries.indices {
                 if let creator { read.entries[index].creator = creator }

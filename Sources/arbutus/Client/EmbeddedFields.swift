@@ -13,7 +13,7 @@ extension MosaicRequest {
         guard let path = fieldsPath, path.hasPrefix("/"), !path.hasPrefix("/vsi"), stat(path, &facts) == 0
         else { return }
         do {
-            fields = try FieldFile.read(SourceAccess(path), naming: fieldID).geoJSON()
+            fields = try FieldFile.read(SourceAccess(path), FieldColumns(id: fieldID)).geoJSON()
             fieldID = nil
         } catch let error as RasterError {
             throw RequestError("cannot use the fields \(path.onOneLine): \(error)")

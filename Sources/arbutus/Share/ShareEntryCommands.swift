@@ -79,7 +79,7 @@ struct SharePutCommand: ParsableCommand {
         commandName: "put",
         abstract: "Adds files to the map.",
         discussion: """
-            GeoPackages, Shapefiles, GeoJSON, CSV with coordinates, KML, KMZ and GPX files become entries. A \
+            GeoPackages, Shapefiles, GeoJSON, CSV and Excel with coordinates, KML, KMZ and GPX become entries. A \
             GeoTIFF, or a PNG or JPEG with --corners, becomes an overlay.
             """)
 

@@ -114,7 +114,7 @@ import Testing
         #expect(refusal(line).contains("has no polygon"))
         #expect(
             refusal(try files.file("a.txt", "hello")).contains(
-                "not a GeoJSON, GeoPackage, Shapefile or KML file"))
+                "no column has coordinates (hello)"))
         #expect(refusal(files.folder).contains("it is a folder"))
     }
 

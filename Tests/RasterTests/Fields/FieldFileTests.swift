@@ -25,7 +25,7 @@ import Testing
 
     private func names(_ properties: [String], naming column: String? = nil) throws -> [String] {
         let text = Self.text(properties.map { ($0, Self.square) })
-        return try FieldFile.read(SourceAccess(text), naming: column).outlines(on: Self.grid).names
+        return try FieldFile.read(SourceAccess(text), FieldColumns(id: column)).outlines(on: Self.grid).names
     }
 
     @Test func theFirstColumnWithDifferentValuesNamesThem() throws {
@@ -47,9 +47,9 @@ import Testing
                         #"{"type":"MultiPolygon","coordinates":[[[[0,0],[20,0],[20,20],[0,20],[0,0]]],"#
                             + "[[[10,0],[30,0],[30,20],[10,20],[10,0]]]]}"
                     ),
-                ])), naming: nil)
+                ])))
         let own = try file.outlines(on: Self.grid)
-        let carried = try FieldFile.read(SourceAccess(try file.geoJSON()), naming: nil).outlines(
+        let carried = try FieldFile.read(SourceAccess(try file.geoJSON())).outlines(
             on: Self.grid)
         #expect(carried == own)
         #expect(own.names == ["a \"b\"", "bow", "none", "twice"])

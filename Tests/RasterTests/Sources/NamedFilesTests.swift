@@ -64,7 +64,7 @@ import Testing
         let read: () throws -> Any = {
             name.hasPrefix("a")
                 ? try Dataset(opening: fence.access(to: inside.folder + "/a.tif"))
-                : try FieldFile.read(fence.access(to: shapes), naming: nil)
+                : try FieldFile.read(fence.access(to: shapes))
         }
         #expect(refusal(read).hasPrefix("read as"))
         unlink("\(inside.folder)/\(name)")

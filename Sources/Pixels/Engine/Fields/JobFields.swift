@@ -21,7 +21,7 @@ struct JobFields {
     ) throws {
         guard let access = try owners.fields(of: request) else { return nil }
         let file = try Self.naming(request) {
-            try FieldFile.read(access, naming: request.fieldID, limit: owners.fieldLimit)
+            try FieldFile.read(access, FieldColumns(id: request.fieldID), limit: owners.fieldLimit)
         }
         self.file = file
         guard request.area == nil, request.clip == nil else {
@@ -46,7 +46,9 @@ struct JobFields {
     static func area(of access: SourceAccess, _ request: MosaicRequest, within whole: Area, limit: FieldLimit)
         throws -> Area
     {
-        let file = try naming(request) { try FieldFile.read(access, naming: request.fieldID, limit: limit) }
+        let file = try naming(request) {
+            try FieldFile.read(access, FieldColumns(id: request.fieldID), limit: limit)
+        }
         guard let area = try naming(request, { try file.area(within: whole) }) else {
             throw EngineError("\(start(of: request)): they are outside \(whole.sentence)")
         }

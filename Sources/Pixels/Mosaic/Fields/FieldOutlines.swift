@@ -11,6 +11,15 @@ public struct FieldOutlines: Hashable, Sendable {
     public private(set) var names: [String] = []
     /// What there is to say of them, in sentences.
     public var warnings: [String] = []
+    /// The column of the file that has the names; empty: the rows are numbered. nil in plans of before.
+    public var nameColumn: String?
+    /// Columns of the file that the tables have too.
+    public var kept: [FieldColumn] = []
+    /// Whether the job makes one table with a row for each pixel.
+    public var listsPixels = false
+    /// Whether tasks render no more of a block than lies around its fields. Plans of before have whole
+    /// blocks, which warped pixels show in their last bits.
+    public private(set) var isCropped = true
     /// The outlines as text (`PackedNumbers`), one field behind the other.
     private(set) var bytes: [UInt8] = []
     /// Where each field begins in them, and where the last one ends.
@@ -58,6 +67,12 @@ public struct FieldOutlines: Hashable, Sendable {
         precondition(take(name), "a field of \(polygons.count) polygons cannot be read again")
     }
 
+    /// - Throws: `PlanError` when a field would have an absurd number of tasks.
+    public func checkSize(of polygons: [[Ring]]) throws {
+        let whole = polygons.compactMap(\.first).map(window(of:)).max { $0.count < $1.count }
+        try whole.map { try Planner.checkTasks(columns: $0.width, rows: $0.height, edge: 1024) }
+    }
+
     /// Hands `body` the corners of a field's rings, and for each ring the place behind its last corner.
     public func withCorners<T>(
         of field: Int,
@@ -95,6 +110,25 @@ public struct FieldOutlines: Hashable, Sendable {
     /// Whether a field may cover a pixel of a window that begins and ends with blocks.
     public func touch(_ window: PixelWindow) -> Bool {
         Self.blocks(of: window).contains { blocks[$0] != nil }
+    }
+
+    /// The squares of `edge` pixels in which a field may cover one, by column and row.
+    func cells(edge: Int) -> [(column: Int, row: Int)] {
+        let side = edge / MosaicPlan.blockEdge
+        return Set(blocks.keys.map { (($0 >> 32) / side) << 32 | (($0 & 0xFFFF_FFFF) / side) }).sorted().map {
+            ($0 & 0xFFFF_FFFF, $0 >> 32)
+        }
+    }
+
+    /// What of a block is rendered: a few small fields each by itself, else the rectangle around all.
+    public func windows(in block: PixelWindow) -> [PixelWindow] {
+        let numbers = Self.blocks(of: block).flatMap { blocks[$0] ?? [] }
+        guard isCropped, !numbers.isEmpty else { return numbers.isEmpty ? [] : [block] }
+        var seen: Set<PixelWindow> = []
+        let own = numbers.map { windows[Int($0)].intersection(block) }.filter { seen.insert($0).inserted }
+        let whole = Self.union(own)
+        // A window costs as much as some thousand pixels, however small it is.
+        return own.reduce(0) { $0 + $1.count + 8192 } < whole.count ? own : [whole]
     }
 
     // MARK: Places
@@ -212,7 +246,9 @@ extension FieldOutlines {
 }
 
 extension FieldOutlines: Codable {
-    private enum CodingKeys: String, CodingKey { case columns, rows, names, outlines, warnings }
+    private enum CodingKeys: String, CodingKey {
+        case columns, rows, names, outlines, warnings, nameColumn, kept, listsPixels, isCropped
+    }
 
     /// - Throws: `PlanError` when the outlines are damaged.
     public init(from decoder: any Decoder) throws {
@@ -225,6 +261,13 @@ extension FieldOutlines: Codable {
         for name in try keys.decode([String].self, forKey: .names) {
             guard take(name) else { throw PlanError("the outlines of the plan's fields are damaged") }
         }
+        nameColumn = try keys.decodeIfPresent(String.self, forKey: .nameColumn)
+        kept = try keys.decodeIfPresent([FieldColumn].self, forKey: .kept) ?? []
+        listsPixels = try keys.decodeIfPresent(Bool.self, forKey: .listsPixels) ?? false
+        isCropped = try keys.decodeIfPresent(Bool.self, forKey: .isCropped) ?? false
+        guard kept.allSatisfy({ $0.values.count == count }) else {
+            throw PlanError("the columns of the plan's fields are damaged")
+        }
         guard starts.last == bytes.count else { throw PlanError("the plan has outlines without a field") }
     }
 
@@ -235,7 +278,20 @@ extension FieldOutlines: Codable {
         try keys.encode(names, forKey: .names)
         try keys.encode(String(decoding: bytes, as: UTF8.self), forKey: .outlines)
         try keys.encode(warnings, forKey: .warnings)
+        try keys.encodeIfPresent(nameColumn, forKey: .nameColumn)
+        if !kept.isEmpty { try keys.encode(kept, forKey: .kept) }
+        if listsPixels { try keys.encode(true, forKey: .listsPixels) }
+        if isCropped { try keys.encode(true, forKey: .isCropped) }
     }
+}
+
+/// A column of a file of fields.
+public struct FieldColumn: Codable, Hashable, Sendable {
+    public let name: String
+    /// One for each field; empty where it has none.
+    public let values: [String]
+
+    public init(name: String, values: [String]) { (self.name, self.values) = (name, values) }
 }
 
 /// Whole numbers as printable characters: five bits in each, the lowest first, with a sixth where more

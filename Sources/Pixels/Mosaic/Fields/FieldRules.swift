@@ -98,3 +98,10 @@ extension RequestSchema {
         values are all different)"}
         """
 }
+
+extension Bounds {
+    /// The rectangle with more room on each side.
+    public func widened(x: Double, y: Double) -> Bounds {
+        Bounds(left: left - x, bottom: bottom - y, right: right + x, top: top + y)
+    }
+}

@@ -21,9 +21,7 @@ package struct LongGeometries {
     /// - Throws: `RasterError` when the text is more than a node can read.
     init(takingFrom text: inout [UInt8]) throws {
         guard text.count > Self.long else { return }
-        guard JsonSize(text).values <= Self.maxValues else {
-            throw Self.tooLarge("\(Self.maxValues) values")
-        }
+        try Self.check(text)
         var isCollection = Self.isReadByFeature(text)
         // GDAL also takes some texts that are no JSON.
         if !text.starts(with: [0xEF]), let root = try? Json(text) {
@@ -41,6 +39,13 @@ package struct LongGeometries {
         }
         guard isCollection || JsonSize(text).values <= Self.maxValuesAtOnce else {
             throw Self.tooLarge("\(Self.maxValuesAtOnce) values beside its polygons")
+        }
+    }
+
+    /// - Throws: `RasterError` when a text has more values than a node can hold.
+    package static func check(_ text: [UInt8]) throws {
+        guard text.count <= long || JsonSize(text).values <= maxValues else {
+            throw tooLarge("\(maxValues) values")
         }
     }
 

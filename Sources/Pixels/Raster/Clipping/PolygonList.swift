@@ -63,6 +63,13 @@ package final class PolygonList {
         append(polygon)
     }
 
+    /// The same with its rings closed; nothing where they enclose nothing.
+    package func copy(_ rings: [Ring]) {
+        let one = PolygonList()
+        one.append(rings)
+        one.visit(copy(of:))
+    }
+
     /// Takes over all polygons of another list, which is empty then.
     package func take(_ other: PolygonList) {
         handles += other.handles

@@ -7,8 +7,12 @@ package final class VectorFile {
     package let handle: GDALDatasetH
     /// In memory, for a text.
     private let name: String?
+    /// A folder in memory with its files, which vanishes with it.
+    package var folder: String?
+    /// What the layer of a Shapefile in memory is called.
+    package var title: String?
     /// What GDAL could not read, in its own words.
-    package private(set) var complaints: [String] = []
+    package var complaints: [String] = []
     private var long = LongGeometries()
 
     /// A layer's polygons, in its own system.
@@ -19,6 +23,10 @@ package final class VectorFile {
         package let polygons: PolygonList
         /// Its features without a polygon.
         package let others: Int
+
+        package init(name: String, crs: CRS?, polygons: PolygonList, others: Int) {
+            (self.name, self.crs, self.polygons, self.others) = (name, crs, polygons, others)
+        }
     }
 
     /// Opens GeoJSON text.
@@ -39,18 +47,17 @@ package final class VectorFile {
         (self.handle, self.name, complaints) = (handle, name, opened.complaints)
     }
 
-    /// Opens a file of any kind that people draw or keep polygons in.
+    /// Opens a GeoPackage, Shapefile, FlatGeobuf or GeoJSON where it lies.
     ///
     /// - Parameter option: named the file.
     /// - Throws: `RasterError` with GDAL's reason.
-    package init(opening path: String, for option: String = "clip") throws {
-        let drivers = ["GPKG", "ESRI Shapefile", "LIBKML", "KML", "FlatGeobuf", "GeoJSON"]
-        let opened = Self.open(path, drivers: drivers)
+    package init(opening path: String, for option: String = "clip", options: [String] = []) throws {
+        let drivers = ["GPKG", "ESRI Shapefile", "FlatGeobuf", "GeoJSON"]
+        let opened = Self.open(path, drivers: drivers, options: options)
         guard let handle = opened.handle else {
             let reason = opened.complaints.last.map { " (\($0.asReason(about: path)))" } ?? ""
             throw RasterError(
-                "it is not a GeoJSON, GeoPackage, Shapefile or KML file\(reason); give `\(option)` "
-                    + "one with a polygon"
+                "GDAL cannot open it\(reason); export it again, or check `\(option)`"
             )
         }
         (self.handle, name, complaints) = (handle, nil, opened.complaints)
@@ -68,12 +75,7 @@ package final class VectorFile {
     deinit {
         GDALClose(handle)
         if let name { VSIUnlink(name) }
-    }
-
-    /// Whether the layers are the folders of one drawing, as in KML, and not data sets of their own.
-    package var hasFolders: Bool {
-        let driver = GDALGetDriverShortName(GDALGetDatasetDriver(handle)).map { String(cString: $0) }
-        return driver?.hasSuffix("KML") == true
+        if let folder { VSIRmdirRecursive(folder) }
     }
 
     private static func open(_ path: String, drivers: [String], options: [String] = []) -> (
@@ -129,11 +131,7 @@ package final class VectorFile {
     package func copyPolygons(of feature: OGRFeatureH, to list: PolygonList) {
         guard let geometry = OGR_F_GetGeometryRef(feature) else { return }
         guard let polygons = long.polygons(for: geometry) else { return list.copy(of: geometry) }
-        for rings in polygons {
-            let one = PolygonList()
-            one.append(rings)
-            one.visit(list.copy(of:))
-        }
+        for rings in polygons { list.copy(rings) }
     }
 
     private func read(_ layer: OGRLayerH, _ thin: (PolygonList, CRS?) throws -> Void) throws -> Layer? {
@@ -150,7 +148,8 @@ package final class VectorFile {
         }
         guard features > 0 else { return nil }
         return Layer(
-            name: String(cString: OGR_L_GetName(layer)), crs: crs, polygons: polygons, others: others)
+            name: title ?? String(cString: OGR_L_GetName(layer)), crs: crs, polygons: polygons, others: others
+        )
     }
 
     package static func system(_ layers: OGRSpatialReferenceH) -> CRS? {

@@ -18,14 +18,9 @@ enum FieldWords {
         case other
     }
 
-    /// The word as the lists below have it: small letters and digits alone.
-    static func key(_ word: String) -> String {
-        word.lowercased().filter { $0.isLetter || $0.isNumber }
-    }
-
     /// What becomes of a field with this name.
     static func use(_ word: String) -> Use {
-        let key = key(word)
+        let key = word.columnKey
         if let meaning = meanings[key] ?? cutOff[key] { return .part(meaning) }
         return styles.contains(key) ? .style : .other
     }
@@ -37,6 +32,8 @@ enum FieldWords {
         case likeName
         /// Where or what something is; several entries may share it.
         case place
+        /// `plot`, `parcel_no`: its codes are what people call the places.
+        case plot
         case id
         case other
         /// It is the date, the note, or how something is drawn.
@@ -51,17 +48,22 @@ enum FieldWords {
         case .part, .style: return .never
         case .other: break
         }
-        let key = key(word)
+        let key = word.columnKey
         let stem = String(key.reversed().drop(while: \.isNumber).reversed())
         let isNamed =
             nameStems.contains { stem.hasPrefix($0) || stem.hasSuffix($0) }
             && !["file", "layer", "folder", "user"].contains { stem.hasPrefix($0) }
         if isNamed { return .likeName }
+        if plots.contains(where: { plot in ([""] + idEnds).contains { stem == plot + $0 } }) { return .plot }
         let isID = idEnds.contains { stem.hasSuffix($0) } || stem.hasPrefix("gid")
         return isID ? .id : .other
     }
 
     private static let nameStems = ["name", "label", "titel", "title", "bezeichn", "nombre"]
+    private static let plots = [
+        "plot", "subplot", "parcel", "parcelle", "parcela", "parzelle", "field", "schlag", "stand", "site",
+        "station", "transect", "quadrat", "sample", "point", "tree", "trap",
+    ]
     private static let idEnds = ["id", "code", "nr", "nummer", "number", "no", "num", "key"]
 
     private static let meanings: [String: Meaning] = {

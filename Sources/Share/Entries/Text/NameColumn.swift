@@ -28,7 +28,10 @@ struct NameColumn {
 
         /// Whether people would call something so: no number, date, link, id or list.
         private static func isText(_ value: String) -> Bool {
-            value.count { $0.isLetter } > 1 && !value.contains("://") && !value.contains("\n")
+            // `A1` is a code; `12m` is a measure.
+            let isCode = value.first?.isLetter == true && value.last?.isNumber == true
+            return (isCode || value.count { $0.isLetter } > 1) && !value.contains("://")
+                && !value.contains("\n")
                 && !"{[".contains(value.prefix(1)) && UUID(uuidString: value) == nil
                 && !["true", "false", "null", "none", "yes", "no", "n/a"].contains(value.lowercased())
                 && DateText(value) == nil
@@ -59,8 +62,8 @@ struct NameColumn {
 
     /// The column to prefer to those that are called `name` and so on; nil: they are best, or there is none.
     ///
-    /// First comes what is called like a name, then texts that tell the rows apart, then other texts, and
-    /// numbers and ids last.
+    /// First comes what is called like a name, then the codes of plots, then texts that tell the rows apart,
+    /// then other texts, and numbers and ids last.
     var choice: String? {
         func most(_ found: [Column]) -> String? {
             let best = found.map(\.values.count).max()
@@ -72,6 +75,9 @@ struct NameColumn {
         if has(.name) { return nil }
         if let named = most(columns.filter { $0.kind == .likeName }) { return named }
         if has(.place, \.tellsApart) { return nil }
+        if let plot = most(columns.filter { $0.kind == .plot && 2 * $0.filled >= rows && !$0.isUnspoken }) {
+            return plot
+        }
         let others = columns.filter { $0.kind == .other }
         if let first = others.first(where: { $0.tellsApart && 2 * $0.filled >= rows }) { return first.name }
         if has(.place) { return nil }

@@ -16,7 +16,7 @@ struct TableRows {
 
     /// The next row; nil at the end.
     ///
-    /// - Throws: `EntryError` when a quotation mark is not closed.
+    /// - Throws: `FeatureError` when a quotation mark is not closed.
     mutating func next() throws -> Row? {
         guard at < bytes.count else { return nil }
         var row = Row(line: line, cells: [])
@@ -44,7 +44,7 @@ struct TableRows {
         at += 1
         while true {
             guard at < bytes.count else {
-                throw EntryError("line \(first): a quotation mark is not closed")
+                throw FeatureError("line \(first): a quotation mark is not closed")
             }
             let byte = bytes[at]
             at += 1

@@ -1,11 +1,11 @@
 /// Descriptions in KML are HTML (OGC KML 2.3, `kml:description`); notes are plain text.
-enum WebText {
+package enum WebText {
     private static let blocks: Set<String> = [
         "br", "p", "div", "tr", "li", "table", "ul", "ol", "h1", "h2", "h3", "h4", "h5", "h6", "hr",
     ]
 
     /// HTML that shows as this text.
-    static func html(_ text: String) -> String {
+    package static func html(_ text: String) -> String {
         if plain(text) == text { return text }
         return text.replacing("&", with: "&amp;").replacing("<", with: "&lt;")
     }

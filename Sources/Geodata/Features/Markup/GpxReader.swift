@@ -1,24 +1,24 @@
 /// Reads GPX: waypoints, routes and tracks.
 struct GpxReader {
-    fileprivate var collector: EntryCollector
+    private var warnings: Set<String> = []
 
-    static func read(_ document: XmlDocument, _ collector: EntryCollector) throws -> ReadEntries {
-        var reader = GpxReader(collector: collector)
-        // GPX has no shape of several parts; they share an id.
-        reader.collector.joinsParts = true
+    static func read(_ document: XmlDocument, limit: Int) throws -> FeatureFile {
+        var (reader, layer) = (GpxReader(), FeatureLayer())
+        layer.isTable = false
         var counts: [String: Int] = [:]
-        for element in document.root.children {
+        for element in document.root.children where layer.features.count <= limit {
             guard let what = ["wpt": "waypoint", "rte": "route", "trk": "track"][element.name] else {
                 continue
             }
             counts[what, default: 0] += 1
-            try reader.read(element, at: "\(what) \(counts[what, default: 0])")
+            layer.features.append(reader.read(element, at: "\(what) \(counts[what, default: 0])"))
         }
-        return try reader.collector.finished("it has no waypoints, routes or tracks")
+        return try FeatureFile(
+            .gpx, [layer], warnings: reader.warnings.sorted(), else: "it has no waypoints, routes or tracks")
     }
 
-    private mutating func read(_ element: XmlElement, at place: String) throws {
-        var (fields, isArea): ([EntryCollector.Field], Bool) = ([], false)
+    private mutating func read(_ element: XmlElement, at place: String) -> Feature {
+        var (fields, isArea): ([Feature.Attribute], Bool) = ([], false)
         for child in element.children {
             switch child.name {
             case "name", "desc", "cmt", "time": fields.append((child.name, child.text))
@@ -33,38 +33,30 @@ struct GpxReader {
             default: continue
             }
         }
-        do {
-            let shape: Entry.Shape
-            if element.isNamed("wpt") {
-                shape = .point(try Self.position(element))
-            } else {
-                let segments =
-                    element.isNamed("trk") ? element.children.filter { $0.isNamed("trkseg") } : [element]
-                let lines = try lines(segments, &fields)
-                shape = isArea ? .area(lines) : .several(lines.map(Entry.Shape.line))
-            }
-            try collector.add(shape, fields, at: place)
-        } catch let error as Misplaced { collector.passOver("\(place): \(error.reason)") }
+        let shape = Result { () -> FeatureShape in
+            if element.isNamed("wpt") { return .point(try Self.position(element)) }
+            let segments =
+                element.isNamed("trk") ? element.children.filter { $0.isNamed("trkseg") } : [element]
+            let lines = try lines(segments, &fields)
+            return isArea ? .area(lines) : .several(lines.map(FeatureShape.line))
+        }
+        return Feature(at: place, fields) { try shape.get() }
     }
 
-    private struct Misplaced: Error {
-        var reason: String
-    }
-
-    private static func position(_ point: XmlElement) throws -> Entry.Position {
+    private static func position(_ point: XmlElement) throws -> Position {
         guard let longitude = point.attribute("lon").flatMap(Double.init),
             let latitude = point.attribute("lat").flatMap(Double.init)
-        else { throw Misplaced(reason: "a <\(point.name.prefix(20))> has no readable lat and lon") }
-        return Entry.Position(longitude, latitude)
+        else { throw FeatureError("a <\(point.name.prefix(20))> has no readable lat and lon") }
+        return Position(longitude, latitude)
     }
 
     /// The points of each segment. Across the date line longitudes go on instead of jumping back.
     private mutating func lines(
-        _ segments: [XmlElement], _ fields: inout [EntryCollector.Field]
-    ) throws -> [[Entry.Position]] {
-        var (lines, last): ([[Entry.Position]], Double?) = ([], nil)
+        _ segments: [XmlElement], _ fields: inout [Feature.Attribute]
+    ) throws -> [[Position]] {
+        var (lines, last): ([[Position]], Double?) = ([], nil)
         for segment in segments {
-            var line: [Entry.Position] = []
+            var line: [Position] = []
             for point in segment.children where point.isNamed("trkpt") || point.isNamed("rtept") {
                 var position = try Self.position(point)
                 if let last {
@@ -73,7 +65,7 @@ struct GpxReader {
                 } else {
                     if let time = point["time"] { fields.append(("begin", time.text)) }
                     if point["ele"] != nil || point["time"] != nil {
-                        collector.warn("Elevations and times of track points were left out.")
+                        warnings.insert("Elevations and times of track points were left out.")
                     }
                 }
                 last = position.longitude

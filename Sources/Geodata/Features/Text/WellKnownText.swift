@@ -1,22 +1,22 @@
 /// Shapes as databases and QGIS write them in tables: `POINT (15.44 47.07)`.
-enum WellKnownText {
-    /// - Throws: `EntryError` with the reason alone.
-    static func read(_ text: String) throws -> Entry.Shape {
+package enum WellKnownText {
+    /// - Throws: `FeatureError` with the reason alone.
+    static func read(_ text: String) throws -> FeatureShape {
         var reader = TextReader(text)
         reader.skipSpace()
         if reader.next(5).uppercased() == "SRID=" {
             reader.at += 5
             let code = reader.digits()
             guard code == "4326", reader.take(";") else {
-                throw EntryError("the geometry is in EPSG:\(code); save it in WGS 84 (EPSG:4326)")
+                throw FeatureError("the geometry is in EPSG:\(code); save it in WGS 84 (EPSG:4326)")
             }
         }
         let shape = try shape(&reader, depth: 0)
-        guard reader.isAtEnd else { throw EntryError("there is text after the geometry") }
+        guard reader.isAtEnd else { throw FeatureError("there is text after the geometry") }
         return shape
     }
 
-    private static func shape(_ reader: inout TextReader, depth: Int) throws -> Entry.Shape {
+    private static func shape(_ reader: inout TextReader, depth: Int) throws -> FeatureShape {
         reader.skipSpace()
         let word = reader.word().uppercased()
         reader.skipSpace()
@@ -32,51 +32,51 @@ enum WellKnownText {
         case "MULTILINESTRING": return .several(try list(&reader) { .line(try line(&$0)) })
         case "MULTIPOLYGON": return .several(try list(&reader) { .area(try list(&$0, line)) })
         case "GEOMETRYCOLLECTION":
-            guard depth < 8 else { throw EntryError("the geometry is nested too deeply") }
+            guard depth < 8 else { throw FeatureError("the geometry is nested too deeply") }
             return .several(try list(&reader) { try shape(&$0, depth: depth + 1) })
-        default: throw EntryError("“\(word.prefix(40))” is not a geometry such as POINT (15.44 47.07)")
+        default: throw FeatureError("“\(word.prefix(40))” is not a geometry such as POINT (15.44 47.07)")
         }
     }
 
     private static func list<Value>(
         _ reader: inout TextReader, _ value: (inout TextReader) throws -> Value
     ) throws -> [Value] {
-        guard reader.take("(") else { throw EntryError("the geometry is empty or has no brackets") }
+        guard reader.take("(") else { throw FeatureError("the geometry is empty or has no brackets") }
         var values: [Value] = []
         repeat { values.append(try value(&reader)) } while reader.take(",")
-        guard reader.take(")") else { throw EntryError("a bracket of the geometry is not closed") }
+        guard reader.take(")") else { throw FeatureError("a bracket of the geometry is not closed") }
         return values
     }
 
-    private static func line(_ reader: inout TextReader) throws -> [Entry.Position] {
+    private static func line(_ reader: inout TextReader) throws -> [Position] {
         try list(&reader, position)
     }
 
     /// Both `MULTIPOINT ((1 2), (3 4))` and `MULTIPOINT (1 2, 3 4)` are in use.
-    private static func memberPoint(_ reader: inout TextReader) throws -> Entry.Position {
+    private static func memberPoint(_ reader: inout TextReader) throws -> Position {
         guard reader.take("(") else { return try position(&reader) }
         let place = try position(&reader)
-        guard reader.take(")") else { throw EntryError("a bracket of the geometry is not closed") }
+        guard reader.take(")") else { throw FeatureError("a bracket of the geometry is not closed") }
         return place
     }
 
-    private static func position(_ reader: inout TextReader) throws -> Entry.Position {
+    private static func position(_ reader: inout TextReader) throws -> Position {
         guard let longitude = reader.number(), let latitude = reader.number() else {
-            throw EntryError("each position of the geometry needs two numbers")
+            throw FeatureError("each position of the geometry needs two numbers")
         }
         // Height and measure.
         while reader.number() != nil { continue }
-        return Entry.Position(longitude, latitude)
+        return Position(longitude, latitude)
     }
 
-    static func write(_ shape: Entry.Shape) -> String {
+    package static func write(_ shape: FeatureShape) -> String {
         func list<Value>(_ values: [Value], _ text: (Value) -> String) -> String {
             "(" + values.map(text).joined(separator: ", ") + ")"
         }
-        func position(_ position: Entry.Position) -> String {
+        func position(_ position: Position) -> String {
             "\(position.longitude.written) \(position.latitude.written)"
         }
-        func line(_ positions: [Entry.Position]) -> String { list(positions, position) }
+        func line(_ positions: [Position]) -> String { list(positions, position) }
         switch shape {
         case .point(let place): return "POINT (\(position(place)))"
         case .line(let positions): return "LINESTRING " + line(positions)

@@ -33,6 +33,16 @@ struct XmlElement {
 
     /// Its text without that of elements in it, and without spaces around it.
     var text: String {
+        let isSpace = { (byte: UInt8) in byte <= 0x20 }
+        let trimmed = bytes.drop(while: isSpace)
+        let end = trimmed.lastIndex { !isSpace($0) } ?? trimmed.startIndex - 1
+        return String(decoding: trimmed[...end], as: UTF8.self)
+    }
+
+    /// The same with the spaces.
+    var wholeText: String { String(decoding: bytes, as: UTF8.self) }
+
+    private var bytes: [UInt8] {
         var text: [UInt8] = []
         var start = Int(place.inside)
         for child in children {
@@ -40,10 +50,7 @@ struct XmlElement {
             start = child.behind
         }
         Self.append(document.text[start..<Int(place.end)], to: &text)
-        let isSpace = { (byte: UInt8) in byte <= 0x20 }
-        let trimmed = text.drop(while: isSpace)
-        let end = trimmed.lastIndex { !isSpace($0) } ?? trimmed.startIndex - 1
-        return String(decoding: trimmed[...end], as: UTF8.self)
+        return text
     }
 
     /// The first byte behind its end tag, or behind `<name/>`.

@@ -1,33 +1,36 @@
 /// Reads KML as Google Earth, My Maps, QGIS and phones write it.
 struct KmlReader {
-    private var collector: EntryCollector
-    private var count = 0
+    private let limit: Int
+    private var layer = FeatureLayer()
+    private var warnings: Set<String> = []
 
-    static func read(_ document: XmlDocument, _ collector: EntryCollector) throws -> ReadEntries {
-        var reader = KmlReader(collector: collector)
-        try reader.read(document.root)
-        return try reader.collector.finished("it has no placemarks")
+    static func read(_ document: XmlDocument, limit: Int) throws -> FeatureFile {
+        var reader = KmlReader(limit: limit)
+        reader.layer.isTable = false
+        reader.read(document.root)
+        return try FeatureFile(
+            .kml, [reader.layer], warnings: reader.warnings.sorted(), else: "it has no placemarks")
     }
 
-    private init(collector: EntryCollector) { self.collector = collector }
+    private init(limit: Int) { self.limit = limit }
 
     /// Reads an element with features in it, or one that is a feature.
-    private mutating func read(_ element: XmlElement) throws {
+    private mutating func read(_ element: XmlElement) {
         switch element.name {
-        case "Placemark": try placemark(element)
+        case "Placemark" where layer.features.count <= limit: placemark(element)
         case "kml", "Document", "Folder", "Create", "Change", "Update":
-            for child in element.children { try read(child) }
+            for child in element.children { read(child) }
         case "GroundOverlay", "PhotoOverlay":
-            collector.warn("Pictures on the map (\(element.name)) were left out; upload them as overlays.")
+            warnings.insert("Pictures on the map (\(element.name)) were left out; upload them as overlays.")
         case "NetworkLink":
-            collector.warn("Linked files (NetworkLink) were left out; save them as KML first.")
+            warnings.insert("Linked files (NetworkLink) were left out; save them as KML first.")
         default: return
         }
     }
 
-    private mutating func placemark(_ element: XmlElement) throws {
-        count += 1
-        var (parts, fields): ([Entry.Shape], [EntryCollector.Field]) = ([], [])
+    private mutating func placemark(_ element: XmlElement) {
+        var fault: (any Error)?
+        var (parts, fields): ([FeatureShape], [Feature.Attribute]) = ([], [])
         for child in element.children {
             switch child.name {
             case "name": fields.append(("name", child.text))
@@ -40,15 +43,19 @@ struct KmlReader {
             case "ExtendedData": extendedData(child, &fields)
             default:
                 do { if let part = try shape(child, &fields) { parts.append(part) } } catch {
-                    return collector.passOver("placemark \(count): \(error)")
+                    fault = fault ?? error
                 }
             }
         }
-        guard !parts.isEmpty else { return collector.passOver("placemark \(count) has no geometry") }
-        try collector.add(parts.count == 1 ? parts[0] : .several(parts), fields, at: "placemark \(count)")
+        var feature = Feature(at: "placemark \(layer.features.count + 1)", fields) {
+            if let fault { throw fault }
+            return parts.count > 1 ? .several(parts) : parts.first
+        }
+        feature.id = element.attribute("id")
+        layer.features.append(feature)
     }
 
-    private func extendedData(_ element: XmlElement, _ fields: inout [EntryCollector.Field]) {
+    private func extendedData(_ element: XmlElement, _ fields: inout [Feature.Attribute]) {
         for data in element.children {
             let values = data.isNamed("SchemaData") ? Array(data.children) : [data]
             for value in values {
@@ -59,11 +66,11 @@ struct KmlReader {
     }
 
     /// A geometry; nil for elements that are none.
-    private func shape(_ element: XmlElement, _ fields: inout [EntryCollector.Field]) throws -> Entry.Shape? {
+    private func shape(_ element: XmlElement, _ fields: inout [Feature.Attribute]) throws -> FeatureShape? {
         switch element.name {
         case "Point":
             guard let first = try positions(element).first else {
-                throw EntryError("the point has no coordinates")
+                throw FeatureError("the point has no coordinates")
             }
             return .point(first)
         case "LineString", "LinearRing": return .line(try positions(element))
@@ -71,21 +78,21 @@ struct KmlReader {
             let holes = element.children.filter { $0.isNamed("innerBoundaryIs") }
                 .flatMap { $0.children.filter { $0.isNamed("LinearRing") } }
             guard let outline = element["outerBoundaryIs"]?["LinearRing"] else {
-                throw EntryError("the polygon has no outline")
+                throw FeatureError("the polygon has no outline")
             }
             return .area(try ([outline] + holes).map(positions))
         case "MultiGeometry", "MultiTrack":
-            var parts: [Entry.Shape] = []
+            var parts: [FeatureShape] = []
             for child in element.children {
                 if let part = try shape(child, &fields) { parts.append(part) }
             }
             return .several(parts)
         case "Track":
-            var track: [Entry.Position] = []
+            var track: [Position] = []
             for child in element.children where child.isNamed("coord") {
                 var reader = TextReader(child.text)
                 guard let longitude = reader.number(), let latitude = reader.number() else { continue }
-                track.append(Entry.Position(longitude, latitude))
+                track.append(Position(longitude, latitude))
             }
             if let when = element["when"] { fields.append(("begin", when.text)) }
             return .line(track)
@@ -94,15 +101,15 @@ struct KmlReader {
     }
 
     /// `15.44,47.07,350 15.45,47.08,351`, also with spaces after the commas.
-    private func positions(_ element: XmlElement) throws -> [Entry.Position] {
+    private func positions(_ element: XmlElement) throws -> [Position] {
         var reader = TextReader(element["coordinates"]?.text ?? "")
-        var positions: [Entry.Position] = []
+        var positions: [Position] = []
         while !reader.isAtEnd {
             guard let longitude = reader.number(), reader.take(","), let latitude = reader.number() else {
-                throw EntryError(
+                throw FeatureError(
                     "its coordinates are not “longitude,latitude” at “\(reader.next(20).tidyLine)”")
             }
-            positions.append(Entry.Position(longitude, latitude))
+            positions.append(Position(longitude, latitude))
             while reader.take(",") { _ = reader.number() }
         }
         return positions

@@ -8,14 +8,39 @@ struct AngleText: Equatable {
         case latitude, longitude
     }
 
-    /// Why a text is no coordinate, where that is not obvious.
-    struct Doubt: Error {
-        var reason: String
+    /// A hemisphere.
+    typealias Side = (axis: Axis, isNegative: Bool)
+
+    /// The hemisphere that a word such as `S` or `West` names.
+    static func side(_ word: String) -> Side? {
+        if case .hemisphere(let axis, let isNegative) = words[word.uppercased()] {
+            (axis, isNegative)
+        } else {
+            nil
+        }
     }
+
+    /// The hemispheres in a cell of their own: `S`, `West`, `SW`.
+    ///
+    /// - Throws: `FeatureError` for anything else.
+    static func sides(_ text: String, in column: String) throws -> [Side] {
+        if let side = side(text) { return [side] }
+        let letters = text.filter { !" /,.".contains($0) }.map(String.init)
+        if letters.contains(where: { $0.uppercased() == "O" }), letters.count <= 2 { throw doubt }
+        let sides = letters.compactMap(side)
+        guard sides.count == letters.count, Set(sides.map(\.axis)).count == sides.count else {
+            throw FeatureError(
+                "\(column.tidyLine.prefix(40)) “\(text.tidyLine.prefix(40))” is not a hemisphere; write N, S, E "
+                    + "or W")
+        }
+        return sides
+    }
+
+    private static let doubt = FeatureError("“O” means east in German and west in French; write E or W")
 
     /// The coordinates in a text, of which it should have `count`; nil when it has others or none.
     ///
-    /// - Throws: `Doubt` where a letter has two meanings.
+    /// - Throws: `FeatureError` where a letter has two meanings.
     static func read(_ text: String, count: Int) throws -> [AngleText]? {
         var reader = TextReader(text)
         if count == 1, let plain = reader.number(), reader.isAtEnd { return [AngleText(degrees: plain)] }
@@ -42,6 +67,9 @@ struct AngleText: Equatable {
         "EST": .hemisphere(.longitude, isNegative: false), "W": .hemisphere(.longitude, isNegative: true),
         "WEST": .hemisphere(.longitude, isNegative: true), "OUEST": .hemisphere(.longitude, isNegative: true),
         "OESTE": .hemisphere(.longitude, isNegative: true),
+        "ESTE": .hemisphere(.longitude, isNegative: false),
+        "NORTE": .hemisphere(.latitude, isNegative: false), "SUR": .hemisphere(.latitude, isNegative: true),
+        "SUL": .hemisphere(.latitude, isNegative: true),
     ]
 
     private static func marks(_ text: String, count: Int) throws -> [Mark]? {
@@ -75,9 +103,7 @@ struct AngleText: Equatable {
             case _ where character.isLetter:
                 while at < characters.count, characters[at].isLetter { at += 1 }
                 let word = String(characters[start..<at]).uppercased()
-                if word == "O" {
-                    throw Doubt(reason: "“O” means east in German and west in French; write E or W")
-                }
+                if word == "O" { throw doubt }
                 guard let mark = words[word] else { return nil }
                 marks.append(mark)
             default: return nil

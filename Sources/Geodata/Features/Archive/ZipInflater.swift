@@ -5,7 +5,7 @@ enum ZipInflater {
     /// Bytes unpacked at a time.
     private static let pieceBytes = 1 << 18
 
-    /// - Throws: `EntryError` for damaged bytes, and when there are more than `limit`.
+    /// - Throws: `FeatureError` for damaged bytes, and when there are more than `limit`.
     static func unpack(_ packed: [UInt8], limit: Int) throws -> [UInt8] {
         let size = MemoryLayout<inflate_state>.size
         let memory = UnsafeMutableRawPointer.allocate(byteCount: size, alignment: 64)
@@ -29,10 +29,10 @@ enum ZipInflater {
                 // Without an end, nothing comes any more.
                 guard status == ISAL_DECOMP_OK, count > 0 || state.pointee.block_state == ISAL_BLOCK_FINISH
                 else {
-                    throw EntryError("the archive is damaged")
+                    throw FeatureError("the archive is damaged")
                 }
                 guard result.count + count <= limit else {
-                    throw EntryError("it unpacks to more than \(limit >> 20) MiB; split the file")
+                    throw FeatureError("it unpacks to more than \(limit >> 20) MiB; split the file")
                 }
                 result += piece.prefix(count)
             }

@@ -1,30 +1,30 @@
 /// Takes numbers, words and marks from a text, from its beginning to its end.
-struct TextReader {
+package struct TextReader {
     private let bytes: [UInt8]
     /// Bytes that are read.
-    var at = 0
+    package var at = 0
 
-    init(_ text: String) { bytes = Array(text.utf8) }
+    package init(_ text: String) { bytes = Array(text.utf8) }
 
     /// The next byte.
-    var byte: UInt8? { at < bytes.count ? bytes[at] : nil }
+    package var byte: UInt8? { at < bytes.count ? bytes[at] : nil }
 
     /// Whether nothing but spaces is left.
-    var isAtEnd: Bool { bytes[min(at, bytes.count)...].allSatisfy(Self.isSpace) }
+    package var isAtEnd: Bool { bytes[min(at, bytes.count)...].allSatisfy(Self.isSpace) }
 
     private static func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || (0x09...0x0D).contains(byte) }
 
-    mutating func skipSpace() {
+    package mutating func skipSpace() {
         while let byte, Self.isSpace(byte) { at += 1 }
     }
 
     /// The next bytes, which stay.
-    func next(_ count: Int) -> String {
+    package func next(_ count: Int) -> String {
         String(decoding: bytes[min(at, bytes.count)...].prefix(count), as: UTF8.self)
     }
 
     /// Takes a mark and the spaces before it, if it is there.
-    mutating func take(_ mark: Unicode.Scalar) -> Bool {
+    package mutating func take(_ mark: Unicode.Scalar) -> Bool {
         let start = at
         skipSpace()
         if byte == UInt8(ascii: mark) {
@@ -36,20 +36,20 @@ struct TextReader {
     }
 
     /// Takes digits; empty when there are none.
-    mutating func digits() -> String {
+    package mutating func digits() -> String {
         let start = at
         while let byte, (48...57).contains(byte) { at += 1 }
         return String(decoding: bytes[start..<at], as: UTF8.self)
     }
 
     /// Takes a whole number without a sign; nil, too, when it has more than 18 digits.
-    mutating func whole() -> Int? {
+    package mutating func whole() -> Int? {
         let digits = digits()
         return digits.utf8.count > 18 ? nil : Int(digits)
     }
 
     /// Takes letters.
-    mutating func word() -> String {
+    package mutating func word() -> String {
         let start = at
         while let byte, byte >= 0x80 || (65...90).contains(byte & 0xDF) { at += 1 }
         return String(decoding: bytes[start..<at], as: UTF8.self)
@@ -63,7 +63,7 @@ struct TextReader {
     }
 
     /// Takes a finite number with its sign, fraction and exponent, and the spaces before it.
-    mutating func number() -> Double? {
+    package mutating func number() -> Double? {
         skipSpace()
         let start = at
         while let byte, Self.isOfNumber(byte) { at += 1 }

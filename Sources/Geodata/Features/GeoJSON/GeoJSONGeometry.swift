@@ -1,49 +1,49 @@
-import Mosaic
+package import Mosaic
 
-extension Entry.Shape {
+extension FeatureShape {
     /// A GeoJSON geometry (RFC 7946).
     ///
-    /// - Throws: `EntryError` with the reason alone.
-    init(geoJSON json: Json, depth: Int = 0) throws {
-        guard let type = json["type"]?.string else { throw EntryError("the geometry has no type") }
+    /// - Throws: `FeatureError` with the reason alone.
+    package init(geoJSON json: Json, depth: Int = 0) throws {
+        guard let type = json["type"]?.string else { throw FeatureError("the geometry has no type") }
         if type == "GeometryCollection" {
             guard let parts = json["geometries"]?.array, depth < 8 else {
-                throw EntryError("the GeometryCollection has no geometries")
+                throw FeatureError("the GeometryCollection has no geometries")
             }
             self = .several(try parts.map { try Self(geoJSON: $0, depth: depth + 1) })
             return
         }
         guard let values = json["coordinates"] else {
-            throw EntryError("the \(type.prefix(40)) has no coordinates")
+            throw FeatureError("the \(type.prefix(40)) has no coordinates")
         }
         func list(_ json: Json) throws -> [Json] {
-            guard let array = json.array else { throw EntryError("the coordinates do not make a \(type)") }
+            guard let array = json.array else { throw FeatureError("the coordinates do not make a \(type)") }
             return array
         }
-        func line(_ json: Json) throws -> [Entry.Position] { try list(json).map(Self.position) }
-        func area(_ json: Json) throws -> Entry.Shape { .area(try list(json).map(line)) }
-        switch type {
-        case "Point": self = .point(try Self.position(values))
-        case "LineString": self = .line(try line(values))
-        case "Polygon": self = try area(values)
-        case "MultiPoint": self = .several(try line(values).map(Self.point))
-        case "MultiLineString": self = .several(try list(values).map { .line(try line($0)) })
-        case "MultiPolygon": self = .several(try list(values).map(area))
-        default: throw EntryError("GeoJSON has no geometry “\(type.tidyLine.prefix(40))”")
+        func line(_ json: Json) throws -> [Position] { try list(json).map(Self.position) }
+        func area(_ json: Json) throws -> FeatureShape { .area(try list(json).map(line)) }
+        switch type.lowercased() {
+        case "point": self = .point(try Self.position(values))
+        case "linestring": self = .line(try line(values))
+        case "polygon": self = try area(values)
+        case "multipoint": self = .several(try line(values).map(Self.point))
+        case "multilinestring": self = .several(try list(values).map { .line(try line($0)) })
+        case "multipolygon": self = .several(try list(values).map(area))
+        default: throw FeatureError("GeoJSON has no geometry “\(type.tidyLine.prefix(40))”")
         }
     }
 
-    private static func position(_ json: Json) throws -> Entry.Position {
+    private static func position(_ json: Json) throws -> Position {
         guard let numbers = json.array, numbers.count >= 2, let longitude = numbers[0].number,
             let latitude = numbers[1].number
-        else { throw EntryError("a position is not [longitude, latitude]") }
-        return Entry.Position(longitude, latitude)
+        else { throw FeatureError("a position is not [longitude, latitude]") }
+        return Position(longitude, latitude)
     }
 }
 
 extension [UInt8] {
     /// Appends a GeoJSON geometry.
-    mutating func write(_ shape: Entry.Shape) {
+    package mutating func write(_ shape: FeatureShape) {
         switch shape {
         case .point(let position): write("Point") { $0.write(position) }
         case .line(let positions): write("LineString") { $0.write(positions) }
@@ -52,7 +52,7 @@ extension [UInt8] {
         }
     }
 
-    private mutating func write(_ parts: [Entry.Shape]) {
+    private mutating func write(_ parts: [FeatureShape]) {
         let points = parts.compactMap { if case .point(let position) = $0 { position } else { nil } }
         let lines = parts.compactMap { if case .line(let positions) = $0 { positions } else { nil } }
         let areas = parts.compactMap { if case .area(let rings) = $0 { rings } else { nil } }
@@ -75,14 +75,14 @@ extension [UInt8] {
         write("}")
     }
 
-    private mutating func write(_ position: Entry.Position) {
+    private mutating func write(_ position: Position) {
         write("[\(position.longitude.written),\(position.latitude.written)]")
     }
 
-    private mutating func write(_ positions: [Entry.Position]) { list(positions) { $0.write($1) } }
+    private mutating func write(_ positions: [Position]) { list(positions) { $0.write($1) } }
 
     /// Appends a JSON list.
-    mutating func list<Value>(_ values: [Value], _ body: (inout [UInt8], Value) -> Void) {
+    package mutating func list<Value>(_ values: [Value], _ body: (inout [UInt8], Value) -> Void) {
         write("[")
         for (index, value) in values.enumerated() {
             if index > 0 { write(",") }

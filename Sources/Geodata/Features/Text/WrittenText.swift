@@ -1,6 +1,6 @@
 extension Double {
     /// The shortest decimal that reads back the same, without an exponent, which GPX does not allow.
-    var written: String {
+    package var written: String {
         let text = description
         if text.hasSuffix(".0") { return String(text.dropLast(2)) }
         guard let mark = text.firstIndex(of: "e"), let power = Int(text[text.index(after: mark)...]) else {
@@ -15,10 +15,10 @@ extension Double {
 
 extension [UInt8] {
     /// Appends text in UTF-8.
-    mutating func write(_ text: String) { append(contentsOf: text.utf8) }
+    package mutating func write(_ text: String) { append(contentsOf: text.utf8) }
 
     /// Appends a JSON string.
-    mutating func write(json text: String) {
+    package mutating func write(json text: String) {
         append(UInt8(ascii: "\""))
         for byte in text.utf8 {
             switch byte {
@@ -34,7 +34,7 @@ extension [UInt8] {
     }
 
     /// Appends a text of an XML document. What XML cannot hold is left out.
-    mutating func write(xml text: String) {
+    package mutating func write(xml text: String) {
         for scalar in text.unicodeScalars {
             switch scalar {
             case "&": write("&amp;")
@@ -50,7 +50,7 @@ extension [UInt8] {
     }
 
     /// Appends an XML element that holds text; nothing when there is none.
-    mutating func write(element name: String, _ text: String?) {
+    package mutating func write(element name: String, _ text: String?) {
         guard let text, !text.isEmpty else { return }
         write("<\(name)>")
         write(xml: text)

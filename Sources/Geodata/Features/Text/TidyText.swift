@@ -1,22 +1,18 @@
 import Foundation
 
-extension Entry {
-    /// The most characters of a name.
-    public static let nameLimit = 200
-    /// The most characters of a note.
-    public static let noteLimit = 10_000
-}
-
 extension String {
     /// Text on one line, as names are: spaces for ends of lines, without control characters.
-    var tidyLine: String {
+    package var tidyLine: String {
         tidy { $0 == "\n" ? " " : $0 }.trimmingCharacters(in: .whitespaces)
     }
 
     /// Text of several lines, as notes are: `\n` ends a line, without other control characters.
-    var tidyLines: String {
+    package var tidyLines: String {
         tidy { $0 }.trimmingCharacters(in: .whitespacesAndNewlines)
     }
+
+    /// The name of a column as lists of such names have it: small letters and digits alone.
+    package var columnKey: String { lowercased().filter { $0.isLetter || $0.isNumber } }
 
     private func tidy(_ newline: (Unicode.Scalar) -> Unicode.Scalar) -> String {
         let isPlain = utf8.allSatisfy { (0x20..<0x7F).contains($0) }

@@ -19,9 +19,9 @@ final class XmlDocument: Sendable {
     let places: [Place]
 
     /// - Parameter text: UTF-8.
-    /// - Throws: `EntryError` that names the line where it is not well-formed.
+    /// - Throws: `FeatureError` that names the line where it is not well-formed.
     init(_ text: [UInt8]) throws {
-        guard text.count < Int(Int32.max) else { throw EntryError("it is too large") }
+        guard text.count < Int(Int32.max) else { throw FeatureError("it is too large") }
         self.text = text
         places = try text.withUnsafeBufferPointer { text in
             var scanner = XmlScanner(text)
@@ -144,7 +144,7 @@ private struct XmlScanner {
             as: UTF8.self)
     }
 
-    private func fault(_ reason: String, _ place: Int) -> EntryError {
-        EntryError("line \(text.prefix(place).count(where: { $0 == 0x0A }) + 1): \(reason)")
+    private func fault(_ reason: String, _ place: Int) -> FeatureError {
+        FeatureError("line \(text.prefix(place).count(where: { $0 == 0x0A }) + 1): \(reason)")
     }
 }

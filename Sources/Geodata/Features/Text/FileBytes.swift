@@ -6,7 +6,7 @@ struct FileBytes {
     /// A sentence where the encoding was guessed.
     private(set) var warning: String?
 
-    /// - Throws: `EntryError` for bytes that are no text, or in an encoding that is not read.
+    /// - Throws: `FeatureError` for bytes that are no text, or in an encoding that is not read.
     init(_ bytes: [UInt8]) throws {
         if bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF]) {
             text = try Self.wide(bytes)
@@ -20,12 +20,12 @@ struct FileBytes {
         // A few zeros come from programs that fill up texts with them.
         let start = bytes.prefix(4096)
         guard start.count(where: { $0 == 0 }) * 50 <= start.count else {
-            throw EntryError("it has an unknown format; use GeoPackage, Shapefile, GeoJSON, CSV, KML or GPX")
+            throw FeatureError("it has an unknown format; use \(FeatureFile.formats)")
         }
         let isMarked = bytes.starts(with: [0xEF, 0xBB, 0xBF])
         let declared = isMarked ? nil : Self.declaration(bytes)
         if let declared, !Self.readable.contains(declared) {
-            throw EntryError("its text is in \(declared.prefix(40)); save it in UTF-8")
+            throw FeatureError("its text is in \(declared.prefix(40)); save it in UTF-8")
         }
         let isUnicode = declared == nil || declared == "utf-8" || declared == "utf8" || declared == "us-ascii"
         if isUnicode, bytes.withUnsafeBufferPointer(Self.isUTF8) {
@@ -44,7 +44,7 @@ struct FileBytes {
     ]
 
     private static func wide(_ bytes: [UInt8]) throws -> [UInt8] {
-        guard let text = String(ofFile: bytes) else { throw EntryError("its text is damaged UTF-16") }
+        guard let text = String(ofFile: bytes) else { throw FeatureError("its text is damaged UTF-16") }
         return Array(text.utf8)
     }
 

@@ -1,0 +1,90 @@
+import Foundation
+import Mosaic
+
+/// Reads GeoJSON: collections, single features, bare geometries, and a feature a line.
+enum GeoJSONReader {
+    /// Bytes of an attribute that is a list or an object.
+    private static let longestValue = 10_000
+
+    static func read(_ text: [UInt8], limit: Int) throws -> FeatureFile {
+        var layers: [FeatureLayer] = []
+        var room = limit
+        for json in try documents(text) where room >= 0 {
+            let system = try system(of: json)
+            if layers.last.map({ $0.system != system }) ?? true {
+                var layer = FeatureLayer()
+                (layer.system, layer.fractional) = (system, [])
+                layers.append(layer)
+            }
+            let (last, features) = (layers.count - 1, json["features"]?.array ?? json.array)
+            if features == nil { layers[last].isTable = false }
+            for (index, feature) in (features ?? [json]).enumerated() where room >= 0 {
+                add(feature, at: features == nil ? "the feature" : "feature \(index + 1)", to: &layers[last])
+                room -= 1
+            }
+        }
+        return try FeatureFile(.geoJSON, layers, else: "it has no features")
+    }
+
+    /// The text as one document, or as one each line (RFC 8142 and newline-delimited).
+    private static func documents(_ text: [UInt8]) throws -> [Json] {
+        do { return [try Json(text)] } catch let fault as JsonFault {
+            let lines = text.split { $0 == 0x0A || $0 == 0x0D || $0 == 0x1E }
+            // Only whole lines make a sequence; otherwise the first fault is the one to tell.
+            guard let first = lines.first, (try? Json(Array(first))) != nil
+            else { throw located(fault, text) }
+            return try lines.enumerated().compactMap { index, line -> Json? in
+                guard line.contains(where: { $0 > 0x20 }) else { return nil }
+                do { return try Json(Array(line)) } catch {
+                    throw FeatureError("record \(index + 1) is not valid JSON (\(error))")
+                }
+            }
+        }
+    }
+
+    private static func located(_ fault: JsonFault, _ text: [UInt8]) -> FeatureError {
+        let line = text.prefix(fault.byte).count(where: { $0 == 0x0A }) + 1
+        return FeatureError("line \(line) is not valid JSON: \(fault.reason)")
+    }
+
+    /// What the member `crs` of older files names (GeoJSON 2008, section 3); nil: degrees.
+    private static func system(of json: Json) throws -> String? {
+        if json["type"]?.string == "Topology" { throw FeatureError("it is TopoJSON; save it as GeoJSON") }
+        if json["geometryType"] != nil, json["features"] != nil {
+            throw FeatureError("it is Esri JSON; save it as GeoJSON (f=geojson)")
+        }
+        guard let named = json["crs"]?["properties"]?[first: "name", "code", "urn"] else { return nil }
+        let name = named.string ?? String(decoding: named.text, as: UTF8.self)
+        guard !name.contains("["), !name.hasPrefix("+") else { return name }
+        let words = name.uppercased().split { $0 == ":" || $0 == "/" }.map(String.init)
+        guard let code = words.last, !["CRS84", "4326", "CRS84H", "4979"].contains(code) else { return nil }
+        if ["900913", "102100"].contains(code) { return "EPSG:3857" }
+        let authority = words.first { ["ESRI", "IGNF", "OGC"].contains($0) } ?? "EPSG"
+        return "\(authority):\(code)"
+    }
+
+    private static func add(_ json: Json, at place: String, to layer: inout FeatureLayer) {
+        let isFeature = json["type"]?.string == "Feature" || json["geometry"] != nil
+        var attributes: [Feature.Attribute] = []
+        for (key, value) in isFeature ? json["properties"]?.fields ?? [] : [] {
+            if let number = value.number, number != number.rounded() { layer.fractional?.insert(key) }
+            attributes.append((key, text(value) ?? ""))
+        }
+        var feature = Feature(at: place, attributes) {
+            try (isFeature ? json[first: "geometry"] : json).map { try FeatureShape(geoJSON: $0) }
+        }
+        if isFeature, let id = json[first: "id"] {
+            feature.id = text(id)
+            if id.number == nil { layer.hasNumberedIDs = false }
+        }
+        layer.features.append(feature)
+    }
+
+    /// A property as people read it.
+    private static func text(_ json: Json) -> String? {
+        if json.isNull { return nil }
+        if let text = json.string { return text }
+        let written = String(decoding: json.text.prefix(longestValue), as: UTF8.self)
+        return written.asWholeNumber ?? written
+    }
+}

@@ -1,0 +1,94 @@
+/// What the title of a column says of coordinates: `Latitude (decimal degrees)`, `location-long`, `Lat (°S)`,
+/// `GPSLatitudeRef`.
+struct ColumnTitle {
+    /// What of a coordinate the column holds.
+    enum Part {
+        case degrees, minutes, seconds, hemisphere
+        /// Something else about it, such as its error.
+        case other
+    }
+
+    let axis: AngleText.Axis
+    /// Of several titles the lower one counts: `latitude` before `y`.
+    let rank: Int
+    private(set) var part = Part.degrees
+    /// It names south or west alone.
+    private(set) var countsBackwards = false
+    /// Words that say whose coordinate it is: `start` of `start_lat`.
+    private(set) var owner: [String] = []
+
+    private static let latitudes = [
+        "latitude", "lat", "latitud", "latitudine", "breitengrad", "geographischebreite", "breite", "y",
+    ]
+    private static let longitudes = [
+        "longitude", "lon", "lng", "long", "longitud", "longitudine", "laengengrad", "längengrad",
+        "geographischelänge", "länge", "x",
+    ]
+    private static let fillers: Set<String> = [
+        "gps", "decimal", "dec", "point", "location", "degrees", "degree", "deg", "d", "dd", "dms", "ddm",
+        "wgs", "epsg", "coordinate", "coordinates", "coord", "in", "grad", "dezimal", "dezimalgrad", "grados",
+        "degrés", "geographische", "º",
+    ]
+    private static let parts: [(Part, Set<String>)] = [
+        (.other, ["error", "err", "accuracy", "precision", "uncertainty", "sd", "rad", "radians", "max"]),
+        (.hemisphere, ["ref", "dir", "direction", "hem", "hemi", "hemisphere", "ns", "ew", "indicator"]),
+        (.minutes, ["min", "minute", "minutes", "minuten"]),
+        (.seconds, ["sec", "second", "seconds", "sek", "sekunden"]),
+    ]
+
+    /// nil for a title that names no coordinate.
+    init?(_ title: String) {
+        var words = Self.words(title).filter { !Self.fillers.contains($0) }
+        let key = Self.key(title)
+        if Self.latitudes.contains(key) || Self.longitudes.contains(key) { words = [key] }
+        let found = words.compactMap { word -> (word: String, axis: AngleText.Axis, rank: Int)? in
+            Self.latitudes.firstIndex(of: word).map { (word, .latitude, $0) }
+                ?? Self.longitudes.firstIndex(of: word).map { (word, .longitude, $0) }
+        }
+        guard let best = found.min(by: { $0.rank < $1.rank }), found.allSatisfy({ $0.axis == best.axis })
+        else {
+            return nil
+        }
+        (axis, rank) = (best.axis, best.rank)
+        let rest = words.filter { word in !found.contains { $0.word == word } }
+        let sides = rest.compactMap(AngleText.side).filter { $0.axis == best.axis }
+        countsBackwards = !sides.isEmpty && sides.allSatisfy(\.isNegative)
+        // `Latitude (degrees minutes seconds)` holds all of them.
+        let isWhole = Self.words(title).contains { $0.hasPrefix("deg") }
+        let named = Self.parts.first { !$0.1.isDisjoint(with: rest) }?.0 ?? .degrees
+        part = isWhole && (named == .minutes || named == .seconds) ? .degrees : named
+        owner = rest.filter { word in
+            AngleText.side(word)?.axis != best.axis && !Self.parts.contains { $0.1.contains(word) }
+        }
+        // `x` and `Länge` mean other things beside other words.
+        if !owner.isEmpty, ["x", "y", "breite", "länge"].contains(best.word) { return nil }
+    }
+
+    /// Its words in small letters, also those of `decimalLatitude` and `GPSLatitude`; numbers are none.
+    private static func words(_ title: String) -> [String] {
+        let letters = Array(title.prefix(100))
+        var words = [""]
+        for (place, letter) in letters.enumerated() {
+            let isAfterSmall = place > 0 && letters[place - 1].isLowercase
+            let isBeforeSmall = place + 1 < letters.count && letters[place + 1].isLowercase
+            if !letter.isLetter || letter.isUppercase && (isAfterSmall || isBeforeSmall) { words.append("") }
+            if letter.isLetter { words[words.count - 1] += letter.lowercased() }
+        }
+        return words.filter { !$0.isEmpty }
+    }
+
+    /// `gpslatitude`, `POINT_Y` and `latwgs84` without what they have around the word.
+    static func key(_ title: String) -> String {
+        var key = title.columnKey
+        for start in ["gps", "decimal", "point"] where key.count > start.count && key.hasPrefix(start) {
+            key.removeFirst(start.count)
+            break
+        }
+        for end in ["wgs84", "degrees", "deg", "dd", "coordinate", "coord"]
+        where key.count > end.count && key.hasSuffix(end) {
+            key.removeLast(end.count)
+            break
+        }
+        return key
+    }
+}
