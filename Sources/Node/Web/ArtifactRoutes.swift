@@ -29,7 +29,29 @@ extension WebServer {
         if let side = request.uri.queryParameters["side"] {
             return try await smallPicture(file, of: job, String(side), request)
         }
+        if let reader = request.uri.queryParameters["for"] {
+            guard reader == "excel", name.hasSuffix(".csv") else {
+                throw Problem(
+                    .badRequest, "invalid value \(reader.prefix(20)) for `for`; use for=excel with a table")
+            }
+            return try await tableForExcel(file, of: job, context)
+        }
         return try await response(file, of: job, request, context)
+    }
+
+    /// A table behind a byte order mark, without which Excel reads it as Windows-1252.
+    private func tableForExcel(_ file: JobOutput, of job: JobView, _ context: some RequestContext)
+        async throws -> Response
+    {
+        let (mark, table) = (
+            ByteBuffer(bytes: [0xEF, 0xBB, 0xBF]), try await body(of: file, of: job, nil, context)
+        )
+        let body = ResponseBody(contentLength: mark.readableBytes + file.bytes) { writer in
+            try await writer.write(mark)
+            try await table.write(PartWriter(whole: writer))
+            try await writer.finish(nil)
+        }
+        return Response(status: .ok, headers: [.contentType: OutputReport.type(of: file.name)], body: body)
     }
 
     /// A picture at most `side` pixels wide and high: the mosaic's own may have hundreds of megapixels.

@@ -122,6 +122,7 @@ public struct WebServer: Sendable {
         addBasemapRoutes(to: router)
         addSearchRoutes(to: router)
         addIndexRoutes(to: router)
+        addShapeRoutes(to: router)
         for part in parts { part.addRoutes(to: router, of: self) }
         files.addRoutes(to: router)
         addOperationRoutes(to: router)

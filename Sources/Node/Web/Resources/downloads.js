@@ -63,9 +63,11 @@ function links(job, index, item) {
   return [
     one('GeoTIFF', 'tif'),
     one('PNG', 'png'),
-    ...tables.map((file) =>
-      link(file, `/artifacts/${job}/${encodeURIComponent(file)}`, file, files.get(file)),
-    ),
+    ...tables.flatMap((file) => {
+      const address = `/artifacts/${job}/${encodeURIComponent(file)}`;
+      const forExcel = link(`${file.slice(0, -4)} for Excel`, `${address}?for=excel`, file.replace(/csv$/, 'excel.csv'));
+      return [link(file, address, file, files.get(file)), forExcel];
+    }),
     link('All as ZIP', `/jobs/${job}/results.zip`, `${title}.zip`, all),
   ];
 }

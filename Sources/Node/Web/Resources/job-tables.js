@@ -66,6 +66,7 @@ export class JobTables {
     try {
       const { assets } = await itemOf(this.job);
       this.files = Object.values(assets).filter(({ href }) => href.endsWith('.csv'));
+      if (assets.pixels?.title === 'Pixels of each field') throw new Error('The table has a row for each pixel. Download it.');
       const size = Math.max(...this.files.map((file) => file['file:size'] ?? 0));
       if (size > most.bytes) throw new Error('The tables are too large to be shown here. Download them.');
       const [{ features }, { indices }] = await Promise.all([ask(`/jobs/${this.job}/fields`), ask('/indices')]);

@@ -193,7 +193,7 @@ function polygonFields({ file, path, draw, drop, drawn, entry, problem, note }) 
     { class: 'stack tight' },
     h('div', { class: 'row' }, draw, drop),
     entry && h('label', { hidden: true }, 'An area of the data share', entry),
-    h('label', {}, 'GeoJSON with polygons', file),
+    h('label', {}, 'GeoJSON, GeoPackage, Shapefile, KML, GPX, CSV or Excel', file),
     h('label', {}, 'Or the path of a file on a node', path),
     drawn,
     problem,
@@ -201,14 +201,30 @@ function polygonFields({ file, path, draw, drop, drawn, entry, problem, note }) 
   );
 }
 
-const tableFields = ({ fields }) =>
-  h('details', {}, h('summary', {}, 'A number for each field'), polygonFields(fields));
+const shapeFiles = '.geojson,.json,.gpkg,.zip,.shp,.shx,.dbf,.prj,.cpg,.kml,.kmz,.gpx,.csv,.txt,.xlsx';
+
+const tableFields = ({ fields, columns }) =>
+  h(
+    'details',
+    {},
+    h('summary', {}, 'A number for each field'),
+    polygonFields(fields),
+    h(
+      'div',
+      { class: 'stack tight table-rules', hidden: true },
+      ruleField('field_id', 'Names of the fields', 'A column of the file.', text('the first that differs')),
+      ruleField('keep', 'Further columns', 'Copied from the file into the table.', text('crop, owner')),
+      columns,
+      ruleField('radius', 'Circle around points', 'Radius in metres.', figure('the pixel under it')),
+      ruleField('pixels', 'A row for each pixel', 'Training samples instead of statistics.', tick()),
+    ),
+  );
 
 const clipFields = ({ clip }) => h('details', {}, h('summary', {}, 'Cut to polygons'), polygonFields(clip));
 
 /** @param {string} name in the request; the inputs' names begin with it */
 const polygonParts = (name, action, removal, example, hint) => ({
-  file: h('input', { type: 'file', accept: '.geojson,.json,application/geo+json' }),
+  file: h('input', { type: 'file', multiple: true, accept: shapeFiles }),
   path: h('input', { name, autocomplete: 'off', placeholder: example }),
   draw: button(action, { 'aria-pressed': 'false' }),
   drop: button(removal, { class: 'quiet', hidden: true }),
@@ -291,6 +307,7 @@ export function buildPage(offers) {
     summary: h('div', { class: 'stack tight' }),
     list: h('ul', { class: 'found', 'aria-label': 'Scenes; arrow keys move, Space ticks' }),
     paths: h('textarea', { name: 'scenes', spellcheck: false, placeholder: '/data/S2A_MSIL2A_….SAFE' }),
+    columns: h('p', { class: 'small soft' }),
     estimateButton: button('Estimate'),
     estimate: h('div', { class: 'estimate small', role: 'status' }),
     elsewhere: h('div', {}),

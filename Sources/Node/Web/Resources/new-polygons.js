@@ -2,6 +2,7 @@
 // Polygons of a new job: from a file, from a path on a node, drawn on the map, or entries of the map.
 import { h, fill, say } from './dom.js';
 import { ask } from './api.js';
+import { joinShapefiles } from './shapefile.js';
 import { OutlineDrawing } from './new-outline.js';
 import { pages } from './parts.js';
 
@@ -17,6 +18,7 @@ function areasOf(geometry) {
 /**
  * What the picker says and takes.
  * @typedef {object} Words
+ * @property {'fields' | 'clip'} key what the request calls them
  * @property {string} one what a polygon is called: `Field`
  * @property {number} most MiB that a request may carry
  * @property {(source: string) => string} effect what happens with them
@@ -26,6 +28,8 @@ function areasOf(geometry) {
 export class PolygonPicker {
   #text = '';
   #name = '';
+  /** What the node says of the file besides: `degrees`, `columns` and `warnings`. */
+  #facts = {};
   #layer = null;
 
   /**
@@ -38,7 +42,7 @@ export class PolygonPicker {
     Object.assign(this, { map, parts, words, changed });
     const { file, path, draw, drop, entry, hint } = parts;
     this.drawing = new OutlineDrawing(map, draw, hint, (corners) => this.#draw(corners));
-    file.addEventListener('change', () => this.#read(file.files[0]));
+    file.addEventListener('change', () => this.#read([...file.files]));
     path.addEventListener('change', () => this.#show());
     drop.addEventListener('click', () => this.#drop());
     entry?.addEventListener('change', () => this.#take(entry.value));
@@ -68,24 +72,32 @@ export class PolygonPicker {
     this.#show();
   }
 
-  async #read(file) {
-    if (!file) return;
-    const { problem, drawn } = this.parts;
-    const { most } = this.words;
+  /** The columns of the file; the first has the names of the fields. */
+  get columns() {
+    return this.#text && this.value === this.#text ? this.#facts.columns : [];
+  }
+
+  /** Has the node read a file, or the parts of a Shapefile. @param {File[]} chosen */
+  async #read(chosen) {
+    if (!chosen.length) return;
+    const { problem, drawn, path } = this.parts;
+    const { key, most } = this.words;
     say(problem, '');
-    if (file.size > most << 20) {
-      say(problem, `${file.name} is larger than ${most} MiB. Put it on a node, and type its path.`);
-      return;
-    }
-    const text = await file.text();
     try {
-      const { type } = JSON.parse(text);
-      if (typeof type !== 'string') throw new Error();
-    } catch {
-      say(problem, `${file.name} is not GeoJSON. For other formats, type the path of the file on a node.`);
+      const { files, problems } = await joinShapefiles(chosen);
+      if (files.length !== 1) throw new Error(problems[0] ?? 'Choose one file, or the parts of one Shapefile.');
+      const [file] = files;
+      const tooLarge = new Error(`${file.name} is larger than ${most} MiB. Put it on a node, and type its path.`);
+      if (file.size > most << 20) throw tooLarge;
+      const headers = { 'Content-Type': 'application/octet-stream' };
+      const signal = AbortSignal.timeout(300000);
+      const answer = await ask(`/processes/mosaic/${key}`, { method: 'POST', body: file, headers, signal });
+      if (answer.geojson.length > most << 20) throw tooLarge;
+      [this.#text, this.#name, this.#facts, drawn.value, path.value] = [answer.geojson, file.name, answer, '', ''];
+    } catch (error) {
+      say(problem, error.message.replaceAll('`', ''));
       return;
     }
-    [this.#text, this.#name, drawn.value] = [text, file.name, ''];
     this.#show();
   }
 
@@ -134,8 +146,9 @@ export class PolygonPicker {
     drop.hidden = !value;
     const isPath = value && value === path.value.trim();
     const source = isPath ? 'this file' : this.#text ? this.#name : `${this.#drawn.length} on the map`;
-    say(note, value ? this.words.effect(source) : '');
-    const bounds = value && !isPath ? this.#outline(value) : null;
+    const { degrees = value, warnings = [] } = value && value === this.#text ? this.#facts : {};
+    say(note, value ? [this.words.effect(source), ...warnings].join(' ').replaceAll('`', '') : '');
+    const bounds = value && !isPath ? this.#outline(degrees) : null;
     if (isNew) this.changed(bounds);
   }
 
@@ -146,7 +159,7 @@ export class PolygonPicker {
         interactive: false,
         renderer: L.canvas(),
         style: { color: '#2f6d4f', weight: 1.5, fillOpacity: 0.2 },
-        pointToLayer: () => L.layerGroup(),
+        pointToLayer: (_, at) => L.circleMarker(at, { radius: 4, interactive: false }),
       });
       const bounds = layer.getBounds();
       if (!bounds.isValid() || Math.abs(bounds.getNorth()) > 90 || Math.abs(bounds.getEast()) > 360)

@@ -1,4 +1,5 @@
 // What the form of the page *New mosaic* says, as the API's request.
+import { tableRules } from './new-rules.js';
 
 /** The fields of the form, read when they are needed. */
 export class FormRequest {
@@ -65,6 +66,7 @@ export class FormRequest {
     // The area around the fields decides, which may be a bit larger than the box.
     if (fields) result.fields = fields;
     else if (bbox) result.bbox = bbox;
+    if (!fields) for (const name of tableRules) delete result[name];
     if (clip) result.clip = clip;
     if (!this.isSearch) return { ...result, scenes: this.#paths() };
     if (!chosen.found.length) throw new Error('Tick at least one scene.');

@@ -45,7 +45,12 @@ const readers = {
   mask_buffer: number,
   offset: number,
   sheets: number,
+  radius: number,
+  keep: (text) => text.split(',').map((name) => name.trim()),
 };
+
+/** Rules that say nothing without fields. */
+export const tableRules = ['field_id', 'keep', 'radius', 'pixels'];
 
 /** A field with its help, and a place for what is wrong with it. */
 export function ruleField(name, label, hint, control) {
@@ -152,6 +157,7 @@ export class Rules {
     const inputs = {};
     try {
       inputs[name] = this.value(name);
+      if (tableRules.includes(name)) inputs.fields = 'fields';
       if (name === 'select') Object.assign(inputs, this.#company(inputs.select));
     } catch (error) {
       this.#complain(name, error.message);

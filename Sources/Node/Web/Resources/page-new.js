@@ -24,11 +24,13 @@ const smallArea = 16;
 /** What is said of polygons. */
 const words = {
   fields: {
+    key: 'fields',
     one: 'Field',
     most: 48,
     effect: (source) => `Fields: ${source}. The job makes a table for each index, and no pictures.`,
   },
   clip: {
+    key: 'clip',
     one: 'Polygon',
     most: 4,
     effect: (source) => `Polygons: ${source}. The mosaic shows what lies inside them.`,
@@ -104,6 +106,7 @@ class NewMosaic {
       fields: new PolygonPicker(this.map, fields, words.fields, (bounds) => this.#measure(bounds)),
       clip: new PolygonPicker(this.map, clip, words.clip, (bounds) => this.#surround(bounds)),
     };
+    this.#offerColumns();
     const tools = [this.drawing, this.polygons.fields.drawing, this.polygons.clip.drawing];
     const end = (tool) =>
       tools.filter((other) => other !== tool && other.isOn).forEach((one) => one.turn(false));
@@ -117,7 +120,16 @@ class NewMosaic {
   #measure(bounds) {
     const { each } = this.parts.form.elements;
     if (!each.value && this.polygons.fields.value) each.value = 'date';
+    this.parts.form.elements.field_id.value = this.polygons.fields.columns[0] ?? '';
+    this.#offerColumns();
     this.#surround(bounds);
+  }
+
+  /** Shows the rules of tables where there are fields, and which columns their file has. */
+  #offerColumns() {
+    const { value, columns } = this.polygons.fields;
+    this.parts.form.querySelector('.table-rules').hidden = !value;
+    say(this.parts.columns, columns.length ? `Columns: ${columns.join(', ')}` : '');
   }
 
   /** There are other polygons: scenes are searched around them. */

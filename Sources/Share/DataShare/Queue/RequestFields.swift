@@ -16,13 +16,15 @@ extension RequestRules {
         // A collection, a single feature, or a geometry without one.
         let object = whole as? [String: Any] ?? [:]
         let features = object["features"] as? [[String: Any]] ?? [object]
-        guard let area = area(of: polygons(of: whole)),
+        // A square of a metre gives points an area.
+        let dots = features.flatMap(points).flatMap { [$0, $0.map { $0 + 1e-5 }] }
+        guard let area = area(of: polygons(of: whole) + dots),
             let text = try? JSONSerialization.data(
                 withJSONObject: ["type": "FeatureCollection", "features": features.map(feature)],
                 options: .sortedKeys)
         else {
             throw RequestError(
-                "`fields` has no polygons; use GeoJSON in longitude and latitude")
+                "`fields` has no polygons or points; use GeoJSON in longitude and latitude")
         }
         return (String(decoding: text, as: UTF8.self), area)
     }
@@ -31,8 +33,20 @@ extension RequestRules {
         var feature: [String: Any] = ["type": "Feature", "properties": given["properties"] ?? NSNull()]
         if let id = given["id"] { feature["id"] = id }
         let polygons = polygons(of: given)
+        let (type, shapes) =
+            polygons.isEmpty ? ("MultiPoint", points(of: given) as [Any]) : ("MultiPolygon", polygons)
         feature["geometry"] =
-            polygons.isEmpty ? NSNull() : ["type": "MultiPolygon", "coordinates": polygons] as [String: Any]
+            shapes.isEmpty ? NSNull() : ["type": type, "coordinates": shapes] as [String: Any]
         return feature
+    }
+
+    /// The coordinates of a feature or a geometry that is a point, or several.
+    private static func points(of given: [String: Any]) -> [[Double]] {
+        let geometry = given["geometry"] as? [String: Any] ?? given
+        switch geometry["type"] as? String {
+        case "Point": return [geometry["coordinates"] as? [Double]].compactMap(\.self)
+        case "MultiPoint": return geometry["coordinates"] as? [[Double]] ?? []
+        default: return []
+        }
     }
 }

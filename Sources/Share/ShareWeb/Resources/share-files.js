@@ -1,7 +1,7 @@
 // Files that somebody chose or dropped: overlays, entries and photos, each by its kind.
 import { originOf } from './share-exif.js';
 import { keepFile } from './share-photos.js';
-import { joinShapefiles } from './share-shapefile.js';
+import { joinShapefiles } from './shapefile.js';
 import { newID } from './share-store.js';
 
 const kindsByEnding = {

@@ -4,7 +4,7 @@ import { kinds } from './share-list.js';
 
 /** What can be uploaded, for the browser's dialog. */
 const fileTypes =
-  '.tif,.tiff,.png,.jpg,.jpeg,.geojson,.json,.csv,.txt,.kml,.kmz,.gpx,.gpkg,.zip,.shp,.shx,.dbf,.prj,.cpg';
+  '.tif,.tiff,.png,.jpg,.jpeg,.geojson,.json,.csv,.xlsx,.txt,.kml,.kmz,.gpx,.gpkg,.zip,.shp,.shx,.dbf,.prj,.cpg';
 const formats = { geojson: 'GeoJSON', csv: 'CSV', kml: 'KML', gpx: 'GPX' };
 
 const button = (text, properties) => h('button', { type: 'button', ...properties }, text);

@@ -1,0 +1,45 @@
+import Hummingbird
+import Mosaic
+import NIOPosix
+import Raster
+import Vectors
+
+// A browser has files, and a request takes GeoJSON: the node reads the one and answers with the other.
+
+extension WebServer {
+    func addShapeRoutes(to router: Router<BasicRequestContext>) {
+        router.post("processes/mosaic/fields") { request, _ in
+            try await self.shapes(request) { bytes in
+                let file = try FieldFile.read(uploaded: bytes)
+                return ShapesAnswer(
+                    geojson: try file.geoJSON(), degrees: try file.geoJSONInDegrees(),
+                    columns: [file.nameProperty] + file.kept.map(\.name).filter { $0 != file.nameProperty },
+                    warnings: file.warnings)
+            }
+        }
+        router.post("processes/mosaic/clip") { request, _ in
+            try await self.shapes(request) { ShapesAnswer(geojson: try Clip.read(uploaded: $0).text) }
+        }
+    }
+
+    private func shapes(
+        _ request: Request, read: @escaping @Sendable ([UInt8]) throws -> ShapesAnswer
+    ) async throws -> Response {
+        let bytes = try await collect(request, within: .file(bytes: MosaicRequest.largestFields))
+        do {
+            return try Self.json(try await NIOThreadPool.singleton.runIfActive { try read(bytes) })
+        } catch let error as RasterError {
+            throw Problem(.badRequest, "cannot read the file: \(error)")
+        }
+    }
+
+    private struct ShapesAnswer: Encodable {
+        /// What a request takes.
+        let geojson: String
+        /// The same for a map, where that is in another system.
+        var degrees: String?
+        /// Those of fields; the first has their names.
+        var columns: [String] = []
+        var warnings: [String] = []
+    }
+}
