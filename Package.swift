@@ -172,7 +172,7 @@ let package = Package(
             exclude: ["browser.py", "catalogue.py", "map.py", "nodes.py", "places.py", "share.py", "tabs.py"]),
         .testTarget(
             name: "PythonTests", dependencies: ["arbutus"],
-            exclude: ["cluster.py", "module.py", "notebooks.py"]),
+            exclude: ["cluster.py", "module.py", "notebooks.py", "over_time.py", "tables.py"]),
         .testTarget(
             name: "EngineTests",
             dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData"]),

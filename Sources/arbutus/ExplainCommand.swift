@@ -44,6 +44,9 @@ struct ExplainCommand: ParsableCommand {
             let row = try FieldExplanation(plan, from: sources, field: field ?? "", period: period)
             return try Terminal.print(json ? JSONText.of(row) : row.text)
         }
+        guard plan.zones == nil else {
+            throw RequestError("the fields of this table lie on several grids; explain one with --field NAME")
+        }
         let explanation = try Explanation(
             plan, from: sources, longitude: place.longitude, latitude: place.latitude)
         try Terminal.print(json ? JSONText.of(explanation) : explanation.text)

@@ -24,7 +24,7 @@ struct FieldExplanation: Codable {
         _ plan: MosaicPlan, from sources: any SourceOpener, field name: String, period: String?
     ) throws {
         guard let fields = plan.fields else {
-            throw RequestError("--field names a polygon of a table; add `fields=FILE`")
+            throw RequestError("--field names a field of a table; add `fields=FILE`")
         }
         guard let field = fields.names.firstIndex(of: name) else {
             throw RequestError(
@@ -42,7 +42,7 @@ struct FieldExplanation: Codable {
         }
         self.field = name
         (from, to) = plan.days(ofMosaic: number)
-        crs = plan.grid.crs.name
+        crs = plan.zonePlans[plan.fieldPlaces[field]?.zone ?? 0].grid.crs.name
         indices = plan.indices.map(\.name)
         scenes = plan.scenes.map(\.id)
         pixels = try FieldProbe.pixels(of: field, ofMosaic: number, in: plan, from: sources)

@@ -20,6 +20,9 @@ struct PlanReport: Codable {
     var brackets: [BracketCount]?
     /// What each output holds, where formulas over time make them.
     var outputs: [String]?
+    /// Of a table whose scenes lie on several grids: those of its fields. `grid` is then a map of them.
+    var fieldGrids: [Grid]?
+    var fieldNaming: String?
     var tasks: Int
     /// Those of them that the store has.
     var tasksFinished: Int
@@ -49,6 +52,7 @@ struct PlanReport: Codable {
         grid = plan.grid
         indices = plan.indices.map(\.name)
         fields = plan.fields?.count
+        (fieldGrids, fieldNaming) = (plan.zones?.map(\.grid), plan.fieldNaming)
         select = plan.rules.select
         periods = plan.periods
         time = plan.rules.time.flatMap { $0.sentence.isEmpty ? nil : $0.sentence }
@@ -71,12 +75,15 @@ struct PlanReport: Codable {
 
     private var overview: String {
         var table = Table([.left, .left])
-        let size = Self.shown(grid.pixelWidth) + " × " + Self.shown(grid.pixelHeight)
-        table.add(
-            fields == nil ? "mosaic" : "grid", "\(grid.columns) × \(grid.rows) pixels of \(size), \(grid.crs)"
-        )
+        for (place, grid) in (fieldGrids ?? [grid]).enumerated() {
+            let size = Self.shown(grid.pixelWidth) + " × " + Self.shown(grid.pixelHeight)
+            table.add(
+                place > 0 ? "" : fields == nil ? "mosaic" : "grid",
+                "\(grid.columns) × \(grid.rows) pixels of \(size), \(grid.crs)")
+        }
         table.add("extent", Self.shown(grid.bounds))
-        if let fields { table.add("fields", "\(fields), in one table per index") }
+        if let fields { table.add("fields", "\(fields)") }
+        if let fieldNaming { table.add("", Terminal.printable(fieldNaming)) }
         for (place, line) in (readAs ?? []).flatMap(\.lines).enumerated() {
             table.add(place == 0 ? "read as" : "", Terminal.printable(line))
         }

@@ -133,7 +133,8 @@ struct AreaOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Crop and mask the mosaic to the polygons in this file (GeoJSON, GeoPackage, Shapefile, KML).",
+            "Crop and mask the mosaic to the polygons in this file (GeoJSON, GeoPackage, "
+                + "Shapefile, KML, CSV with WKT).",
             valueName: "file"),
         completion: .file(extensions: ["geojson", "json", "gpkg", "shp", "kml", "kmz", "zip"]))
     var clip: String?

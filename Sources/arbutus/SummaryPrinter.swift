@@ -12,7 +12,12 @@ enum SummaryPrinter {
         var lines: [String] = []
         if !summary.products.isEmpty { lines.append(pixels(summary.products)) }
         var facts = Table([.left, .left])
-        facts.add("size", "\(summary.columns) × \(summary.rows) pixels, \(summary.crs)")
+        if let fields = summary.fields {
+            facts.add("fields", "\(fields), measured in \(summary.crs)")
+            if let naming = summary.fieldNaming { facts.add("", Terminal.printable(naming)) }
+        } else {
+            facts.add("size", "\(summary.columns) × \(summary.rows) pixels, \(summary.crs)")
+        }
         for (place, line) in (summary.readAs ?? []).flatMap(\.lines).enumerated() {
             facts.add(place == 0 ? "read as" : "", Terminal.printable(line))
         }

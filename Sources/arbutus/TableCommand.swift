@@ -37,12 +37,14 @@ struct TableCommand: ParsableCommand {
     var machine: MachineOptions
 
     mutating func run() throws {
-        guard let fields = table.fields else {
-            throw RequestError("table needs a file with polygons: `fields=FILE`")
+        guard table.fields != nil else {
+            throw RequestError("table needs a file with polygons or points: `fields=FILE`")
         }
         let output = try RunOutput(json: json, jsonLines: jsonLines)
+        var request = MosaicRequest()
+        table.apply(to: &request)
         let job = try FinishedMosaic(in: mosaic).job(
-            measuring: fields, naming: table.fieldID, of: indices.flatMap(ArgumentText.list),
+            measuring: request, of: indices.flatMap(ArgumentText.list),
             fingerprint: try EngineFingerprint().text)
         try output.warn(job.plan.findings.filter { $0.code == .fields })
         let store = try BlobStore(folder: machine.place.folder())

@@ -133,6 +133,8 @@ import Testing
         request.area = Area(west: 0, south: 0, east: 1, north: 1)
         request.clip = "c"
         (request.fields, request.fieldID) = ("f", "i")
+        (request.radius, request.pixels, request.keep) = (5, true, ["k"])
+        request.items = ["i"]
         request.each = .month
         (request.maskFile, request.maskKind) = ("m", .flags)
         (request.offset, request.scale, request.product) = (1, 2, "plain")

@@ -269,7 +269,9 @@ import Testing
         let mosaic = try trial.run(into: "mosaic")
         let finished = try FinishedMosaic(in: mosaic.folder)
         #expect(finished.indices == ["shown"])
-        let job = try finished.job(measuring: fields, naming: nil, of: [], fingerprint: "test")
+        var request = MosaicRequest()
+        request.fields = fields
+        let job = try finished.job(measuring: request, of: [], fingerprint: "test")
         let summary = try JobRunner(
             job: job, store: try trial.store(), limits: MachineLimits(threads: 1, memory: 1 << 31)
         ).run(into: "\(trial.folder)/later")

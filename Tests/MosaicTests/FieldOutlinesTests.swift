@@ -34,7 +34,9 @@ import Testing
             fields.fields(in: PixelWindow(x: x, y: y, width: 512, height: 512))
         }
         #expect(found(0, 0) == [0, 1] && found(512, 0) == [1] && found(2560, 1536) == [1])
-        #expect(found(1024, 512) == [] && !fields.touch(PixelWindow(x: 1024, y: 0, width: 512, height: 2000)))
+        #expect(
+            found(1024, 512) == []
+                && fields.windows(in: PixelWindow(x: 1024, y: 0, width: 512, height: 512)) == [])
         #expect(fields.window(of: 0) == PixelWindow(x: 10, y: 20, width: 5, height: 5))
         #expect(fields.window(of: 1) == PixelWindow(x: 500, y: 100, width: 2500, height: 1900))
         #expect(fields.window(of: 2).isEmpty && fields.window(of: 3).isEmpty)

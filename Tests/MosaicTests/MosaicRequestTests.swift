@@ -96,6 +96,8 @@ import Testing
         request.area = Area(west: 179, south: -17, east: -179.5, north: -16)
         request.clip = "a.geojson"
         (request.fields, request.fieldID) = ("b.gpkg", "plot")
+        (request.radius, request.pixels, request.keep) = (15, true, ["crop"])
+        request.items = ["{}"]
         request.select = .leastCloud
         request.each = .month
         request.mask = .classes([3, 8])
@@ -149,7 +151,9 @@ import Testing
         #expect(
             unreadable(#"{"indexes": ["ndvi"]}"#)
                 == "the request has an unknown key \"indexes\"; use title, indices, expressions, "
-                + "scenes, search, found, datetime, max_cloud, product, bands, bbox, clip, fields, field_id, "
+                + "scenes, items, search, "
+                + "found, datetime, max_cloud, product, bands, bbox, clip, fields, field_id, "
+                + "radius, pixels, keep, "
                 + "select, each, months, where, step, fill, layers, like, "
                 + "mask, mask_file, mask_kind, mask_buffer, offset, scale, clamp, resampling, averaging, "
                 + "crs, resolution, colormap, range, png, overlay, provenance, on_error, sheets, sheet")

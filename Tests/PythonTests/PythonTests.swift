@@ -49,6 +49,9 @@ import Testing
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
     func questionsAboutTimeAreAnsweredAsNumpyDoes() throws { try Self.play("over_time.py") }
 
+    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
+    func tablesTakeAnyPlotsFromAnyFile() throws { try Self.play("tables.py") }
+
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
     func theNotebooksRun() throws { try Self.play("notebooks.py") }
 }

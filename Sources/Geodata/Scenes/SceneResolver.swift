@@ -67,7 +67,7 @@ public struct SceneResolver: Sendable {
             try FoundDrafts.drafts(of: request, SceneFiles(on: nil, ledger), wishes)
             + ListedDrafts(request: request, owners: owners, ledger: ledger, wishes: wishes).drafts(
                 &lost, by: work)
-        guard !request.scenes.isEmpty || !foundDrafts.isEmpty else {
+        guard !request.scenes.isEmpty || request.items != nil || !foundDrafts.isEmpty else {
             _ = try lost.warning(besides: 0)
             throw SceneError("the job has no scenes; add one with `scenes=PATH`")
         }
@@ -181,6 +181,7 @@ public struct SceneResolver: Sendable {
             }
         }
         drafts = SceneDraft.joined(drafts)
+        drafts += try CarriedItems.drafts(of: request, SceneFiles(on: nil, ledger), wishes)
         // Beside scenes of reflectance, a finished index is a result and no scene.
         let hasReflectance = drafts.contains { $0.sources.keys.contains(where: BandName.common.contains) }
         let isResult = { (draft: SceneDraft) in

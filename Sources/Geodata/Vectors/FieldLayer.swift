@@ -124,7 +124,11 @@ struct FieldLayer {
             let missing = rows.count - values[column, default: []].count
             values[column, default: []] += repeatElement("", count: missing)
         }
-        if let typed = layer.fractional { fractional = typed } else if kind == .table { readNumbers() }
+        if let typed = layer.fractional {
+            fractional = typed
+        } else {
+            readNumbers(besides: layer.isTable ? nil : "name")
+        }
         // Whatever their order, a placemark's name is the first of its columns.
         if kind != .geoJSON, !layer.isTable, let place = columns.firstIndex(of: "name") {
             columns.insert(columns.remove(at: place), at: 0)
@@ -140,8 +144,10 @@ struct FieldLayer {
     }
 
     /// Where all values are text, a column is one of numbers when all of them look so.
-    private mutating func readNumbers() {
-        for column in columns {
+    ///
+    /// - Parameter name: a column that is text all the same.
+    private mutating func readNumbers(besides name: String?) {
+        for column in columns where column != name {
             let texts = values[column, default: []]
             let isNumeric = texts.allSatisfy { text in
                 text.isEmpty

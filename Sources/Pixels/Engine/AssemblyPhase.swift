@@ -111,7 +111,7 @@ final class AssemblyPhase: Sendable {
     /// Begins the tables of a job that has fields; does nothing for another one.
     func beginTables(of plan: MosaicPlan, in folder: OutputFolder) throws {
         guard let fields = plan.fields else { return }
-        let tables = try FieldTables(of: plan.indices, fields, in: folder)
+        let tables = try FieldTables(of: plan, fields, in: folder)
         state.withLock { $0.tables = tables }
     }
 

@@ -30,9 +30,10 @@ public struct JobEstimate: Codable, Equatable, Sendable {
         let plan = job.plan
         pixels = plan.tasks.reduce(0) { $0 + $1.window.count }
         var (read, decoded) = (0.0, 0.0)
-        for (scene, extent) in zip(plan.scenes, plan.extents) {
+        let areas = Self.areasRead(of: plan)
+        for (scene, areas) in zip(plan.scenes, areas) {
             for band in plan.bandsRead(of: scene) {
-                let share = Self.share(of: extent, inside: plan.grid.bounds, band)
+                let share = min(1, areas.reduce(0) { $0 + Self.share(of: $1.extent, inside: $1.read, band) })
                 let whole = Double(band.grid.columns) * Double(band.grid.rows) * Double(band.sample.bytes)
                 read += share * (band.file.size.map { min(Double($0), whole) } ?? whole)
                 decoded += share * whole
@@ -45,9 +46,24 @@ public struct JobEstimate: Codable, Equatable, Sendable {
         }
         let work = left.reduce(0, +) / Double(max(1, min(threads, left.count)))
         let grid = Double(plan.grid.columns) * Double(plan.grid.rows) * Double(plan.mosaicCount)
-        let outputs = Double(pixels) * Cost.outputPixel + grid * Cost.emptyPixel
+        let outputs = Double(pixels) * Cost.outputPixel + (plan.fields == nil ? grid * Cost.emptyPixel : 0)
         let seconds = work + outputs * Double(plan.indices.count)
         (secondsLow, secondsHigh) = (0.7 * seconds, 2 * seconds)
+    }
+
+    /// For each scene the rectangles that are read of it, each with its own extent in that system.
+    private static func areasRead(of plan: MosaicPlan) -> [[(extent: Bounds, read: Bounds)]] {
+        guard plan.fields != nil else { return plan.extents.map { [($0, plan.grid.bounds)] } }
+        var areas = [[(extent: Bounds, read: Bounds)]](repeating: [], count: plan.scenes.count)
+        let zones = plan.zonePlans
+        for task in plan.tasks {
+            let zone = zones[task.zone ?? 0]
+            let windows = zone.blocks(of: task).map(zone.grid.bounds(of:))
+            guard let first = windows.first else { continue }
+            let read = windows.reduce(first) { $0.union($1) }
+            for scene in task.scenes { areas[scene].append((zone.extents[scene], read)) }
+        }
+        return areas
     }
 
     /// The part of a band that is read for a mosaic, from 0 to 1: whole blocks, as files have them.

@@ -8,7 +8,9 @@ extension RenderPlan {
             [".tif", ".qml"]
             + ["", ".3857"].flatMap { kind in [".png", ".pgw", ".png.aux.xml"].map { kind + $0 } }
         return plan.outputs.flatMap { index in kinds.map { index.name + $0 } }
-            + plan.indices.map { "\($0.name).csv" } + ["mosaic.json", "provenance.json"]
+            + Set(plan.indices.map(\.name) + plan.tableNames).sorted().map { "\($0).csv" } + [
+                "mosaic.json", "provenance.json",
+            ]
             + (0..<plan.mosaicCount).map { ProvenanceRaster.name(plan.periods?[$0]) }
     }
 

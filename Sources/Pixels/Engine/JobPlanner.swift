@@ -30,8 +30,9 @@ public struct RenderPlan: Sendable {
         described.rules.clip = plan.rules.clip.map { ContentHash(of: Array($0.utf8)).description }
         let passes = plan.overpasses
         let engine = String(EngineFingerprint.pixels(of: fingerprint))
-        let fields = plan.fields.map(FieldDigests.init)
+        let zones = described.zonePlans.map { (plan: $0, fields: $0.fields.map(FieldDigests.init)) }
         keys = plan.tasks.map { task in
+            let (described, fields) = zones[task.zone ?? 0]
             var bytes = described.description(of: task, passes: passes)
             if let fields { bytes.append(fields.text(in: task.window)) }
             bytes.append(engine)
@@ -101,10 +102,44 @@ public struct JobPlanner {
         var placed = request.reading(own: ownBands)
         let bands = try placed.neededBands()
         for scene in found { try check(scene, has: bands) }
-        var scenes = try request.select.order(found).map { found[$0] }
+        let scenes = try request.select.order(found).map { found[$0] }
         placed.area = try like.map { try Area(covering: $0.bounds, in: $0.crs) } ?? request.area
-        let fields = try JobFields(placed, owners, scenes, bands)
-        let request = fields?.request ?? placed
+        let fields = try JobFields(placed, owners)
+        let given = Given(
+            request: placed, scenes: scenes, bands: bands, ownBands: ownBands, resolver: resolver)
+        var plan: MosaicPlan
+        if let fields, try FieldZoning.isNeeded(for: placed, scenes, bands) {
+            plan = try inZones(given, fields)
+        } else {
+            plan = try onOneGrid(given, fields, like: like, crs: named)
+        }
+        let request = placed
+        plan.rules.time = plan.timeRules(of: request)
+        try plan.checkTime()
+        let sources = resolver.sources
+        // What the request leaves open of the ranges of colours is the plan's from here on.
+        let ranges = try SampledRange.ranges(of: SpectralIndex.unranged(request), in: plan, sources)
+        plan.indices = try SpectralIndex.resolve(request, ranges: ranges)
+        let all = warnings + [plan.trendWarning].compactMap(\.self)
+        plan.jobWarnings = all.isEmpty ? nil : all
+        return (plan, sources)
+    }
+
+    /// What is known before a grid is.
+    private struct Given {
+        let request: MosaicRequest
+        /// In plan order.
+        let scenes: [Scene]
+        let bands: Set<String>
+        let ownBands: [String]
+        let resolver: SceneResolver
+    }
+
+    private func onOneGrid(_ given: Given, _ fields: JobFields?, like: Grid?, crs named: CRS?) throws
+        -> MosaicPlan
+    {
+        var scenes = given.scenes
+        let (bands, request) = (given.bands, try fields?.placed(near: scenes, given.bands) ?? given.request)
         let indices = try SpectralIndex.resolve(request)
         let area = try JobArea(request, scenes, bands, clip: owners.clip(of: request))
         let crs = try like?.crs ?? named ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
@@ -118,29 +153,46 @@ public struct JobPlanner {
             try ScenePlacement.turn(
                 &placements, &scenes, to: like?.bounds ?? area.degrees?.bounds(in: crs), in: crs)
         }
+        let bounds = try area.bounds(in: crs, placements)
         let wide = try Planner.grid(
-            request: request, crs: crs, placements: placements, area: try area.bounds(in: crs, placements))
+            request: request, crs: crs, placements: placements,
+            area: fields?.widened(bounds, placements) ?? bounds)
         if fields == nil, like == nil { try area.check(wide, placements) }
         let grid = try area.cut(like ?? wide)
         let largest = fields == nil ? Int.max : JobFields.largestEdge
         let edge = min(largest, Planner.taskEdge(columns: grid.columns, rows: grid.rows))
-        try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge)
-        var rules = try rules(grid, clip: area.clip?.text, ownBands: ownBands)
-        rules.layers = try resolver.layers(over: grid)
-        var plan = MosaicPlan(
+        if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }
+        var rules = try rules(maskBuffer: maskBuffer(grid), clip: area.clip?.text, ownBands: given.ownBands)
+        rules.layers = try given.resolver.layers(over: grid)
+        return MosaicPlan(
             grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices, rules: rules,
-            taskEdge: edge, periods: try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices),
+            taskEdge: edge,
+            periods: try MosaicPeriod.all(
+                of: scenes, request.timeRules, indices: indices, isTable: fields != nil),
             fields: try fields?.outlines(on: grid)
         ).fittedToDepth
-        plan.rules.time = plan.timeRules(of: request)
-        try plan.checkTime()
-        let sources = resolver.sources
-        // What the request leaves open of the ranges of colours is the plan's from here on.
-        let ranges = try SampledRange.ranges(of: SpectralIndex.unranged(request), in: plan, sources)
-        plan.indices = try SpectralIndex.resolve(request, ranges: ranges)
-        let all = warnings + [plan.trendWarning].compactMap(\.self)
-        plan.jobWarnings = all.isEmpty ? nil : all
-        return (plan, sources)
+    }
+
+    /// A table whose fields are measured on the grids of their own scenes.
+    private func inZones(_ given: Given, _ fields: JobFields) throws -> MosaicPlan {
+        let (request, scenes) = (given.request, given.scenes)
+        let indices = try SpectralIndex.resolve(request)
+        var around = request
+        let area = try fields.area(within: Area(west: -180, south: -90, east: 180, north: 90))
+        around.area = area
+        let clip = try JobArea(around, scenes, given.bands, clip: owners.clip(of: request)).clip
+        var zoning = try FieldZoning(request, fields, scenes, given.bands)
+        let zones = try zoning.zones(
+            clip: clip, ordersPasses: request.select.reducer.countsPasses || indices[0].isOverTime,
+            maskBuffer: maskBuffer)
+        let map = try zoning.map(of: area)
+        var rules = try rules(maskBuffer: 0, clip: clip?.text, ownBands: given.ownBands)
+        rules.layers = try given.resolver.layers(over: map.grid)
+        return MosaicPlan(
+            grid: map.grid, scenes: scenes, extents: map.extents, indices: indices, rules: rules,
+            taskEdge: JobFields.largestEdge,
+            periods: try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices, isTable: true),
+            fields: try fields.outlines(on: map.grid, zones: zones), zones: zones)
     }
 
     private func check(_ scene: Scene, has bands: Set<String>) throws {
@@ -161,12 +213,12 @@ public struct JobPlanner {
         }
     }
 
-    private func rules(_ grid: Grid, clip: String?, ownBands: [String]) throws -> RenderRules {
+    private func rules(maskBuffer: Double, clip: String?, ownBands: [String]) throws -> RenderRules {
         let request = request.reading(own: ownBands)
         // The numbers of an own mask count as classes, those that the request names among them.
         let mask = request.maskFile == nil ? request.mask : .automatic
         var rules = RenderRules(
-            select: request.select, mask: mask, maskBuffer: try maskBuffer(grid),
+            select: request.select, mask: mask, maskBuffer: maskBuffer,
             clamp: request.clamp, resampling: request.resampling, averaging: request.averaging, clip: clip,
             provenance: request.provenance, guide: try GuideIndex(of: request))
         rules.condition = try SceneCondition(of: request)

@@ -55,6 +55,9 @@ public struct JobSummary: Sendable, Codable {
         public var files: [String]
     }
 
+    /// Of a table: how many fields it has, and how they are named.
+    public var fields: Int?
+    public var fieldNaming: String?
     public var state: State
     public var output: String
     /// Names of all files written there, in the order of their making.

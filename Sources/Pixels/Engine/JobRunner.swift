@@ -86,6 +86,7 @@ public final class JobRunner: Sendable {
         phases.withLock { $0?.isRendered = true }
         let made = try outputs.make(parts, by: assembly, into: folder, threads: threads)
         var summary = summary(output, parts, made)
+        (summary.fields, summary.fieldNaming) = (job.plan.fields?.count, job.plan.fieldNaming)
         summary.blocksDecoded = cache.decoded
         summary.seconds = (ContinuousClock.now - started).inSeconds
         summary.renderSeconds = (rendered - started).inSeconds
@@ -120,7 +121,7 @@ public final class JobRunner: Sendable {
         return JobSummary(
             state: failures.isEmpty ? .done : .partial, output: output,
             files: made.files.map(\.name), columns: job.plan.grid.columns,
-            rows: job.plan.grid.rows, crs: job.plan.grid.crs.name,
+            rows: job.plan.grid.rows, crs: job.plan.systems.map(\.name).joined(separator: ", "),
             products: made.products.map(JobSummary.Product.init),
             seconds: 0, renderSeconds: 0, bytesRead: progress.bytesRead,
             bytesWritten: made.files.reduce(0) { $0 + $1.bytes },

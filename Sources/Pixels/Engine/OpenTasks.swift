@@ -16,18 +16,29 @@ final class OpenTasks: Sendable {
 
     init(_ plan: MosaicPlan) {
         let edge = plan.taskEdge
-        let (columns, rows) = ((plan.grid.columns + edge - 1) / edge, (plan.grid.rows + edge - 1) / edge)
-        (grid, self.edge, self.columns, self.rows) = (plan.grid.window, edge, columns, rows)
-        let owners = plan.periods?.enumerated().flatMap { repeatElement($0, count: $1.taskCount) }
-        cells = plan.tasks.map {
-            ((owners?[$0.number] ?? 0) * rows + $0.window.y / edge) * columns + $0.window.x / edge
+        // Zones count as one grid, in which each has mosaics of its own.
+        let grids = plan.zones?.map(\.grid) ?? [plan.grid]
+        let grid = PixelWindow(
+            x: 0, y: 0, width: grids.map(\.columns).max() ?? 0, height: grids.map(\.rows).max() ?? 0)
+        let (columns, rows) = ((grid.width + edge - 1) / edge, (grid.height + edge - 1) / edge)
+        (self.grid, self.edge, self.columns, self.rows) = (grid, edge, columns, rows)
+        let periods = plan.periods?.enumerated().flatMap { repeatElement($0, count: $1.taskCount) }
+        let owners = plan.tasks.map { (periods?[$0.number] ?? 0) * grids.count + ($0.zone ?? 0) }
+        cells = zip(owners, plan.tasks).map {
+            ($0 &* rows &+ $1.window.y / edge) &* columns &+ $1.window.x / edge
         }
         open = Mutex(Set(cells))
-        mosaics = plan.periods?.enumerated().reduce(into: [:]) { mosaics, period in
-            for scene in period.element.scenes.map({ plan.scenes[$0] }) {
-                for band in Array(scene.bands.values) + [scene.classification].compactMap(\.self) {
-                    mosaics[band.file.address, default: []].insert(period.offset)
-                }
+        guard plan.periods != nil || plan.zones != nil else {
+            mosaics = nil
+            return
+        }
+        var readers = [Set<Int>](repeating: [], count: plan.scenes.count)
+        for (owner, task) in zip(owners, plan.tasks) {
+            for scene in task.scenes { readers[scene].insert(owner) }
+        }
+        mosaics = zip(plan.scenes, readers).reduce(into: [:]) { mosaics, pair in
+            for band in Array(pair.0.bands.values) + [pair.0.classification].compactMap(\.self) {
+                mosaics[band.file.address, default: []].formUnion(pair.1)
             }
         }
     }
@@ -43,7 +54,7 @@ final class OpenTasks: Sendable {
         return open.withLock { open in
             (mosaics.map { $0[file] ?? [] } ?? [0]).contains { mosaic in
                 (top...bottom).contains { row in
-                    (left...right).contains { open.contains((mosaic * rows + row) * columns + $0) }
+                    (left...right).contains { open.contains((mosaic &* rows &+ row) &* columns &+ $0) }
                 }
             }
         }

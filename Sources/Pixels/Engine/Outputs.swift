@@ -41,8 +41,8 @@ struct Outputs {
     ) throws -> Made {
         let made = try assembly.finish(in: folder, threads: threads)
         let byName = Dictionary(uniqueKeysWithValues: made.map { ($0.index.name, $0) })
-        let order = job.plan.fields == nil ? job.plan.outputs : job.plan.indices
-        let products = order.compactMap { byName[$0.name] }
+        let order = job.plan.fields == nil ? job.plan.outputs.map(\.name) : job.plan.tableNames
+        let products = order.compactMap { byName[$0] }
         let sideFiles = SideFiles(
             job: job, products: products, parts: parts, makers: makers, overlay: overlay, goOn: assembly.goOn)
         let files = try sideFiles.write(into: folder)

@@ -160,6 +160,12 @@ struct StacItemWriter {
         ]
         if !plan.grid.crs.name.hasPrefix("EPSG:") { properties["proj:wkt2"] = plan.grid.crs.name }
         properties["arbutus:read_as"] = plan.readings.isEmpty ? nil : plan.readings.map(Self.members)
+        // Its grid is no more than a map of the fields.
+        if plan.zones != nil {
+            for key in ["proj:shape", "proj:transform", "proj:bbox"] { properties[key] = nil }
+            properties["proj:code"] = NSNull()
+        }
+        properties["arbutus:field_id"] = plan.fields?.nameColumn.flatMap { $0.isEmpty ? nil : $0 }
         properties["arbutus:where"] = plan.rules.condition?.text
         if let time = plan.rules.time?.sentence, !time.isEmpty { properties["arbutus:time"] = time }
         if let title = job.request.title { properties["title"] = title }

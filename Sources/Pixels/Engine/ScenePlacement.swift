@@ -39,7 +39,7 @@ enum ScenePlacement {
         return Area(west: union.west, south: union.south, east: east, north: union.north)
     }
 
-    private static func finest(_ scene: Scene, _ bands: Set<String>) -> Grid? {
+    static func finest(_ scene: Scene, _ bands: Set<String>) -> Grid? {
         bands.sorted().compactMap { scene.bands[$0]?.grid }.min { $0.pixelWidth < $1.pixelWidth }
     }
 

@@ -35,10 +35,10 @@ extension MosaicRequest {
     ///
     /// - Parameter area: where to look, from `searchedArea`.
     /// - Throws: a sentence when `search` finds nothing.
-    public func settled(by search: SceneSearching, in area: Area) throws -> SettledRequest {
+    public func settled(by search: SceneSearching, in area: SearchedArea) throws -> SettledRequest {
         guard wantsSearch else { return SettledRequest(self) }
         let bands = try neededBands()
-        return try search(self, area, bands)
+        return try area.search(for: self) { try search($0, $1, bands) }
     }
 
     /// The area in which scenes are looked for: the rectangle around what the clip leaves of the one asked
@@ -46,19 +46,22 @@ extension MosaicRequest {
     ///
     /// - Parameter owners: of the clip, and of the fields, which count where nothing else gives an area.
     /// - Throws: `EngineError` when the clip cannot be read, or leaves nothing.
-    public func searchedArea(_ owners: SceneOwners) throws -> Area {
+    public func searchedArea(_ owners: SceneOwners) throws -> SearchedArea {
         let like = try SceneResolver(request: self, owners: owners).likeGrid()
         let area = try like.map { try Area(covering: $0.bounds, in: $0.crs) } ?? area
         let whole = area ?? Area(west: -180, south: -90, east: 180, north: 90)
-        if area == nil, clip == nil, let fields = try owners.fields(of: self) {
-            return try JobFields.area(of: fields, self, within: whole, limit: owners.fieldLimit)
+        if area == nil, clip == nil, let fields = try JobFields(self, owners) {
+            let boxes = try fields.naming {
+                try fields.file.bounds(of: fields.file.names.indices, in: .wgs84)
+            }
+            return SearchedArea(try fields.area(within: whole), around: boxes.compactMap(\.self))
         }
-        guard let clip, let file = try owners.clip(of: self) else { return whole }
+        guard let clip, let file = try owners.clip(of: self) else { return SearchedArea(whole) }
         do {
             guard let area = try Clip.read(file, near: whole).area(within: whole) else {
                 throw EngineError("cannot use the clip \(clip.onOneLine): it is outside \(whole.sentence)")
             }
-            return area
+            return SearchedArea(area)
         } catch let error as RasterError {
             throw EngineError("cannot use the clip \(clip.onOneLine): \(error)")
         }

@@ -41,7 +41,7 @@ final class TaskBlobs: Sendable {
         let columns = (plan.grid.columns + edge - 1) / edge
         cellColumns = columns
         cells = Dictionary(
-            uniqueKeysWithValues: plan.tasks.map {
+            uniqueKeysWithValues: (plan.fields == nil ? plan.tasks : []).map {
                 ($0.window.y / edge * columns + $0.window.x / edge, $0.number)
             })
     }
@@ -179,6 +179,18 @@ final class TaskBlobs: Sendable {
     func bytes(_ part: Blob.Part, of number: Int) throws -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: part.length)
         try bytes.withUnsafeMutableBytes { try read(part, of: number, into: $0) }
+        return bytes
+    }
+
+    /// The same of a blob that need not be open: tables go through more tasks at a time than can be.
+    func bytesOnce(_ part: Blob.Part, of number: Int) throws -> [UInt8] {
+        let file = try store.open(results[number].entry)
+        defer { close(file) }
+        var bytes = [UInt8](repeating: 0, count: part.length)
+        guard pread(file, &bytes, part.length, off_t(BlobStore.Entry.headBytes + part.offset)) == part.length
+        else {
+            throw damaged(number)
+        }
         return bytes
     }
 

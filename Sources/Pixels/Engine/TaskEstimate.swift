@@ -27,20 +27,23 @@ public struct TaskEstimate: Hashable, Sendable {
         let memory = MemoryNeed(plan, png: job.request.png).worker
         let scenes = plan.scenes.map { sceneCost($0, plan) }
         let takesFirst = plan.reducer.pick == .first
+        let zones = plan.zonePlans
         return plan.tasks.map { task in
+            let plan = zones[task.zone ?? 0]
             let area = plan.grid.bounds(of: task.window)
+            let part = plan.fields == nil ? 1 : plan.shareRead(of: task)
             let whole = (area.right - area.left) * (area.top - area.bottom)
             var (input, cost) = (0.0, Cost.task)
             for number in task.scenes {
                 let extent = plan.extents[number]
                 let common = extent.intersection(area).size
-                let share = common / ((extent.right - extent.left) * (extent.top - extent.bottom))
+                let share = part * common / ((extent.right - extent.left) * (extent.top - extent.bottom))
                 input += share * scenes[number].bytes
                 cost += share * scenes[number].seconds
                 // Under `first`, a scene that fills the task mostly spares those below it.
                 if takesFirst, common > 0.999 * whole { break }
             }
-            let pixels = Double(task.window.count * plan.indices.count)
+            let pixels = part * Double(task.window.count * plan.indices.count)
             return TaskEstimate(
                 inputBytes: Int(input), resultBytes: Int(pixels * 5), memory: memory,
                 cost: cost + pixels * Cost.outputPixel)
@@ -74,6 +77,12 @@ public struct TaskEstimate: Hashable, Sendable {
 }
 
 extension MosaicPlan {
+    /// The part of a task's window whose source blocks are read, about: a small field takes a whole one.
+    func shareRead(of task: MosaicTask) -> Double {
+        let touched = blocks(of: task).reduce(0) { $0 + ($1.width + 256) * ($1.height + 256) }
+        return min(1, Double(touched) / Double(task.window.count))
+    }
+
     /// The bands that a job reads of a scene, its classification among them when the job masks.
     func bandsRead(of scene: Scene) -> [Band] {
         let spectral = usedBands.compactMap { scene.bands[$0] }

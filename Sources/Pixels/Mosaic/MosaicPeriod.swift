@@ -25,11 +25,12 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
 
     /// The same for the indices of a job; nil without `each`.
     ///
+    /// - Parameter isTable: the job makes rows, of which there may be any number.
     /// - Throws: as the other.
     public static func all(
-        of scenes: [Scene], _ time: TimeRules, indices: [SpectralIndex]
+        of scenes: [Scene], _ time: TimeRules, indices: [SpectralIndex], isTable: Bool = false
     ) throws -> [MosaicPeriod]? {
-        try all(of: scenes, time, formulas: indices.map(\.formula), indices: indices.count)
+        try all(of: scenes, time, formulas: indices.map(\.formula), indices: isTable ? 0 : indices.count)
     }
 
     private static func all(
@@ -88,10 +89,11 @@ extension MosaicPlan {
         var part = self
         part.scenes = period.scenes.map { scenes[$0] }
         part.extents = period.scenes.map { extents[$0] }
+        part.zones = zones?.map { $0.renumbered(places) }
         part.tasks = tasks[own].map { task in
             MosaicTask(
                 number: task.number - own.lowerBound, window: task.window,
-                scenes: task.scenes.compactMap { places[$0] }, period: task.period)
+                scenes: task.scenes.compactMap { places[$0] }, period: task.period, zone: task.zone)
         }
         var renumbered = MosaicPeriod(name: period.name, scenes: Array(part.scenes.indices))
         (renumbered.taskCount, renumbered.span) = (period.taskCount, period.span)

@@ -18,7 +18,10 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
     /// The earliest first, each with at least one scene; nil: one mosaic of all scenes.
     public internal(set) var periods: [MosaicPeriod]?
     /// Of a job that makes tables in place of mosaics. Only cells under a field have tasks.
-    public private(set) var fields: FieldOutlines?
+    public internal(set) var fields: FieldOutlines?
+    /// Of tables whose scenes lie on several grids; nil for other plans. Tasks then lie on the grids of their
+    /// zones, and `grid`, `extents` and `fields` are a map of the job in degrees.
+    public internal(set) var zones: [FieldZone]?
     /// Warnings that are about no scene of the plan; nil without any.
     public var jobWarnings: [JobWarning]?
 
@@ -27,7 +30,7 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
 
     public init(
         grid: Grid, scenes: [Scene], extents: [Bounds], indices: [SpectralIndex], rules: RenderRules,
-        taskEdge: Int, periods: [MosaicPeriod]? = nil, fields: FieldOutlines? = nil
+        taskEdge: Int, periods: [MosaicPeriod]? = nil, fields: FieldOutlines? = nil, zones: [FieldZone]? = nil
     ) {
         self.grid = grid
         self.scenes = scenes
@@ -35,58 +38,79 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
         self.indices = indices
         self.rules = rules
         self.taskEdge = taskEdge
-        self.fields = fields
+        (self.fields, self.zones) = (fields, zones)
         tasks = []
-        let sources = scenes.flatMap { scene in usedBands.compactMap { scene.bands[$0]?.grid } }
-        let order = TaskOrder(grid, sources: sources, edge: taskEdge)
-        guard let periods else {
-            tasks = MosaicPlan.tasks(grid: grid, extents: extents, edge: taskEdge, order, under: fields)
-            return
-        }
-        self.periods = periods.map { period in
-            let own = MosaicPlan.tasks(
-                grid: grid, extents: period.scenes.map { extents[$0] }, edge: taskEdge, order,
-                under: fields)
-            let first = tasks.count
-            tasks += own.map { task in
-                MosaicTask(
-                    number: first + task.number, window: task.window,
-                    scenes: task.scenes.map { period.scenes[$0] },
-                    period: period.span == nil ? nil : period.name)
+        let (bands, all) = (usedBands, Array(scenes.indices))
+        let cutters =
+            (zones?.map { ($0.grid, $0.scenes, $0.extents, $0.fields) } ?? [(grid, all, extents, fields)])
+            .map { (grid: Grid, numbers: [Int], extents: [Bounds], fields: FieldOutlines?) in
+                let sources = numbers.flatMap { number in bands.compactMap { scenes[number].bands[$0]?.grid }
+                }
+                return TaskCutter(
+                    grid, Array(zip(numbers, extents)), edge: taskEdge,
+                    TaskOrder(grid, sources: sources, edge: taskEdge), under: fields)
             }
-            var counted = period
-            counted.taskCount = own.count
-            return counted
-        }
-    }
-
-    /// Cuts the grid in squares of `edge` pixels and keeps those that a scene touches, and a field if there
-    /// are any.
-    private static func tasks(
-        grid: Grid, extents: [Bounds], edge: Int, _ order: TaskOrder, under fields: FieldOutlines?
-    ) -> [MosaicTask] {
-        let columns = (grid.columns + edge - 1) / edge
-        let rows = (grid.rows + edge - 1) / edge
-        var scenes: [Int: [Int]] = [:]
-        for (index, extent) in extents.enumerated() {
-            let covered = grid.windowCovering(extent).intersection(grid.window)
-            guard !covered.isEmpty else { continue }
-            for row in covered.y / edge...(covered.endY - 1) / edge {
-                for column in covered.x / edge...(covered.endX - 1) / edge {
-                    scenes[row * columns + column, default: []].append(index)
+        var made: [MosaicTask] = []
+        func add(_ own: [Int], period: String?) {
+            let own = Set(own)
+            for (zone, cutter) in cutters.enumerated() {
+                for (window, scenes) in cutter.squares(of: own) {
+                    made.append(
+                        MosaicTask(
+                            number: made.count, window: window, scenes: scenes, period: period,
+                            zone: zones == nil ? nil : zone))
                 }
             }
         }
-        func window(_ cell: Int) -> PixelWindow {
-            PixelWindow(x: cell % columns * edge, y: cell / columns * edge, width: edge, height: edge)
-                .intersection(grid.window)
+        if periods == nil { add(all, period: nil) }
+        self.periods = periods?.map { period in
+            let first = made.count
+            add(period.scenes, period: period.span == nil ? nil : period.name)
+            var counted = period
+            counted.taskCount = made.count - first
+            return counted
         }
-        let wanted = scenes.keys.filter { fields?.touch(window($0)) ?? true }
-        let cells = wanted.map { cell in
+        tasks = made
+    }
+}
+
+/// Cuts a grid in squares and keeps those that a scene touches, and a field if there are any.
+private struct TaskCutter {
+    private let grid: Grid
+    private let scenes: [(number: Int, extent: Bounds)]
+    private let edge: Int
+    private let order: TaskOrder
+    /// Those under fields; nil: all count.
+    private let cells: [(column: Int, row: Int)]?
+
+    init(_ grid: Grid, _ scenes: [(Int, Bounds)], edge: Int, _ order: TaskOrder, under fields: FieldOutlines?)
+    {
+        (self.grid, self.scenes, self.edge, self.order) = (grid, scenes, edge, order)
+        cells = fields?.cells(edge: edge)
+    }
+
+    /// The squares of some of the scenes, in the order of their tasks, each with those that touch it.
+    func squares(of wanted: Set<Int>) -> [(window: PixelWindow, scenes: [Int])] {
+        let (columns, rows) = ((grid.columns + edge - 1) / edge, (grid.rows + edge - 1) / edge)
+        var touching: [Int: [Int]] = [:]
+        for (number, extent) in scenes where wanted.contains(number) {
+            let covered = grid.windowCovering(extent).intersection(grid.window)
+            guard !covered.isEmpty else { continue }
+            let (across, down) = (
+                covered.x / edge...(covered.endX - 1) / edge, covered.y / edge...(covered.endY - 1) / edge
+            )
+            let own =
+                cells?.filter { across.contains($0.column) && down.contains($0.row) }
+                ?? down.flatMap { row in across.map { ($0, row) } }
+            for (column, row) in own { touching[row * columns + column, default: []].append(number) }
+        }
+        let places = touching.keys.map { cell in
             (cell, order.place(column: cell % columns, row: cell / columns, columns: columns, rows: rows))
         }
-        return cells.sorted { $0.1 < $1.1 }.enumerated().map { number, cell in
-            MosaicTask(number: number, window: window(cell.0), scenes: scenes[cell.0, default: []])
+        return places.sorted { $0.1 < $1.1 }.map { cell, _ in
+            let square = PixelWindow(
+                x: cell % columns * edge, y: cell / columns * edge, width: edge, height: edge)
+            return (square.intersection(grid.window), touching[cell, default: []])
         }
     }
 }
@@ -101,9 +125,11 @@ public struct MosaicTask: Codable, Hashable, Sendable {
     public var scenes: [Int]
     /// The name of its period, where formulas over time also read the scenes of others.
     public var period: String?
+    /// The number of its zone, in a plan that has any; its scenes are then in that zone's order.
+    public var zone: Int?
 
-    public init(number: Int, window: PixelWindow, scenes: [Int], period: String? = nil) {
-        self.period = period
+    public init(number: Int, window: PixelWindow, scenes: [Int], period: String? = nil, zone: Int? = nil) {
+        (self.period, self.zone) = (period, zone)
         self.number = number
         self.window = window
         self.scenes = scenes

@@ -10,6 +10,8 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     public var expressions: [NamedExpression] = []
     /// Addresses of local scenes, in priority order.
     public var scenes: [String] = []
+    /// STAC items as JSON, whose assets have whole addresses: scenes that follow those that are named.
+    public var items: [String]?
     /// Scenes that somebody has to find; they follow those that are named.
     public var search: SceneQuery?
     /// What the search found; nil: it is still to be done.
@@ -30,6 +32,12 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     public var fields: String?
     /// The column that tells the fields apart; nil: the first whose values are all different.
     public var fieldID: String?
+    /// Metres of a circle around each field that is a point; nil: it is the pixel under it.
+    public var radius: Double?
+    /// true: one table with a row for each pixel of the fields, in place of their statistics.
+    public var pixels: Bool?
+    /// Columns of the fields that the tables get too.
+    public var keep: [String]?
     public var select: SelectionRule = .first
     /// One mosaic for each period that has scenes; nil: one of all scenes.
     public var each: PeriodRule?

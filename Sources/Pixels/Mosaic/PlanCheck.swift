@@ -21,7 +21,8 @@ extension MosaicPlan {
         guard taskEdge.nonzeroBitCount == 1, (MosaicPlan.blockEdge...65_536).contains(taskEdge) else {
             throw PlanError("the plan has invalid tasks of \(taskEdge) pixels a side")
         }
-        try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: taskEdge)
+        if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: taskEdge) }
+        try checkZones { try Self.check($0, "a grid of fields") }
         guard !scenes.isEmpty, scenes.count == extents.count else {
             throw PlanError("the plan has \(scenes.count) scenes and \(extents.count) extents")
         }
@@ -43,13 +44,14 @@ extension MosaicPlan {
             request.layers?.keys.sorted() ?? [] == rules.layers?.keys.sorted() ?? []
         else { throw PlanError("the plan's condition, dates or layers differ from those of its request") }
         for (name, band) in rules.layers ?? [:] { try Self.check(band, of: "layer \(name)") }
-        let periods = try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices)
+        let periods = try MosaicPeriod.all(
+            of: scenes, request.timeRules, indices: indices, isTable: fields != nil)
         guard (request.fields == nil) == (fields == nil),
             fields.map({ $0.columns == grid.columns && $0.rows == grid.rows }) ?? true
         else { throw PlanError("the plan's fields do not match its request and grid") }
         let remade = MosaicPlan(
             grid: grid, scenes: scenes, extents: extents, indices: indices, rules: rules, taskEdge: taskEdge,
-            periods: periods, fields: fields)
+            periods: periods, fields: fields, zones: zones)
         guard remade.tasks == tasks, remade.periods == self.periods else {
             throw PlanError("the plan's tasks do not match its grid and scenes")
         }

@@ -4,12 +4,13 @@
 extension MosaicRequest {
     /// The keys of a written request; `RequestSchema` describes the same ones.
     public enum CodingKeys: String, CodingKey, CaseIterable {
-        case title, indices, expressions, scenes, search, found, datetime
+        case title, indices, expressions, scenes, items, search, found, datetime
         case maxCloud = "max_cloud"
         case product, bands
         case area = "bbox"
         case clip, fields
         case fieldID = "field_id"
+        case radius, pixels, keep
         case select, each, months
         case condition = "where"
         case step, fill, layers, like, mask
@@ -46,6 +47,10 @@ extension MosaicRequest {
         clip = try keys.decodeIfPresent(WrittenClip.self, forKey: .clip)?.text
         fields = try keys.decodeIfPresent(String.self, forKey: .fields)
         fieldID = try keys.decodeIfPresent(String.self, forKey: .fieldID)
+        items = try keys.decodeIfPresent([String].self, forKey: .items).flatMap { $0.isEmpty ? nil : $0 }
+        radius = try keys.decodeIfPresent(Double.self, forKey: .radius)
+        pixels = try keys.decodeIfPresent(Bool.self, forKey: .pixels) == true ? true : nil
+        keep = try keys.decodeIfPresent([String].self, forKey: .keep).flatMap { $0.isEmpty ? nil : $0 }
         months = try keys.decodeIfPresent(MonthSet.self, forKey: .months)
         condition = try keys.decodeIfPresent(String.self, forKey: .condition)
         step = try keys.choice(.step)

@@ -61,6 +61,14 @@ public enum RequestSchema {
             """
         case .fields: fields
         case .fieldID: fieldID
+        case .radius: radius
+        case .items:
+            """
+            {"type": ["array", "null"], "items": {"type": "string"}, "description": "STAC items as JSON text, \
+            whose assets have whole addresses; they follow scenes"}
+            """
+        case .pixels: pixels
+        case .keep: keep
         case .select: select
         case .each: period
         case .months, .condition, .step, .fill, .layers, .like: time[key, default: "{}"]

@@ -55,11 +55,11 @@ extension MosaicRequest {
     }
 
     private func checkScenes() throws {
-        guard !scenes.isEmpty || search != nil || found?.isEmpty == false else {
+        guard !scenes.isEmpty || items != nil || search != nil || found?.isEmpty == false else {
             throw RequestError(
                 "the request has no scenes; give SAFE folders or files, such as `scenes=PATH`")
         }
-        let count = scenes.count + (found?.count ?? 0)
+        let count = scenes.count + (items?.count ?? 0) + (found?.count ?? 0)
         guard count <= 100_000 else {
             throw RequestError("the request has \(count) scenes; a job takes at most 100000")
         }

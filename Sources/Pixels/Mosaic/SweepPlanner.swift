@@ -151,9 +151,10 @@ public struct SweepPlanner: Sendable {
 }
 
 extension MosaicPlan {
-    /// The blocks of the job grid that a task reads, row by row: all, or those under fields.
+    /// The blocks of the job grid that a task reads, row by row: all, or what lies under fields.
     public func blocks(of task: MosaicTask) -> [PixelWindow] {
-        fields.map { task.window.blocks.filter($0.touch) } ?? task.window.blocks
+        let fields = task.zone.flatMap { zones?[$0].fields } ?? fields
+        return fields.map { task.window.blocks.flatMap($0.windows(in:)) } ?? task.window.blocks
     }
 
     /// The plan with tasks that suit long series, if it has any: a smaller task would decode a quarter of a

@@ -9,7 +9,6 @@ import urllib.request
 import uuid
 import warnings
 from contextlib import suppress
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ._errors import ArbutusError
@@ -17,6 +16,7 @@ from ._local import answer as program_answer
 from ._mosaic import Mosaic
 from ._progress import Progress
 from ._request import Names, Options, Scenes, dumps, fields
+from ._shapes import packed
 
 if TYPE_CHECKING:
     import pandas
@@ -57,8 +57,9 @@ class Client:
     def read(self, path: str, body: object = None, method: str | None = None) -> bytes:
         """The same for bytes. A node that fails moves to the end of the list, and the next one is asked."""
         end, pause, reasons = time.monotonic() + self.patience, 0.1, dict[str, str]()
-        data = None if body is None else dumps(body).encode()
-        headers = {"Content-Type": "application/json"} | self.headers
+        data = body if body is None or isinstance(body, bytes) else dumps(body).encode()
+        kind = "octet-stream" if isinstance(body, bytes) else "json"
+        headers = {"Content-Type": f"application/{kind}"} | self.headers
         while True:
             for node in list(self.nodes):
                 question = urllib.request.Request(node + path, data, headers, method=method)
@@ -84,18 +85,15 @@ class Client:
 
     def submit(self, scenes: Scenes = (), *, index: Names | None = None, **options: Unpack[Options]) -> Job:
         """Submits a job and returns at once. Options are those of `run`; `stac="nodes"` finds their scenes.
-        Files of GeoJSON are sent. For fields of other formats, give `geopandas.read_file("parcels.gpkg")`.
+        Files of this machine with fields or a clip are sent, so that the nodes need not have them.
 
         Raises:
             ArbutusError: The request is wrong, or no node takes it; the message says why.
         """
         request = fields(scenes, {"index": index, **options})
-        if not all(isinstance(scene, str) for scene in request["scenes"]):
-            raise ArbutusError(
-                "nodes take no STAC items; let them search with stac=, or save the items as JSON below their "
-                "scene roots (pystac.ItemCollection(items).save_object) and give that path"
-            )
-        request["scenes"] = [_on_nodes(path) for path in request["scenes"]]
+        if items := [dumps(scene) for scene in request["scenes"] if not isinstance(scene, str)]:
+            request["items"] = items
+        request["scenes"] = [_on_nodes(path) for path in request["scenes"] if isinstance(path, str)]
         if "like" in request:
             if not isinstance(request["like"], str):
                 raise ArbutusError("nodes take like as the path of a raster; save it below their scene roots")
@@ -104,14 +102,30 @@ class Client:
             request["layers"] = {name: _on_nodes(os.fspath(path)) for name, path in request["layers"].items()}
         for name in ("clip", "fields"):
             path = request.get(name)
-            if isinstance(path, str) and os.path.exists(path):
-                is_json = path.lower().endswith("json")  # nodes then need not have the file
-                text = Path(path).read_text("utf-8-sig").strip() if is_json else ""
-                request[name] = text if text.startswith("{") else os.path.abspath(path)
+            if isinstance(path, str) and os.path.isfile(path):
+                request |= self._shapes(name, path)
         # The client chooses the id, so that a request that is repeated is the same job.
         job = uuid.uuid4().hex[:28] + "0000"  # nodes of 0.3.0 cut only such jobs into sheets
         self.ask("/processes/mosaic/execution", {"inputs": request, "jobID": job})
         return Job(self, job)
+
+    def _shapes(self, name: str, path: str) -> dict[str, str]:
+        """What a request has in place of a file with fields or a clip: a node turns it into GeoJSON."""
+        if os.path.getsize(path) > 48 << 20:  # more than a request carries
+            return {name: os.path.abspath(path)}
+        content = packed(path)
+        with suppress(ValueError):
+            if isinstance(json.loads(text := content.decode("utf-8-sig").strip()), dict):
+                return {name: text}
+        try:
+            answer = self.ask(f"/processes/mosaic/{name}", content)
+        except ArbutusError as error:
+            if str(error).startswith("cannot read the file"):
+                raise ArbutusError(str(error).replace("the file", path, 1)) from None
+            return {name: os.path.abspath(path)}  # older nodes read their own disks
+        for warning in answer["warnings"]:
+            warnings.warn(warning, stacklevel=3)
+        return {name: answer["geojson"]}
 
     def job(self, id: str) -> Job:
         """Returns to a job by its id, as shown by the web UI and `arbutus jobs`."""

@@ -5,10 +5,9 @@ import os
 import re
 import subprocess
 from base64 import b64encode
-from collections import defaultdict
+from collections.abc import Iterable
 from contextlib import suppress
 from html import escape
-from io import BytesIO
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
@@ -16,7 +15,9 @@ from typing import TYPE_CHECKING, Any
 from ._arrays import dataset
 from ._errors import ArbutusError
 from ._kept import KeptFiles
+from ._legend import colour_bar, grid_words
 from ._shapes import outlines
+from ._tables import read_table
 
 if TYPE_CHECKING:
     import pandas
@@ -38,7 +39,14 @@ class Mosaic:
             raise ArbutusError(f"there is no mosaic in {self._place}: it has no mosaic.json") from None
         folder = Path(self._place)
         sheets = [str(path.relative_to(folder)) for path in folder.glob("sheets/*/*.tif")]
-        names = {"mosaic.json", "provenance.json", *map(_name, self.item["assets"].values()), *sheets}
+        styles = [path.name for path in folder.glob("*.qml")]
+        names = {
+            "mosaic.json",
+            "provenance.json",
+            *styles,
+            *map(_name, self.item["assets"].values()),
+            *sheets,
+        }
         self._kept = KeptFiles(folder, names)
 
     # How its files are reached; those of a job lie on nodes.
@@ -124,17 +132,30 @@ class Mosaic:
         frame = frame.rename(columns={"time": "date"}).set_index("date")
         return frame[[name for name in ("point", "period", "index", "value") if name in frame]]
 
-    def table(self, fields: Any = None, field_id: str | None = None) -> pandas.DataFrame:
+    def table(
+        self,
+        fields: Any = None,
+        field_id: str | None = None,
+        *,
+        radius: float | None = None,
+        pixels: bool = False,
+        keep: str | Iterable[str] = (),
+    ) -> pandas.DataFrame:
         """Returns a row for each index, date and field, with the columns of the manual's page on tables.
 
-        Without `fields`, the job must have had some. With `fields` (a file with polygons, GeoJSON, or an
-        object of shapely or geopandas), the program on this machine measures them in this mosaic.
-        `field_id` is the column that names them. Needs pandas.
+        Without `fields`, the job must have had some. With `fields` (a file with polygons or points, GeoJSON,
+        or an object of shapely or geopandas), the program on this machine measures them in this mosaic.
+        The other arguments are then those of `run`: with `pixels`, there is a row for each pixel. Needs
+        pandas.
         """
         import pandas
 
         from ._local import call
 
+        words = [f"--keep={name}" for name in ([keep] if isinstance(keep, str) else keep)]
+        given = {"field-id": field_id, "radius": radius}
+        words += [f"--{name}={value}" for name, value in given.items() if value is not None]
+        words += ["--pixels"] if pixels else []
         if fields is not None:
             with TemporaryDirectory(prefix="arbutus-") as folder:
                 path, place = outlines(fields), Path(folder)
@@ -145,19 +166,18 @@ class Mosaic:
                     place = self._kept.folder
                 else:  # its files lie on nodes
                     self._copy_rasters(place)
-                column = [] if field_id is None else [f"--field-id={field_id}"]
-                call("table", str(place), "--fields", path, *column, "--out", f"{folder}/table")
+                call("table", str(place), "--fields", path, *words, "--out", f"{folder}/table")
                 return Mosaic(f"{folder}/table").table()
-        types = defaultdict(lambda: "float64", field="str", scenes="int64")
-        rules = dict[str, Any](dtype=types, parse_dates=["from", "to"], keep_default_na=False, na_values="")
-        frames: dict[str, pandas.DataFrame] = {
-            key: pandas.read_csv(BytesIO(self._read(_name(asset))), **rules)
-            for key, asset in self._files("text").items()
-        }
+        if radius is not None or pixels or keep:
+            raise ArbutusError("radius, pixels and keep need fields; for those of a job, give them to run")
+        frames = {key: read_table(self._read(_name(asset))) for key, asset in self._files("text").items()}
         if not frames:
             raise ArbutusError("the job made no table, because it had no fields: use table(fields)")
-        frame = pandas.concat(frames, names=["index"]).reset_index("index").reset_index(drop=True)
-        return frame.assign(field=[re.sub(_GUARD, "", name) for name in frame["field"]])
+        if list(frames) == ["pixels"] and list(frames["pixels"])[1:3] != ["from", "to"]:
+            return frames["pixels"]
+        # A kept column of that name makes room, as those do that the table has itself.
+        frames = {key: frame.rename(columns={"index": "index_1"}) for key, frame in frames.items()}
+        return pandas.concat(frames, names=["index"]).reset_index("index").reset_index(drop=True)
 
     def _copy_rasters(self, folder: Path) -> None:
         """Writes the item and the rasters of values, and the sheets that a VRT joins."""
@@ -184,6 +204,11 @@ class Mosaic:
         found = [(key, asset) for key, asset in self.item["assets"].items() if "visual" in asset["roles"]]
         return {key.removesuffix("-png"): self._small(_name(asset), side) for key, asset in found[:most]}
 
+    def _colour_bar(self, name: str) -> str:
+        with suppress(OSError, ArbutusError):  # a folder without its styles shows the pictures alone
+            return colour_bar(self._read(f"{name}.qml").decode())
+        return ""
+
     def _repr_png_(self) -> bytes | None:
         return next(iter(self._pictures(1, 512).values()), None)
 
@@ -191,10 +216,12 @@ class Mosaic:
         if self._files("text"):
             return str(self.table().to_html(max_rows=10))
         rows = {key: asset["bands"][0].get("statistics", {}) for key, asset in self._files("image").items()}
+        side = 400 if len(rows) < 3 else 200
         pictures = "".join(
             f'<figure style="margin:0 8px 8px 0"><img alt="{escape(name)}" src="data:image/png;base64,'
-            f'{b64encode(picture).decode()}"><figcaption>{escape(name)}</figcaption></figure>'
-            for name, picture in self._pictures(most=8, side=400 if len(rows) < 3 else 200).items()
+            f'{b64encode(picture).decode()}" style="width:{side}px;max-height:{side}px;object-fit:contain;'
+            f'image-rendering:pixelated">{self._colour_bar(name)}<figcaption>{escape(name)}</figcaption></figure>'
+            for name, picture in self._pictures(most=8, side=side).items()
         )
         lines = "".join(
             f"<tr><th>{escape(name)}</th>"
@@ -203,17 +230,15 @@ class Mosaic:
             for name, facts in rows.items()
         )
         heads = "".join(f"<th>{word}</th>" for word in _COLUMNS.values())
-        height, width = self.item["properties"]["proj:shape"]
         title = escape(self.item["properties"].get("title") or "")
         return (
-            f"<div><b>{title}</b> {width} × {height} pixels"
+            f"<div><b>{title}</b> {grid_words(self.item)}"
             f'<div style="display:flex;flex-wrap:wrap">{pictures}</div>'
             f"<table><tr><th></th>{heads}</tr>{lines}</table></div>"
         )
 
 
 _COLUMNS = {"mean": "mean", "minimum": "lowest", "maximum": "highest", "valid_percent": "% valid"}
-_GUARD = r"^'(?='*[-=+@\t\r\n\uff1d\uff0b\uff0d\uff20])"  # of a name that spreadsheets would calculate
 
 
 def _name(asset: dict[str, Any]) -> str:

@@ -34,6 +34,9 @@ class Options(TypedDict, total=False):
     clip: Any
     fields: Any
     field_id: str
+    radius: float
+    pixels: bool
+    keep: Names
     crs: Any
     resolution: float
     select: Names
@@ -81,6 +84,8 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
         request["layers"] = {one["name"]: os.path.expanduser(one.get("formula", "")) for one in layers}
     if isinstance(request.get("like"), (str, os.PathLike)):
         request["like"] = os.path.expanduser(request["like"])
+    if isinstance(request.get("keep"), str):
+        request["keep"] = request["keep"].split(",")
     if "select" in request:
         request["select"] = ",".join(_list(request["select"]))
     if "collection" in request:

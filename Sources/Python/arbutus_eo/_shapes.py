@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import json
+import math
 import os
 from collections.abc import Iterable, Iterator, Mapping
+from io import BytesIO
 from numbers import Real
+from pathlib import Path
 from typing import Any
+from zipfile import ZIP_DEFLATED, ZipFile
 
 from ._errors import ArbutusError
 
@@ -17,6 +21,11 @@ def outlines(value: Any, option: str = "fields") -> str:
         return os.path.expanduser(os.fspath(value).strip())
     if not hasattr(value, "__geo_interface__") and hasattr(value, "geometry"):  # a row of a frame
         value = value.geometry
+    if hasattr(value, "to_csv") and hasattr(value, "columns") and not hasattr(value, "to_crs"):
+        raise ArbutusError(
+            f"{option} is a frame without shapes; give it some, as in geopandas.GeoDataFrame(frame, "
+            "geometry=geopandas.points_from_xy(frame.longitude, frame.latitude), crs=4326)"
+        )
     shape = (
         _frame(value, option)
         if hasattr(value, "to_crs") and hasattr(value, "index")
@@ -32,6 +41,20 @@ def outlines(value: Any, option: str = "fields") -> str:
             "geopandas.GeoSeries(shapes, crs=32633)"
         )
     return json.dumps(shape, default=lambda other: other.tolist() if hasattr(other, "tolist") else str(other))
+
+
+def packed(path: str) -> bytes:
+    """The bytes of a file; of a Shapefile, an archive with its parts."""
+    file = Path(path)
+    if file.suffix.lower() != ".shp":
+        return file.read_bytes()
+    names = [f"{file.stem}.{ending}".lower() for ending in ("shp", "shx", "dbf", "prj", "cpg")]
+    content = BytesIO()
+    with ZipFile(content, "w", ZIP_DEFLATED, strict_timestamps=False) as archive:
+        for part in file.parent.iterdir():
+            if part.name.lower() in names:
+                archive.write(part, part.name)
+    return content.getvalue()
 
 
 def _collection(features: list[dict[str, Any]]) -> dict[str, Any]:
@@ -53,17 +76,20 @@ def _plain(value: Any, option: str) -> dict[str, Any]:
     if not parts or not all(isinstance(part, Mapping) for part in parts):
         remedy = "; for a rectangle, use bbox" if option == "clip" else ""
         raise ArbutusError(
-            f"{option} takes a path, GeoJSON, polygons of shapely or a frame of geopandas, and not this "
+            f"{option} takes a path, GeoJSON, shapes of shapely or a frame of geopandas, and not this "
             f"{type(value).__name__}{remedy}"
         )
     return _collection([dict(part) if "geometry" in part else _feature(part, {}) for part in parts])
 
 
 def _frame(frame: Any, option: str) -> dict[str, Any]:
-    """Of the columns only those travel that can name a field, as the text that `astype(str)` gives."""
+    """Of the columns only those travel that a table can have, as the text that `astype(str)` gives.
+
+    Fractions stay numbers, which are spelt the same: by itself, the program names no field by them.
+    """
     import pandas
 
-    names: dict[str, list[str | None]] = {}
+    names: dict[str, list[Any]] = {}
     if option == "fields":
         columns = list(frame.items()) if hasattr(frame, "columns") else []
         if frame.index.name not in [None, *(name for name, _ in columns)]:
@@ -71,10 +97,15 @@ def _frame(frame: Any, option: str) -> dict[str, Any]:
         for name, column in columns:
             if column.dtype.name != "geometry" and column.map(pandas.api.types.is_scalar).astype(bool).all():
                 pairs = zip(column.astype(str), column.isna())
-                names[str(name)] = [None if is_missing else text for text, is_missing in pairs]
+                spell: Any = _fraction if pandas.api.types.is_float_dtype(column) else str
+                names[str(name)] = [None if is_missing else spell(text) for text, is_missing in pairs]
         names.setdefault("index", [str(number) for number in frame.index])  # where no column tells them apart
     rows = enumerate(frame.geometry)
     return _collection([_feature(shape, {name: names[name][row] for name in names}) for row, shape in rows])
+
+
+def _fraction(text: str) -> Any:
+    return float(text) if math.isfinite(float(text)) and not float(text).is_integer() else text
 
 
 def _first_corners(shape: Any) -> Iterator[tuple[float, float]]:

@@ -30,7 +30,7 @@ struct SubmitCommand: ParsableCommand {
         let here = FileManager.default.currentDirectoryPath
         wanted.makePathsAbsolute(from: here)
         wanted.embedClip()
-        try wanted.embedFields()
+        for note in try wanted.embedFields() { Terminal.say("arbutus: " + Terminal.sentence(note)) }
         let body = Data(try JSONText.of(wanted).utf8)
         let id = ClusterClient.newJobID()
         let printer = WatchPrinter(.fitting(json: false))

@@ -40,14 +40,19 @@ extension SearchOptions {
         guard request.search?.asksNodes != true || request.found != nil else {
             let area = try request.searchedArea(SceneOwners())
             do {
-                return try cluster.find(request, in: area, bands: bands, readsHere: isForJob)
+                return try area.search(for: request) {
+                    SettledRequest(try cluster.find($0, in: $1, bands: bands, readsHere: isForJob))
+                }.request
             } catch is ClientStopped {
                 throw JobCancelled()
             }
         }
         let search = SceneSearch(try services(), environment: ProcessInfo.processInfo.environment)
         let area = try request.searchedArea(SceneOwners())
-        let outcome = try Self.interruptibly { try await search.find(request, in: area, bands: bands) }
+        let outcome = try area.search(for: request) { request, part in
+            let own = try Self.interruptibly { try await search.find(request, in: part, bands: bands) }
+            return SettledRequest(own.request, notes: own.notes)
+        }
         // The plan of a job says these again.
         let warnings = isForJob ? (outcome.request.found ?? []).flatMap { $0.warnings ?? [] } : []
         for note in outcome.notes where !warnings.contains(note) {

@@ -59,7 +59,7 @@ enum GeoJSONReader {
         let words = name.uppercased().split { $0 == ":" || $0 == "/" }.map(String.init)
         guard let code = words.last, !["CRS84", "4326", "CRS84H", "4979"].contains(code) else { return nil }
         if ["900913", "102100"].contains(code) { return "EPSG:3857" }
-        let authority = words.first { ["ESRI", "IGNF", "OGC"].contains($0) } ?? "EPSG"
+        let authority = ["EPSG", "ESRI", "IGNF", "OGC"].first(where: words.contains) ?? "EPSG"
         return "\(authority):\(code)"
     }
 

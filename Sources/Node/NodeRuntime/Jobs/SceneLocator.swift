@@ -49,7 +49,7 @@ struct SceneLocator: Sendable {
     }
 
     /// - Throws: `RequestError` when the request's clip or fields cannot be read.
-    private func searchedArea(of request: MosaicRequest) throws -> Area {
+    private func searchedArea(of request: MosaicRequest) throws -> SearchedArea {
         var shapes = MosaicRequest()
         (shapes.clip, shapes.fields) = (request.clip, request.fields)
         do { return try request.searchedArea(try owners(of: shapes)) } catch {

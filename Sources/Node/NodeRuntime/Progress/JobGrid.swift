@@ -42,17 +42,19 @@ public struct JobGrid: Sendable {
         taskPeriods = (plan.periods ?? []).flatMap { Array(repeating: $0.name, count: $0.taskCount) }
         warnings = plan.findings
         windows = plan.tasks.map(\.window)
-        var (x, y): ([Double], [Double]) = ([], [])
-        for window in windows {
-            let bounds = plan.grid.bounds(of: window)
-            x += [bounds.left, bounds.right, bounds.right, bounds.left]
-            y += [bounds.top, bounds.top, bounds.bottom, bounds.bottom]
+        var outlines = [[Double]](repeating: [], count: windows.count)
+        for (crs, tasks) in Dictionary(grouping: plan.tasks, by: { plan.grid(of: $0).crs }) {
+            let bounds = tasks.map { plan.grid(of: $0).bounds(of: $0.window) }
+            var x = bounds.flatMap { [$0.left, $0.right, $0.right, $0.left] }
+            var y = bounds.flatMap { [$0.top, $0.top, $0.bottom, $0.bottom] }
+            try CoordinateTransform(from: crs, to: .wgs84).transform(x: &x, y: &y)
+            for (place, task) in tasks.enumerated() {
+                let corners = (0..<4).flatMap { [x[place * 4 + $0], y[place * 4 + $0]] }
+                guard !corners.contains(where: \.isNaN) else { continue }
+                outlines[task.number] = corners.map { ($0 * 1e6).rounded() / 1e6 }
+            }
         }
-        try CoordinateTransform(from: plan.grid.crs, to: .wgs84).transform(x: &x, y: &y)
-        outlines = windows.indices.map { task in
-            let corners = (0..<4).flatMap { [x[task * 4 + $0], y[task * 4 + $0]] }
-            return corners.contains(where: \.isNaN) ? [] : corners.map { ($0 * 1e6).rounded() / 1e6 }
-        }
+        self.outlines = outlines
         switch Result(catching: { try Area(covering: plan.grid.bounds, in: plan.grid.crs) }) {
         case .success(let area): self.area = area
         case .failure: area = nil

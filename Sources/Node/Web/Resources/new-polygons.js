@@ -95,7 +95,8 @@ export class PolygonPicker {
       if (answer.geojson.length > most << 20) throw tooLarge;
       [this.#text, this.#name, this.#facts, drawn.value, path.value] = [answer.geojson, file.name, answer, '', ''];
     } catch (error) {
-      say(problem, error.message.replaceAll('`', ''));
+      const reason = error.message.replaceAll('`', '');
+      say(problem, reason.replace('cannot read the file', () => `Cannot read ${chosen[0].name}`));
       return;
     }
     this.#show();

@@ -28,29 +28,66 @@ struct FieldRow {
     }
 
     /// Appends the row; numbers of a field without a value are left empty.
-    func write(_ name: [UInt8], _ days: (from: String, to: String), to text: inout [UInt8]) {
+    func write(_ name: [UInt8], _ days: (from: String, to: String), _ kept: [UInt8], to text: inout [UInt8]) {
         text += name
         text += ",\(days.from),\(days.to),\(scenes)".utf8
-        put(share(sum.record.weight), &text)
+        TableCell.put(share(sum.record.weight), &text)
         let record = sum.record
         if record.weight > 0 {
-            put(record.mean, &text)
-            put((max(0, record.deviations) / record.weight).squareRoot(), &text)
-            put(Double(record.minimum), &text)
-            put(Double(record.maximum), &text)
-            for value in sum.quantiles([0.1, 0.25, 0.5, 0.75, 0.9]) { put(value, &text) }
+            TableCell.put(record.mean, &text)
+            TableCell.put((max(0, record.deviations) / record.weight).squareRoot(), &text)
+            TableCell.put(Double(record.minimum), &text)
+            TableCell.put(Double(record.maximum), &text)
+            for value in sum.quantiles([0.1, 0.25, 0.5, 0.75, 0.9]) { TableCell.put(value, &text) }
         } else {
             text += ",,,,,,,,,".utf8
         }
-        for pixels in [record.masked, record.noData, noScene] { put(share(pixels), &text) }
+        for pixels in [record.masked, record.noData, noScene] { TableCell.put(share(pixels), &text) }
+        text += kept
         text.append(UInt8(ascii: "\n"))
     }
 
     private func share(_ pixels: Double) -> Double { area > 0 ? min(1, pixels / area) : 0 }
+}
 
-    /// Seven decimals, and more where a value is small.
-    private func put(_ number: Double, _ text: inout [UInt8]) {
+/// Text as a cell of a table (RFC 4180).
+enum TableCell {
+    /// The text quoted where that is needed, and such that no spreadsheet calculates it.
+    static func text(_ text: String) -> [UInt8] {
+        let text = CellText.guarded(text)
+        guard text.utf8.contains(where: { [0x22, 0x2C, 0x0A, 0x0D].contains($0) }) else {
+            return Array(text.utf8)
+        }
+        return Array("\"\(text.replacing("\"", with: "\"\""))\"".utf8)
+    }
+
+    /// The first line of a table.
+    static func line(_ titles: [String]) -> [UInt8] { titles.map(text).joined(separator: [0x2C]) + [0x0A] }
+
+    /// What kept columns are called: as in their file, with `_1` where a table has that name itself.
+    static func titles(of kept: [FieldColumn], beside own: [String]) -> [String] {
+        var taken = Set(own)
+        return kept.map { column in
+            var (title, number) = (column.name, 0)
+            while !taken.insert(title).inserted {
+                (title, number) = ("\(column.name)_\(number + 1)", number + 1)
+            }
+            return title
+        }
+    }
+
+    /// The cells of a field in kept columns, each behind a comma. Numbers stay numbers.
+    static func values(of kept: [FieldColumn], in field: Int) -> [UInt8] {
+        kept.flatMap { column in
+            let value = column.values[field]
+            return [0x2C] + (Double(value)?.isFinite == true ? Array(value.utf8) : text(value))
+        }
+    }
+
+    /// Appends a comma and a number: seven decimals, and more where a value is small.
+    static func put(_ number: Double, _ text: inout [UInt8]) {
         text.append(UInt8(ascii: ","))
+        guard !number.isNaN else { return }
         var (scale, places) = (1e7, 7)
         while abs(number) * scale < 1e5, places < 15 { (scale, places) = (scale * 10, places + 1) }
         guard abs(number) < 1e11 else {
@@ -69,17 +106,5 @@ struct FieldRow {
             if places == 0 { text.append(UInt8(ascii: ".")) }
         }
         text[start...].reverse()
-    }
-}
-
-/// Text as a cell of a table (RFC 4180).
-enum TableCell {
-    /// The text quoted where that is needed, and such that no spreadsheet calculates it.
-    static func text(_ text: String) -> [UInt8] {
-        let text = CellText.guarded(text)
-        guard text.utf8.contains(where: { [0x22, 0x2C, 0x0A, 0x0D].contains($0) }) else {
-            return Array(text.utf8)
-        }
-        return Array("\"\(text.replacing("\"", with: "\"\""))\"".utf8)
     }
 }

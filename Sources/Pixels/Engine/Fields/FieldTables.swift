@@ -3,12 +3,21 @@ import Mosaic
 import Raster
 import Synchronization
 
-/// The tables of a job, one for each index: `ndvi.csv` with a row for each period and field.
+extension MosaicPlan {
+    /// Its tables, without their ending.
+    var tableNames: [String] { fields?.listsPixels == true ? ["pixels"] : indices.map(\.name) }
+
+    /// What stands for all outputs in a table of pixels.
+    fileprivate var pixelsOutput: SpectralIndex { indices[0].called("pixels", title: "Pixels") }
+}
+
+/// The tables of a job, one for each index: `ndvi.csv` with a row for each period and field. Or `pixels.csv`.
 ///
 /// Rows are made period by period and field by field while the tasks' records flow past, so that neither
 /// fields nor dates take memory. Tasks add up in the order of the plan: equal plans give equal bytes.
 final class FieldTables: Sendable {
-    private let files: [(index: SpectralIndex, file: HashedOutput)]
+    private let plan: MosaicPlan
+    private let files: [HashedOutput]
     /// In the order of the job's periods, for each index by its name.
     private let mosaics = Mutex<[String: [Mosaic]]>([:])
     private let fields: FieldOutlines
@@ -21,14 +30,17 @@ final class FieldTables: Sendable {
         let index: Int
     }
 
-    /// What a table's first line says.
-    static let header =
-        "field,from,to,scenes,valid,mean,std,min,max,p10,p25,p50,p75,p90,masked,no_data,no_scene\n"
+    /// The columns of a table of statistics, before those that are kept.
+    static let columns = [
+        "field", "from", "to", "scenes", "valid", "mean", "std", "min", "max", "p10", "p25", "p50", "p75",
+        "p90",
+        "masked", "no_data", "no_scene",
+    ]
 
     /// Begins the files in `folder`, unpublished.
-    init(of indices: [SpectralIndex], _ fields: FieldOutlines, in folder: OutputFolder) throws {
-        self.fields = fields
-        files = try indices.map { ($0, try folder.stream("\($0.name).csv")) }
+    init(of plan: MosaicPlan, _ fields: FieldOutlines, in folder: OutputFolder) throws {
+        (self.plan, self.fields) = (plan, fields)
+        files = try plan.tableNames.map { try folder.stream("\($0).csv") }
     }
 
     /// Takes the next period of some indices.
@@ -52,123 +64,89 @@ final class FieldTables: Sendable {
                     return next
                 }
                 guard number < files.count else { return }
-                let product = try write(files[number].index, to: files[number].file, goOn)
+                var table = TableText(files[number], goOn)
+                let index = fields.listsPixels ? plan.pixelsOutput : plan.indices[number]
+                let counts = try fields.listsPixels ? writePixels(to: &table) : write(index, to: &table)
+                let product = IndexProduct(
+                    index: index, band: index.name, period: nil, scenes: [], counts: counts,
+                    statistics: .none,
+                    cog: nil, png: nil, table: try table.seal())
                 written.withLock { $0.append(product) }
             }
         }
         return written.withLock { $0 }
     }
 
-    private func write(
-        _ index: SpectralIndex, to file: HashedOutput, _ goOn: () throws -> Void
-    ) throws -> IndexProduct {
-        var text = Array(Self.header.utf8)
-        let names = fields.names.map(TableCell.text)
+    private func write(_ index: SpectralIndex, to table: inout TableText) throws -> ReasonCounts {
+        table.text += TableCell.line(Self.columns + TableCell.titles(of: fields.kept, beside: Self.columns))
+        let (names, places) = (fields.names.map(TableCell.text), plan.fieldPlaces)
+        let kept = names.indices.map { TableCell.values(of: fields.kept, in: $0) }
         var counts = [Double](repeating: 0, count: Reason.allCases.count)
         for mosaic in mosaics.withLock({ $0[index.name, default: []] }) {
             let plan = mosaic.part.job.plan
-            let days = plan.days(ofMosaic: 0)
-            var records = try FieldRecords(mosaic.part, index: mosaic.index)
-            for field in 0..<fields.count {
-                let sum = try records.next(field)
-                let row = FieldRow(
-                    sum, area: fields.areas[field],
-                    scenes: plan.sceneCount(ofMosaic: 0, in: fields.window(of: field)))
-                row.write(names[field], days, to: &text)
+            let (days, scenes, zones) = (plan.days(ofMosaic: 0), plan.ownScenes(ofMosaic: 0), plan.zonePlans)
+            let outlines = zones.compactMap(\.fields)
+            var records = FieldRecords(mosaic.part, index: mosaic.index)
+            var last = (scenes: [Int](), days: days)
+            for (field, place) in places.enumerated() {
+                let touching =
+                    place.map { zones[$0].scenes(among: scenes, in: outlines[$0].window(of: $1)) } ?? []
+                // Without periods, scenes elsewhere must not show in a row's dates.
+                if plan.periods == nil, touching != last.scenes {
+                    last = (touching, touching.isEmpty ? days : plan.days(ofScenes: touching))
+                }
+                let area = place.map { outlines[$0].areas[$1] } ?? fields.areas[field]
+                let row = FieldRow(try records.sum(of: field), area: area, scenes: touching.count)
+                row.write(names[field], last.days, kept[field], to: &table.text)
                 for (reason, pixels) in row.pixels { counts[Int(reason.rawValue)] += pixels }
-                guard text.count > 1 << 18 else { continue }
-                try goOn()
-                try text.withUnsafeBytes { try file.writer.append($0) }
-                text.removeAll(keepingCapacity: true)
+                try table.flush()
             }
         }
-        try text.withUnsafeBytes { try file.writer.append($0) }
         var total = ReasonCounts()
         for reason in Reason.allCases { total[reason] = Int(counts[Int(reason.rawValue)].rounded()) }
-        return IndexProduct(
-            index: index, band: index.name, period: nil, scenes: [], counts: total, statistics: .none,
-            cog: nil,
-            png: nil, table: try file.seal())
+        return total
+    }
+
+    private func writePixels(to table: inout TableText) throws -> ReasonCounts {
+        let mosaics = mosaics.withLock { $0 }
+        let count = plan.indices.count * plan.mosaicCount
+        // As the rasters are called, and in their order.
+        let columns = (0..<plan.mosaicCount).flatMap { period in
+            plan.indices.compactMap { index in
+                mosaics[index.name].map { own in
+                    PixelTable.Column(
+                        name: plan.periods.map { index.during($0[period]).name } ?? index.name,
+                        records: FieldRecords(own[period].part, index: own[period].index, beside: count))
+                }
+            }
+        }
+        var pixels = PixelTable(plan, fields, columns)
+        return try pixels.write(to: &table)
     }
 }
 
-/// The records of one index and period, field by field: each task's are read from its blob as they are
-/// wanted.
-struct FieldRecords {
-    private let blobs: TaskBlobs
-    private let open: TaskBlobs.Files
-    private let fields: FieldOutlines
-    private var tasks: [TaskRecords]
-    /// Tasks by the field that they have next, in the order of the plan.
-    private var waiting: [Int: [Int]] = [:]
+/// The text of a table on its way to its file.
+struct TableText {
+    /// What is not written yet.
+    var text: [UInt8] = []
+    private let file: HashedOutput
+    private let goOn: @Sendable () throws -> Void
 
-    /// The records of a task that were not read yet.
-    private struct TaskRecords {
-        /// The numbers of its fields, the next one last.
-        var fields: [Int]
-        var rest: Blob.Part
-        /// Bytes that were read already, from `place` on.
-        var buffer: [UInt8] = []
-        var place = 0
+    /// - Parameter goOn: throws when the job is to stop.
+    init(_ file: HashedOutput, _ goOn: @escaping @Sendable () throws -> Void) {
+        (self.file, self.goOn) = (file, goOn)
     }
 
-    /// Bytes of all tasks that are read at once, about.
-    private static let readAhead = 32 << 20
-
-    init(_ part: RenderedPart, index: Int) throws {
-        let plan = part.job.plan
-        guard let fields = plan.fields else { preconditionFailure("a mosaic has no records of fields") }
-        (blobs, open, self.fields) = (part.blobs, try part.blobs.opened(), fields)
-        tasks = plan.tasks.map { task in
-            TaskRecords(
-                fields: fields.fields(in: task.window).reversed(),
-                rest: part.blobs.blob(task.number).fields[index])
-        }
-        for number in tasks.indices { wait(number) }
+    /// Writes the text when there is enough of it.
+    mutating func flush(above bytes: Int = 1 << 18) throws {
+        guard text.count > bytes else { return }
+        try goOn()
+        try text.withUnsafeBytes { try file.writer.append($0) }
+        text.removeAll(keepingCapacity: true)
     }
 
-    private mutating func wait(_ task: Int) {
-        if let next = tasks[task].fields.last { waiting[next, default: []].append(task) }
-    }
-
-    /// The sum of a field's records; each field is asked for once, in ascending order.
-    ///
-    /// - Throws: `EngineError` when a blob is damaged.
-    mutating func next(_ field: Int) throws -> FieldSum {
-        var sum = FieldSum()
-        for task in (waiting.removeValue(forKey: field) ?? []).sorted() {
-            let record = try take(FieldRecord.byteCount, of: task) { FieldRecord($0) }
-            let isSound = try take(record.length, of: task) { sum.add(record, $0) }
-            guard isSound else { throw blobs.damaged(task) }
-            tasks[task].fields.removeLast()
-            wait(task)
-        }
-        return sum
-    }
-
-    /// Hands the next bytes of a task to `body`.
-    private mutating func take<T>(
-        _ count: Int, of task: Int, _ body: (UnsafeRawBufferPointer) throws -> T
-    ) throws -> T {
-        if tasks[task].buffer.count - tasks[task].place < count { try fill(task, count) }
-        let place = tasks[task].place
-        tasks[task].place += count
-        return try tasks[task].buffer.withUnsafeBytes {
-            try body(UnsafeRawBufferPointer(rebasing: $0[place..<place + count]))
-        }
-    }
-
-    private mutating func fill(_ task: Int, _ count: Int) throws {
-        let records = tasks[task]
-        let kept = records.buffer[records.place...]
-        let usual = max(1 << 12, min(1 << 18, Self.readAhead / tasks.count))
-        let length = min(records.rest.length, max(count - kept.count, usual))
-        guard kept.count + length >= count else { throw blobs.damaged(task) }
-        var (part, rest) = (records.rest, records.rest)
-        part.length = length
-        let buffer = Array(kept) + (try blobs.bytes(part, of: task))
-        (tasks[task].buffer, tasks[task].place) = (buffer, 0)
-        (rest.offset, rest.length) = (part.offset + length, rest.length - length)
-        tasks[task].rest = rest
+    mutating func seal() throws -> WrittenFile {
+        try flush(above: 0)
+        return try file.seal()
     }
 }

@@ -1,5 +1,5 @@
 import Foundation
-import Mosaic
+public import Mosaic
 import Raster
 
 /// The rasters of a finished mosaic, as `mosaic.json` names them: tables of new fields need no scenes again.
@@ -7,6 +7,8 @@ public struct FinishedMosaic {
     /// Names of its indices.
     public let indices: [String]
     private let folder: String
+    /// Whether it has a mosaic for each period.
+    private let isSeries: Bool
     private let rasters: [IndexRaster]
 
     private struct IndexRaster {
@@ -29,6 +31,7 @@ public struct FinishedMosaic {
             throw EngineError("cannot read \(folder.onOneLine)/mosaic.json: it is not an item of arbutus")
         }
         func path(_ href: String) -> String { "\(folder)/\(href.split(separator: "/").last ?? "")" }
+        isSeries = item.properties.mosaics != nil
         let days = item.properties.days
         // True colour is a picture, and no value.
         rasters =
@@ -48,12 +51,11 @@ public struct FinishedMosaic {
     /// The job that makes tables of the mosaic. What has no value counts as no data, whatever the reason was.
     ///
     /// - Parameters:
-    ///   - fields: path of a file with fields, or GeoJSON.
-    ///   - column: names them.
+    ///   - fields: a request with the fields and what to make of them, and nothing else.
     ///   - wanted: some of the indices; empty: all.
     /// - Throws: a sentence about an index, a raster or the fields.
     public func job(
-        measuring fields: String, naming column: String?, of wanted: [String], fingerprint: String
+        measuring fields: MosaicRequest, of wanted: [String], fingerprint: String
     ) throws -> RenderPlan {
         if let unknown = wanted.first(where: { !indices.contains($0) }) {
             throw EngineError(
@@ -61,13 +63,10 @@ public struct FinishedMosaic {
                     + indices.joined(separator: ", "))
         }
         let names = wanted.isEmpty ? indices : wanted
-        guard names.count <= BandName.common.count else {
-            throw EngineError("a table takes at most \(BandName.common.count) indices at once; choose some")
-        }
+        let bands = names.indices.map { "value\($0)" }
         let shown = rasters.filter { names.contains($0.index) }
-        var request = MosaicRequest()
+        var request = fields
         request.scenes = shown.compactMap(\.path).sorted()
-        (request.fields, request.fieldID) = (fields, column)
         (request.mask, request.clamp, request.png) = (.none, .keep, false)
         (request.bands, request.range) = (["red": 1], ValueRange(low: -1, high: 1))
         request.expressions = [NamedExpression(name: "value", formula: "red")]
@@ -87,7 +86,7 @@ public struct FinishedMosaic {
             let grid = planned.grid.bounds
             var extent = Bounds(
                 left: grid.right + 1, bottom: grid.bottom, right: grid.right + 2, top: grid.top)
-            for (band, name) in zip(BandName.common, names) {
+            for (band, name) in zip(bands, names) {
                 let path = shown.first { $0.index == name && $0.period == period }?.path
                 guard let path, let file = files[path] else { continue }
                 (scene.bands[band], extent) = (file.band, file.extent)
@@ -99,16 +98,17 @@ public struct FinishedMosaic {
             scenes.append(scene)
             extents.append(extent)
         }
-        request.expressions = zip(BandName.common, names).map { band, name in
-            NamedExpression(name: "value-\(band)", formula: band)
-        }
+        request.expressions = bands.map { NamedExpression(name: "of-\($0)", formula: $0) }
+        request.bands = Dictionary(uniqueKeysWithValues: zip(bands, 1...))
         let formulas = zip(try SpectralIndex.resolve(request), names).map { $0.called($1) }
         var plan = MosaicPlan(
             grid: planned.grid, scenes: scenes, extents: extents, indices: formulas, rules: planned.rules,
             taskEdge: planned.taskEdge,
-            periods: periods.indices.map { MosaicPeriod(name: periods[$0], scenes: [$0]) },
+            // The columns of pixels are called as the rasters are.
+            periods: request.pixels == true && !isSeries
+                ? nil : periods.indices.map { MosaicPeriod(name: periods[$0], scenes: [$0]) },
             fields: planned.fields)
-        for number in periods.indices {
+        for number in plan.periods?.indices ?? 0..<0 {
             plan.scenes[number].acquired = Timestamp.seconds(plan.days(ofMosaic: number).from)
         }
         return RenderPlan(request: request, plan: plan, fingerprint: fingerprint, sources: sources)

@@ -6,60 +6,80 @@ import Vectors
 
 /// The fields of a request while it is planned.
 struct JobFields {
-    /// The request, with the area around the fields where it has none of its own.
-    let request: MosaicRequest
-    private let file: FieldFile
+    private let request: MosaicRequest
+    let file: FieldFile
 
     /// Side of a task at most: a worker holds a task's pixels to measure fields across its blocks.
     static let largestEdge = 1024
 
     /// nil for a request without fields.
     ///
-    /// - Throws: `EngineError` when they cannot be read, or lie elsewhere.
-    init?(
-        _ request: MosaicRequest, _ owners: SceneOwners, _ scenes: [Scene], _ bands: Set<String>
-    ) throws {
+    /// - Throws: `EngineError` when they cannot be read.
+    init?(_ request: MosaicRequest, _ owners: SceneOwners) throws {
         guard let access = try owners.fields(of: request) else { return nil }
-        let file = try Self.naming(request) {
-            try FieldFile.read(access, FieldColumns(id: request.fieldID), limit: owners.fieldLimit)
+        self.request = request
+        file = try Self.naming(request) {
+            let columns = FieldColumns(id: request.fieldID, kept: request.keep ?? [])
+            var file = try FieldFile.read(access, columns, limit: owners.fieldLimit)
+            if let radius = request.radius { try file.drawCircles(radius: radius) }
+            return file
         }
-        self.file = file
-        guard request.area == nil, request.clip == nil else {
-            self.request = request
-            return
-        }
+    }
+
+    /// The request, with the area around the fields where it has none of its own.
+    ///
+    /// - Throws: `EngineError` when they lie elsewhere than the scenes.
+    func placed(near scenes: [Scene], _ bands: Set<String>) throws -> MosaicRequest {
+        guard request.area == nil, request.clip == nil else { return request }
         let near = try ScenePlacement.area(of: scenes, bands)
         var placed = request
-        placed.area = try Self.naming(request) { try file.area(within: near) }
-        guard placed.area != nil else {
-            throw Self.outside(file, request, near)
-        }
-        self.request = placed
+        placed.area = try naming { try file.area(within: near) }
+        guard placed.area != nil else { throw outside(near) }
+        return placed
+    }
+
+    /// The area of a grid, with room for the pixel under a point at its edge.
+    func widened(_ bounds: Bounds?, _ placements: [Placement]) -> Bounds? {
+        guard file.hasPoints, request.area == nil, request.clip == nil else { return bounds }
+        let pixel = request.resolution ?? placements.map { max($0.pixelWidth, $0.pixelHeight) }.max() ?? 0
+        return bounds?.widened(x: pixel, y: pixel)
     }
 
     /// The fields in pixels of the job grid.
-    func outlines(on grid: Grid) throws -> FieldOutlines {
-        try Self.naming(request) { try file.outlines(on: grid) }
+    ///
+    /// - Parameter zones: where the grid is no more than a map of these.
+    func outlines(on grid: Grid, zones: [FieldZone]? = nil) throws -> FieldOutlines {
+        var outlines = try naming { try file.outlines(on: grid, dot: zones == nil ? nil : 0.1) }
+        outlines.listsPixels = request.pixels == true
+        let measured = zones.map { Set($0.flatMap(\.rows)) }
+        let lost = outlines.names.indices.filter {
+            outlines.areas[$0] > 0 && !(measured?.contains($0) ?? !outlines.window(of: $0).isEmpty)
+        }
+        // In a table of statistics their rows say so.
+        if outlines.listsPixels, !lost.isEmpty {
+            outlines.warnings.append(
+                "\(lost.count) of \(outlines.count) fields \(lost.count == 1 ? "lies" : "lie") outside all scenes, "
+                    + "without a row: \(FieldFile.some(lost.map { outlines.names[$0] }))")
+        }
+        return outlines
     }
 
-    /// The area around a request's fields, for a search.
-    static func area(of access: SourceAccess, _ request: MosaicRequest, within whole: Area, limit: FieldLimit)
-        throws -> Area
-    {
-        let file = try naming(request) {
-            try FieldFile.read(access, FieldColumns(id: request.fieldID), limit: limit)
-        }
-        guard let area = try naming(request, { try file.area(within: whole) }) else {
-            throw EngineError("\(start(of: request)): they are outside \(whole.sentence)")
+    /// The area around the fields.
+    ///
+    /// - Throws: `EngineError` when none lies in `whole`.
+    func area(within whole: Area) throws -> Area {
+        guard let area = try naming({ try file.area(within: whole) }) else {
+            throw EngineError("\(Self.start(of: request)): they are outside \(whole.sentence)")
         }
         return area
     }
 
-    private static func outside(_ file: FieldFile, _ request: MosaicRequest, _ scenes: Area) -> EngineError {
+    /// What to say when no field lies in the area of the scenes.
+    func outside(_ scenes: Area) -> EngineError {
         let whole = Area(west: -180, south: -90, east: 180, north: 90)
         guard let area = try? file.area(within: whole) else {
             return EngineError(
-                "\(start(of: request)): they are not on the Earth; check their coordinate system")
+                "\(Self.start(of: request)): they are not on the Earth; check their coordinate system")
         }
         let swapped = Area(west: area.south, south: area.west, east: area.north, north: area.east)
         let isSwapped =
@@ -67,7 +87,7 @@ struct JobFields {
             && swapped.south <= scenes.north
             && scenes.south <= swapped.north
         return EngineError(
-            "\(start(of: request)): they lie in \(area.sentence), outside all scenes (\(scenes.sentence)); "
+            "\(Self.start(of: request)): they lie in \(area.sentence), outside all scenes (\(scenes.sentence)); "
                 + (isSwapped
                     ? "latitude and longitude are swapped: write longitude first"
                     : "check the coordinate system of the fields, or add scenes"))
@@ -78,6 +98,8 @@ struct JobFields {
     }
 
     /// Runs `body` and names the file of fields in what it throws.
+    func naming<T>(_ body: () throws -> T) throws -> T { try Self.naming(request, body) }
+
     private static func naming<T>(_ request: MosaicRequest, _ body: () throws -> T) throws -> T {
         do {
             return try body()
@@ -94,6 +116,9 @@ final class FieldDigests {
     /// By the task's window: the tasks of all periods have the same ones.
     private var known: [PixelWindow: String] = [:]
 
+    /// What is made of them.
+    private var kind: String { fields.listsPixels ? "pixels 1" : fields.isCropped ? "fields 2" : "fields 1" }
+
     init(_ fields: FieldOutlines) {
         self.fields = fields
         digests = (0..<fields.count).map { ContentHash(of: Array(fields.packed($0))) }
@@ -102,7 +127,7 @@ final class FieldDigests {
     func text(in window: PixelWindow) -> String {
         if let text = known[window] { return text }
         let own = fields.fields(in: window).flatMap { digests[$0].bytes }
-        let text = "fields 1 \(ContentHash(of: own))"
+        let text = "\(kind) \(ContentHash(of: own))"
         known[window] = text
         return text
     }

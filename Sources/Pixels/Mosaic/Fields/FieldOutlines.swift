@@ -107,11 +107,6 @@ public struct FieldOutlines: Hashable, Sendable {
         return found.sorted().map(Int.init)
     }
 
-    /// Whether a field may cover a pixel of a window that begins and ends with blocks.
-    public func touch(_ window: PixelWindow) -> Bool {
-        Self.blocks(of: window).contains { blocks[$0] != nil }
-    }
-
     /// The squares of `edge` pixels in which a field may cover one, by column and row.
     func cells(edge: Int) -> [(column: Int, row: Int)] {
         let side = edge / MosaicPlan.blockEdge

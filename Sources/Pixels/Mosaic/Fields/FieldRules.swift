@@ -1,6 +1,8 @@
 extension MosaicRequest {
     /// Bytes of fields that are written in the request, at most: a hundred thousand parcels take some 30 MB.
     public static let largestFields = 48 << 20
+    /// Metres of a circle around a point, at most: a larger one is no circle on a plane.
+    static let largestRadius = 50_000.0
 
     /// - Throws: `RequestError` when the request's fields cannot be, or it wants a table and a raster.
     func checkFields() throws {
@@ -8,6 +10,12 @@ extension MosaicRequest {
             guard fieldID == nil else {
                 throw RequestError(
                     "`field_id` names a column of fields, but there are none; add `fields=FILE`")
+            }
+            for (isWanted, name) in [
+                (radius != nil, "radius"), (pixels == true, "pixels"), (keep != nil, "keep"),
+            ] where isWanted {
+                throw RequestError(
+                    "`\(name)` belongs to a table of fields, but there are none; add `fields=FILE`")
             }
             return
         }
@@ -20,6 +28,12 @@ extension MosaicRequest {
         guard fieldID != "" else {
             throw RequestError("`field_id` is empty; name a column, or leave it out")
         }
+        if let radius, !(radius > 0 && radius <= Self.largestRadius) {
+            throw RequestError("`radius` \(radius) is not between 0 and \(Int(Self.largestRadius)) metres")
+        }
+        if let keep, keep.contains("") || keep.count > 1000 {
+            throw RequestError("`keep` takes the names of up to 1000 columns, none of them empty")
+        }
         guard !indices.contains(SpectralIndex.trueColour) else {
             throw RequestError(
                 "a table has one number for each field, and truecolor is a picture; name the bands "
@@ -31,11 +45,12 @@ extension MosaicRequest {
         }
     }
 
-    /// The request without the text of its fields, for where people read it: a plan has their outlines.
+    /// The request without the text of its fields and items, for where people read it: a plan has their
+    /// outlines and scenes, and an item may hold signatures.
     public var withoutFieldText: MosaicRequest {
-        guard let fields, fieldsPath == nil else { return self }
         var short = self
-        short.fields = "GeoJSON of \(fields.utf8.count) bytes"
+        if let fields, fieldsPath == nil { short.fields = "GeoJSON of \(fields.utf8.count) bytes" }
+        short.items = items?.map { $0.hasPrefix("{") ? "STAC item of \($0.utf8.count) bytes" : $0 }
         return short
     }
 }
@@ -44,10 +59,7 @@ extension MosaicPlan {
     /// Days from the first to the last of a table's row, as ISO 8601 writes them; empty where no scene has a
     /// date.
     public func days(ofMosaic number: Int) -> (from: String, to: String) {
-        let scenes = ownScenes(ofMosaic: number).map { self.scenes[$0] }
-        let dates = scenes.compactMap(\.acquired).compactMap(CivilDate.init(secondsSince1970:))
-            .map { $0.text(.date) }
-        let acquired = (dates.min() ?? "", dates.max() ?? "")
+        let acquired = days(ofScenes: ownScenes(ofMosaic: number))
         guard let name = periods?[number].name else { return acquired }
         let ends = name.split(separator: "_").map { String($0) }
         if ends.count == 2 { return (ends[0], ends[1]) }
@@ -61,28 +73,53 @@ extension MosaicPlan {
         }
     }
 
+    /// The first and the last day of some scenes; empty where none has a date.
+    public func days(ofScenes numbers: [Int]) -> (from: String, to: String) {
+        let times = numbers.compactMap { scenes[$0].acquired }
+        func day(_ time: Double?) -> String {
+            time.flatMap(CivilDate.init(secondsSince1970:))?.text(.date) ?? ""
+        }
+        return (day(times.min()), day(times.max()))
+    }
+
     /// The scenes of a mosaic's period, without those of others that its formulas over time read.
-    private func ownScenes(ofMosaic number: Int) -> [Int] {
+    public func ownScenes(ofMosaic number: Int) -> [Int] {
         guard let period = periods?[number] else { return Array(scenes.indices) }
         guard period.span != nil, let time = rules.time else { return period.scenes }
         return period.scenes.filter { time.period(ofObservation: scenes[$0].acquired ?? .nan) == period.name }
     }
 
-    /// How many scenes of a mosaic touch a window of the grid.
-    public func sceneCount(ofMosaic number: Int, in window: PixelWindow) -> Int {
-        guard !window.isEmpty else { return 0 }
+    /// Those of some scenes that touch a window of the grid.
+    public func scenes(among numbers: [Int], in window: PixelWindow) -> [Int] {
+        guard !window.isEmpty else { return [] }
         let bounds = grid.bounds(of: window)
-        let touching = ownScenes(ofMosaic: number).filter { extents[$0].intersects(bounds) }
+        let touching = numbers.filter { extents[$0].intersects(bounds) }
+        guard touching.count > 1 else { return touching }
         // One that reaches across 180° may be in the plan twice.
-        return touching.count < 2 ? touching.count : Set(touching.map { scenes[$0].id }).count
+        var seen: Set<String> = []
+        return touching.filter { seen.insert(scenes[$0].id).inserted }
+    }
+
+    /// How a table names its fields, as a sentence; nil where nobody knows.
+    public var fieldNaming: String? { fields?.nameColumn.map(FieldOutlines.naming) }
+}
+
+extension FieldOutlines {
+    /// How fields get their names, as a sentence.
+    ///
+    /// - Parameter column: empty: they have none.
+    public static func naming(by column: String) -> String {
+        column.isEmpty
+            ? "fields are numbered, because no column tells them apart"
+            : "fields are named by the column \(RequestError.quoted(column))"
     }
 }
 
 extension SpectralIndex {
     /// The same formula under another name.
-    public func called(_ name: String) -> SpectralIndex {
+    public func called(_ name: String, title: String? = nil) -> SpectralIndex {
         var index = self
-        (index.name, index.title) = (name, name)
+        (index.name, index.title) = (name, title ?? name)
         return index
     }
 }
@@ -95,7 +132,22 @@ extension RequestSchema {
 
     static let fieldID = """
         {"type": ["string", "null"], "description": "Column that names the fields (default: the first whose \
-        values are all different)"}
+        values are all different and no fractions)"}
+        """
+
+    static let radius = """
+        {"type": ["number", "null"], "exclusiveMinimum": 0, "maximum": 50000, "description": "Metres of a \
+        circle around each field that is a point (default: the pixel under it)"}
+        """
+
+    static let pixels = """
+        {"type": ["boolean", "null"], "description": "One table with a row for each pixel of the fields, and a \
+        column for each output and period"}
+        """
+
+    static let keep = """
+        {"type": ["array", "null"], "items": {"type": "string"}, "description": "Columns of the fields that \
+        the tables get too"}
         """
 }
 

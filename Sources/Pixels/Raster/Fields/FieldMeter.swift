@@ -2,10 +2,8 @@ import CKernels
 import Mosaic
 
 /// Measures the fields of tasks: a task's blob holds a record for each of its fields and each index, in the
-/// fields' order. One worker's; one thread at a time.
+/// fields' order; for a table of pixels, their number and their values. One worker's; one thread at a time.
 final class FieldMeter {
-    private let plan: MosaicPlan
-    private let fields: FieldOutlines
     private let planes: [FieldPlane]
     /// Shares of pixels, in strips of rows.
     private let shares = Room<Double>()
@@ -17,33 +15,38 @@ final class FieldMeter {
     /// Bytes of a packed element at most (`arb_field_pack`).
     private static let elementBytes = 14
 
-    init(_ fields: FieldOutlines, of plan: MosaicPlan) {
-        (self.fields, self.plan) = (fields, plan)
-        planes = plan.indices.map { _ in FieldPlane() }
-    }
+    init(indices: Int) { planes = (0..<indices).map { _ in FieldPlane() } }
 
-    /// - Parameters:
-    ///   - blocks: of the job grid, those of the task under fields.
-    ///   - picture: makes one; nil cancels the task.
+    /// - Parameter picture: makes a block of the task under fields; nil cancels the task.
     func measure(
-        _ task: MosaicTask, _ blocks: [PixelWindow], into sink: ByteSink,
+        _ task: MosaicTask, of plan: MosaicPlan, into sink: ByteSink,
         _ picture: (PixelWindow) -> BlockPicture?
     ) -> RenderedTask? {
+        guard let fields = task.zone.flatMap({ plan.zones?[$0].fields }) ?? plan.fields else {
+            preconditionFailure("a mosaic has no fields to measure")
+        }
         var failures: [RasterError] = []
         for plane in planes { plane.begin(task.window) }
-        for block in blocks {
+        for block in plan.blocks(of: task) {
             guard let made = picture(block) else { return nil }
             defer { made.giveBack() }
             for failure in made.failures where !failures.contains(failure) { failures.append(failure) }
             for (plane, finished) in zip(planes, made.planes) { plane.lay(finished, at: block) }
         }
-        for field in fields.fields(in: task.window) { measure(field, in: task.window) }
-        write(task.window, to: sink)
+        for field in fields.fields(in: task.window) {
+            guard fields.listsPixels else {
+                measure(field, of: fields, in: task.window)
+                continue
+            }
+            let pixels = fields.pixels(of: field, in: task.window)
+            for plane in planes { plane.list(pixels) }
+        }
+        write(task.window, edge: plan.taskEdge, to: sink)
         return RenderedTask(blob: sink, counts: [], failures: failures)
     }
 
     /// Adds a field's records.
-    private func measure(_ field: Int, in window: PixelWindow) {
+    private func measure(_ field: Int, of fields: FieldOutlines, in window: PixelWindow) {
         let own = fields.window(of: field).intersection(window)
         let rows = min(own.height, max(1, Self.strip / (own.width + 1)))
         let shares = shares.pointer(for: (own.width + 1) * rows)
@@ -61,8 +64,8 @@ final class FieldMeter {
         }
     }
 
-    private func write(_ window: PixelWindow, to sink: ByteSink) {
-        var blob = Blob(columns: window.width, rows: window.height, taskEdge: plan.taskEdge, layers: [])
+    private func write(_ window: PixelWindow, edge: Int, to sink: ByteSink) {
+        var blob = Blob(columns: window.width, rows: window.height, taskEdge: edge, layers: [])
         var place = Blob.fieldDirectoryBytes(indices: planes.count)
         for plane in planes {
             blob.fields.append(Blob.Part(offset: place, length: plane.records.count))
@@ -101,6 +104,16 @@ private final class FieldPlane {
             (values + start).update(from: plane.values + row * block.width, count: block.width)
             (reasons + start).update(from: plane.reasons + row * block.width, count: block.width)
         }
+    }
+
+    /// Writes how many pixels there are, and their values.
+    func list(_ pixels: [CoveredPixel]) {
+        let (values, reasons) = (values.pointer(for: window.count), reasons.pointer(for: window.count))
+        let words = pixels.map { pixel in
+            let place = (pixel.row - window.y) * window.width + pixel.column - window.x
+            return PixelValue(values[place], reason: reasons[place]).bits.littleEndian
+        }
+        ([UInt32(pixels.count).littleEndian] + words).withUnsafeBytes { records.append($0) }
     }
 
     /// Begins a field that covers so many pixels at most.

@@ -21,15 +21,17 @@ public enum FieldProbe {
     ///   - sources: says how files are read here.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public static func pixels(
-        of field: Int, ofMosaic mosaic: Int, in plan: MosaicPlan, from sources: any SourceOpener
+        of row: Int, ofMosaic mosaic: Int, in whole: MosaicPlan, from sources: any SourceOpener
     ) throws -> [FieldPixel] {
+        guard let (zone, field) = whole.fieldPlaces[row] else { return [] }
+        let plan = whole.zonePlans[zone]
         guard let fields = plan.fields else { return [] }
         var shown = plan
         shown.rules.provenance = true
         let renderer = try BlockRenderer(
             RenderContext(
                 plan: shown, cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing))
-        let tasks = plan.tasks[plan.tasks(ofMosaic: mosaic)]
+        let tasks = plan.tasks[plan.tasks(ofMosaic: mosaic)].filter { $0.zone ?? 0 == zone }
         let (edge, window) = (MosaicPlan.blockEdge, fields.window(of: field))
         var pixels: [FieldPixel] = []
         for top in stride(from: window.y / edge * edge, to: window.endY, by: edge) {
@@ -41,12 +43,13 @@ public enum FieldProbe {
                 guard fields.cover(field, own, shares: &shares) else { continue }
                 let task = tasks.first { $0.window.contains(block) }
                 let scenes = task?.scenes ?? []
-                let picture = renderer.render(
-                    block, of: task, rows: own.y - block.y..<own.endY - block.y)
+                // As the task cuts the block: warped pixels show that in their last bits.
+                let part = fields.windows(in: block).last { $0.contains(own) } ?? block
+                let picture = renderer.render(part, of: task, rows: own.y - part.y..<own.endY - part.y)
                 defer { picture.giveBack() }
                 for (place, share) in shares.enumerated() where share > 0 {
                     let (column, row) = (own.x + place % (own.width + 1), own.y + place / (own.width + 1))
-                    let pixel = (row - block.y) * block.width + column - block.x
+                    let pixel = (row - part.y) * part.width + column - part.x
                     pixels.append(
                         FieldPixel(
                             column: column, row: row, share: share,

@@ -40,6 +40,8 @@ public final class RenderContext: Sendable {
     let overTime: PlanOverTime?
     /// Whether bands are read even where the classification hides all that is wanted of a scene.
     private let readsHidden: Bool
+    /// Of a zone's context: that of the plan.
+    private let whole: RenderContext?
     private let idle = Mutex(Idle())
 
     /// Observers with their open files, that no thread uses now. `@unchecked` stands for what `withObserver`
@@ -59,12 +61,21 @@ public final class RenderContext: Sendable {
         resources: RenderResources, readsHidden: Bool = false
     ) {
         (self.plan, self.reducer, self.cache, self.sources) = (plan, reducer, cache, sources)
-        (self.resources, self.readsHidden) = (resources, readsHidden)
+        (self.resources, self.readsHidden, whole) = (resources, readsHidden, nil)
         (choices, passes, overTime) = (plan.choices, plan.overpasses, PlanOverTime(plan))
         sweeps = SweepPlanner(choices, by: reducer, passes: passes)
     }
 
-    deinit { if resources.seriesBytes > 0 { resources.series.trim() } }
+    private init(_ whole: RenderContext, zone: Int) {
+        (plan, reducer, cache, sources) = (whole.plan.zone(zone), whole.reducer, whole.cache, whole.sources)
+        (resources, readsHidden, self.whole) = (whole.resources, whole.readsHidden, whole)
+        (choices, passes, overTime, sweeps) = (whole.choices, whole.passes, whole.overTime, whole.sweeps)
+    }
+
+    /// What renders the tasks of a zone; the context itself for nil.
+    func zone(_ number: Int?) -> RenderContext { number.map { RenderContext(self, zone: $0) } ?? self }
+
+    deinit { if whole == nil, resources.seriesBytes > 0 { resources.series.trim() } }
 
     /// Whether a task with these scenes reads all of a long series, scene after scene.
     func readsBySweep(_ scenes: [Int]) -> Bool { SweepPlanner.isDeep(scenes) && reducer.pick != .first }

@@ -14,8 +14,12 @@ public struct RenderedTask {
 /// Renders tasks to blobs: pixels of a block at a time, then its compressed form, then what the levels above
 /// need. One worker's; one thread at a time.
 public final class TaskRenderer {
-    private let plan: MosaicPlan
-    private let blocks: BlockRenderer
+    private let whole: RenderContext
+    private let ahead: ReadAhead?
+    /// That of the last task, for which `blocks` is made.
+    private var zone: Int?
+    private var blocks: BlockRenderer
+    private var plan: MosaicPlan { blocks.context.plan }
     private let coder = FloatBlockCoder()
     private lazy var colourCoder = ColourBlockCoder()
     private let planeCoder = PlaneCoder()
@@ -31,9 +35,9 @@ public final class TaskRenderer {
     /// - Parameter ahead: fetches from servers what deep tasks read.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public init(_ context: RenderContext, ahead: ReadAhead? = nil) throws {
-        plan = context.plan
-        blocks = try BlockRenderer(context, ahead: ahead)
-        meter = context.plan.fields.map { FieldMeter($0, of: context.plan) }
+        (whole, self.ahead, zone) = (context, ahead, context.plan.tasks.first?.zone)
+        blocks = try BlockRenderer(context.zone(zone), ahead: ahead)
+        meter = context.plan.fields == nil ? nil : FieldMeter(indices: context.plan.indices.count)
     }
 
     /// A renderer that works alone, on the calling thread.
@@ -58,6 +62,7 @@ public final class TaskRenderer {
     public func render(
         _ task: MosaicTask, progress: (Double) -> Void = { _ in }, isCancelled: () -> Bool = { false }
     ) -> RenderedTask? {
+        if let failure = enter(task.zone) { return renderGivenUp(task, for: [failure]) }
         let (context, parts) = (blocks.context, plan.blocks(of: task))
         let (resources, isDeep) = (context.resources, SweepPlanner.isDeep(task.scenes))
         let wanted =
@@ -98,14 +103,27 @@ public final class TaskRenderer {
     ///
     /// - Parameter failures: why.
     public func renderGivenUp(_ task: MosaicTask, for failures: [RasterError]) -> RenderedTask {
+        _ = enter(task.zone)
         let rendered = build(task) { blocks.unreadable($0, for: failures) }
         guard let rendered else { preconditionFailure("\(task) was not given up") }
         return rendered
     }
 
+    /// Goes over to the grid of a zone.
+    ///
+    /// - Returns: why the clip cannot be drawn there.
+    private func enter(_ number: Int?) -> RasterError? {
+        guard number != zone else { return nil }
+        do { blocks = try BlockRenderer(whole.zone(number), ahead: ahead) } catch {
+            return RasterError(error)
+        }
+        zone = number
+        return nil
+    }
+
     /// - Parameter picture: makes a block of the job grid; nil cancels the task.
     private func build(_ task: MosaicTask, _ picture: (PixelWindow) -> BlockPicture?) -> RenderedTask? {
-        if let meter { return meter.measure(task, plan.blocks(of: task), into: sink, picture) }
+        if let meter { return meter.measure(task, of: whole.plan, into: sink, picture) }
         let window = task.window
         sink.truncate()
         let reserved = Blob.directoryBytes(

@@ -90,16 +90,20 @@ public final class ReadAhead: Sendable {
             WorkThreads("fetch", count: threads) { next in while let request = next() { request() } })
         self.errand = errand
         scout = WorkThreads("scout", count: 1) { [depth] next in
-            // The workers meet the same trouble, and say so.
-            guard let finders = try? contexts.map(PrefetchPlanner.init) else {
-                return
-            }
+            var known: [Int?: [PrefetchPlanner]] = [:]
             while let tasks = next() {
                 Self.walk(tasks, errand, contexts[0].sources) { task in
                     guard !contexts[0].readsBySweep(contexts[0].plan.tasks[task].scenes), !isStored(task)
                     else {
                         return []
                     }
+                    let zone = contexts[0].plan.tasks[task].zone
+                    // Each has files open.
+                    if known[zone] == nil, known.count >= 8 { known = [:] }
+                    // The workers meet the same trouble, and say so.
+                    let finders =
+                        known[zone] ?? (try? contexts.map { try PrefetchPlanner($0.zone(zone)) }) ?? []
+                    known[zone] = finders
                     return finders.map {
                         ($0, $0.step(of: task, depth: depth.scenes.load(ordering: .relaxed)))
                     }

@@ -62,9 +62,9 @@ public struct RequestRules: Sendable {
     }
 
     private func check(_ request: MosaicRequest, _ clipped: Area?) throws(RequestError) {
-        guard request.found == nil else {
+        guard request.found == nil, request.items == nil else {
             throw RequestError(
-                "`found` refers to files on servers, which is not allowed; use `search` to let the "
+                "`\(request.found == nil ? "items" : "found")` refers to files on servers, which is not allowed; use `search` to let the "
                     + "nodes find scenes")
         }
         // GDAL reads whatever a name below /vsi leads to.

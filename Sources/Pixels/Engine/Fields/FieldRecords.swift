@@ -1,0 +1,115 @@
+import Mosaic
+import Raster
+
+/// The records of one index and period, field by field: each task's are read from its blob as they are
+/// wanted.
+struct FieldRecords {
+    private let blobs: TaskBlobs
+    /// Bytes of a task that are read at once, about.
+    private let usual: Int
+    private var tasks: [TaskRecords]
+    /// Tasks by the field that they have next, in the order of the plan.
+    private var waiting: [Int: [Int]] = [:]
+
+    /// The records of a task that were not read yet.
+    private struct TaskRecords {
+        /// The numbers of its fields, the next one last.
+        var fields: [Int]
+        let window: PixelWindow
+        var rest: Blob.Part
+        /// Bytes that were read already, from `place` on.
+        var buffer: [UInt8] = []
+        var place = 0
+    }
+
+    /// Bytes of all tasks that are read at once, about.
+    private static let readAhead = 32 << 20
+
+    /// - Parameter others: how many such are read side by side.
+    init(_ part: RenderedPart, index: Int, beside others: Int = 1) {
+        let plan = part.job.plan
+        blobs = part.blobs
+        usual = max(1 << 12, min(1 << 18, Self.readAhead / max(1, plan.tasks.count * others)))
+        tasks = plan.tasks.map { task in
+            let zone = task.zone.flatMap { plan.zones?[$0] }
+            let own = (zone?.fields ?? plan.fields)?.fields(in: task.window) ?? []
+            return TaskRecords(
+                fields: own.reversed().map { zone?.rows[$0] ?? $0 }, window: task.window,
+                rest: part.blobs.blob(task.number).fields[index])
+        }
+        for number in tasks.indices { wait(number) }
+    }
+
+    private mutating func wait(_ task: Int) {
+        if let next = tasks[task].fields.last { waiting[next, default: []].append(task) }
+    }
+
+    /// The tasks that have records of a field, in the order of the plan; each field is asked for once, in
+    /// ascending order, and `finish` follows for each task.
+    mutating func tasks(of field: Int) -> [(number: Int, window: PixelWindow)] {
+        (waiting.removeValue(forKey: field) ?? []).sorted().map { ($0, tasks[$0].window) }
+    }
+
+    /// A task's record of the field at hand is read.
+    mutating func finish(_ task: Int) {
+        tasks[task].fields.removeLast()
+        if tasks[task].fields.isEmpty { (tasks[task].buffer, tasks[task].place) = ([], 0) }
+        wait(task)
+    }
+
+    /// The sum of a field's records; each field is asked for once, in ascending order.
+    ///
+    /// - Throws: `EngineError` when a blob is damaged.
+    mutating func sum(of field: Int) throws -> FieldSum {
+        var sum = FieldSum()
+        for (task, _) in tasks(of: field) {
+            let record = try take(FieldRecord.byteCount, of: task) { FieldRecord($0) }
+            let isSound = try take(record.length, of: task) { sum.add(record, $0) }
+            guard isSound else { throw blobs.damaged(task) }
+            finish(task)
+        }
+        return sum
+    }
+
+    /// Begins a task's list of so many pixels.
+    ///
+    /// - Throws: `EngineError` when its blob has another number.
+    mutating func begin(pixels: Int, of task: Int) throws {
+        guard try values(1, of: task)[0].bits == pixels else { throw blobs.damaged(task) }
+    }
+
+    /// The next values of that list.
+    mutating func values(_ count: Int, of task: Int) throws -> [PixelValue] {
+        try take(4 * count, of: task) { bytes in
+            (0..<count).map {
+                PixelValue(
+                    bits: UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: 4 * $0, as: UInt32.self)))
+            }
+        }
+    }
+
+    /// Hands the next bytes of a task to `body`.
+    private mutating func take<T>(
+        _ count: Int, of task: Int, _ body: (UnsafeRawBufferPointer) throws -> T
+    ) throws -> T {
+        if tasks[task].buffer.count - tasks[task].place < count { try fill(task, count) }
+        let place = tasks[task].place
+        tasks[task].place += count
+        return try tasks[task].buffer.withUnsafeBytes {
+            try body(UnsafeRawBufferPointer(rebasing: $0[place..<place + count]))
+        }
+    }
+
+    private mutating func fill(_ task: Int, _ count: Int) throws {
+        let records = tasks[task]
+        let kept = records.buffer[records.place...]
+        let length = min(records.rest.length, max(count - kept.count, usual))
+        guard kept.count + length >= count else { throw blobs.damaged(task) }
+        var (part, rest) = (records.rest, records.rest)
+        part.length = length
+        let buffer = Array(kept) + (try blobs.bytesOnce(part, of: task))
+        (tasks[task].buffer, tasks[task].place) = (buffer, 0)
+        (rest.offset, rest.length) = (part.offset + length, rest.length - length)
+        tasks[task].rest = rest
+    }
+}

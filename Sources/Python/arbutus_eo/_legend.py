@@ -1,0 +1,37 @@
+"""What stands beside a mosaic's pictures in a notebook: their colours, and the grid."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from html import escape
+from typing import Any
+
+
+def colour_bar(style: str) -> str:
+    """The colours of a QGIS style with the values at their ends and in the middle; empty for true colour."""
+    stops = [(float(at), colour) for at, colour in re.findall(r'value="(\S+)" .*color="(#\w+)"', style)]
+    if len(stops) < 2:
+        return ""
+    low, high = stops[0][0], stops[-1][0]
+    ramp = ",".join(f"{colour} {100 * (at - low) / (high - low):.1f}%" for at, colour in stops)
+    values = "".join(f"<span>{value:.4g}</span>" for value in (low, (low + high) / 2, high))
+    return (
+        f'<div role="img" aria-label="Colour bar from {low:.4g} to {high:.4g}" '
+        f'style="height:10px;margin-top:4px;background:linear-gradient(to right,{ramp})"></div>'
+        f'<div style="display:flex;justify-content:space-between;font-size:smaller">{values}</div>'
+    )
+
+
+def grid_words(item: Mapping[str, Any]) -> str:
+    """`100 × 100 pixels of 10 m, EPSG:3035`."""
+    facts = item["properties"]
+    (height, width), (wide, _, _, _, high, _) = facts["proj:shape"], facts["proj:transform"][:6]
+    bands = [band for asset in item["assets"].values() for band in asset.get("bands", ())]
+    metres = next(
+        (band["raster:spatial_resolution"] for band in bands if "raster:spatial_resolution" in band), wide
+    )
+    unit = "°" if metres > 1000 * wide else " m" if metres == wide else " feet"
+    size = f"{wide:.6g}" if wide == -high else f"{wide:.6g} × {-high:.6g}"
+    system = facts.get("proj:code") or facts.get("proj:wkt2", '"an unknown system').split('"')[1]
+    return f"{width} × {height} pixels of {size}{unit}, {escape(system)}"
