@@ -1,20 +1,30 @@
 """Builds the wheels of `arbutus_eo` for pip, with the standard library alone.
 
-`pip install Sources/Python` gives the module without the program. With `--config-settings program=FOLDER`,
-what lies in FOLDER comes beside the module: `bin/arbutus`, its libraries, and the files that it looks for in
-`share/arbutus`. `--config-settings platform=manylinux_2_34_x86_64` then says where that runs.
+Where Swift and the libraries are there, `pip install` builds the program, and the wheel carries it.
+Elsewhere, and with the variable `ARBUTUS_MODULE_ONLY=1`, the wheel has the module alone.
+
+With `--config-settings program=FOLDER`, what lies in FOLDER comes beside the module: `bin/arbutus`, its
+libraries, and the files that it looks for in `share/arbutus`. `--config-settings
+platform=manylinux_2_34_x86_64` then says where that runs.
 """
 
 from __future__ import annotations
 
 import base64
 import hashlib
+import os
 import re
+import shutil
+import subprocess
+import sys
 import sysconfig
 import zipfile
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 HERE = Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
+LIBRARIES = ("gdal", "libisal", "libsodium", "libcrypto", "libpq", "libcurl", "sqlite3", "zlib")
 MODULE = "arbutus_eo"
 METADATA = """\
 Metadata-Version: 2.1
@@ -37,6 +47,13 @@ def build_wheel(
     wheel_directory: str, config_settings: dict[str, str] | None = None, metadata_directory: str | None = None
 ) -> str:
     settings = config_settings or {}
+    if "program" not in settings and os.environ.get("ARBUTUS_MODULE_ONLY", "") in ("", "0"):
+        if lack := _lack():
+            print(f"arbutus_eo: installing the module without the program, because {lack}", file=sys.stderr)
+        else:
+            with TemporaryDirectory(prefix="arbutus-") as stage:
+                _build_program(Path(stage))
+                return build_wheel(wheel_directory, settings | {"program": stage})
     program = settings.get("program")
     platform = settings.get("platform") or re.sub(r"\W", "_", sysconfig.get_platform())
     own = sorted(path for path in (HERE / MODULE).iterdir() if path.suffix in (".py", ".typed"))
@@ -52,6 +69,36 @@ def build_wheel(
     return _write(Path(wheel_directory), f"py3-none-{platform if program else 'any'}", files, modes, entries)
 
 
+def _lack() -> str:
+    """Why the program cannot be built here; empty when it can."""
+    if sys.platform != "linux":
+        return "the program runs on Linux only"
+    for tool in ("swift", "git", "pkg-config"):
+        if not shutil.which(tool):
+            return f"{tool} is not on the PATH"
+    said = subprocess.run(["swift", "--version"], capture_output=True, text=True).stdout
+    version = re.search(r"Swift version (\d+)\.(\d+)", said)
+    if not version or (int(version[1]), int(version[2])) < (6, 2):
+        return "the program needs Swift 6.2 or later"
+    missing = [name for name in LIBRARIES if subprocess.run(["pkg-config", "--exists", name]).returncode]
+    return f"pkg-config does not find {', '.join(missing)}" if missing else ""
+
+
+def _build_program(stage: Path) -> None:
+    """Lays the program and its web pages into a folder. Swift's libraries are linked in, the system's not."""
+    command = ["swift", "build", "-c", "release", "-debug-info-format", "none", "--product", "arbutus"]
+    command += ["--static-swift-stdlib", "--scratch-path", ".build-package"]
+    print("arbutus_eo: building the program, which takes about 10 minutes on two cores", file=sys.stderr)
+    if subprocess.run(command, cwd=ROOT, stdin=subprocess.DEVNULL).returncode:
+        raise SystemExit("cannot build the program arbutus; for the module alone, set ARBUTUS_MODULE_ONLY=1")
+    (stage / "bin").mkdir()
+    shutil.copy(ROOT / ".build-package/release/arbutus", stage / "bin")
+    for pages in ("Node/Web", "Share/ShareWeb"):
+        shutil.copytree(
+            ROOT / "Sources" / pages / "Resources", stage / "share/arbutus/web", dirs_exist_ok=True
+        )
+
+
 def _write(target: Path, tag: str, files: dict[str, bytes], modes: dict[str, int], entries: str) -> str:
     program = (HERE.parent / "Pixels/Mosaic/Version.swift").read_text(encoding="utf-8")
     version = re.findall(r'let string = "(.+)"', program)[0]
@@ -61,7 +108,7 @@ def _write(target: Path, tag: str, files: dict[str, bytes], modes: dict[str, int
         "METADATA": METADATA.format(version=version, readme=(HERE / "README.md").read_text(encoding="utf-8")),
         "WHEEL": f"Wheel-Version: 1.0\nGenerator: arbutus\nRoot-Is-Purelib: {pure}\nTag: {tag}\n",
         "entry_points.txt": entries,
-        "LICENSE": (HERE.parent.parent / "LICENSE").read_text(encoding="utf-8"),
+        "LICENSE": (ROOT / "LICENSE").read_text(encoding="utf-8"),
     }
     files = files | {f"{info}/{name}": text.encode() for name, text in texts.items() if text}
     record = "".join(f"{name},sha256={_digest(data)},{len(data)}\n" for name, data in files.items())

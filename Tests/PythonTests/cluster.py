@@ -16,7 +16,9 @@ def install(folder):
     """The module as pip installs it, for this process and those that it starts."""
     pip = [sys.executable, "-m", "pip", "install", "-q", "--disable-pip-version-check", "--no-deps"]
     source = Path(__file__).resolve().parents[2] / "Sources/Python"
-    subprocess.run([*pip, "--target", folder, source], check=True)
+    subprocess.run(
+        [*pip, "--target", folder, source], check=True, env=os.environ | {"ARBUTUS_MODULE_ONLY": "1"}
+    )
     os.environ["PYTHONPATH"] = str(folder)
     sys.path.insert(0, str(folder))
 

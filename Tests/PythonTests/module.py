@@ -4,6 +4,7 @@
 usage: module.py ARBUTUS WORK-FOLDER
 """
 
+import io
 import json
 import os
 import shutil
@@ -11,6 +12,7 @@ import subprocess
 import sys
 import unittest
 import warnings
+import zipfile
 from pathlib import Path
 from unittest import mock
 
@@ -144,6 +146,50 @@ class ThisMachine(unittest.TestCase):
         mean = mosaic.item["assets"]["ndvi"]["bands"][0]["statistics"]["mean"]
         self.assertIn(f"<td>{mean:.3g}</td>", page)
         self.assertEqual(mosaic._repr_png_()[:4], b"\x89PNG")
+        self.assertIn("512 × 512 pixels of 10 m, EPSG:32633", page)
+        self.assertRegex(page, "Colour bar from -1 to 1.*#a50026 0.0%")
+
+    def test_progress_moves_between_reports(self):
+        from arbutus_eo._progress import Progress
+
+        with mock.patch("sys.stderr", io.StringIO()) as screen, mock.patch.object(screen, "isatty"):
+            bar = Progress(True)
+            bar.show(None, "planning")
+            until("three bars", lambda: len({line[:20] for line in screen.getvalue().split("\r")[1:]}) > 2)
+            bar.show(50, "rendering")
+            bar.finish()
+        self.assertRegex(screen.getvalue(), r"\r█{10}░{10}  \d+:\d\d  rendering *\r +\r$")
+
+    def test_pip_builds_the_program_where_it_can(self):
+        """A script stands in for Swift: a real build takes minutes."""
+        copy, tools = WORK / "checkout", WORK / "tools"
+        root = Path(__file__).resolve().parents[2]
+        for part in ("Python", "Node/Web/Resources", "Share/ShareWeb/Resources", "Pixels/Mosaic"):
+            shutil.copytree(
+                root / "Sources" / part, copy / "Sources" / part, ignore=shutil.ignore_patterns(".*")
+            )
+        shutil.copy(root / "LICENSE", copy)
+        tools.mkdir()
+        (tools / "swift").write_text(
+            '#!/bin/sh\n[ "$1" = --version ] && exec echo "Swift version $VERSION"\n'
+            "mkdir -p .build-package/release && cp /bin/true .build-package/release/arbutus\n"
+        )
+        (tools / "swift").chmod(0o755)
+
+        def files(**variables):
+            words = [sys.executable, "-c", f"import wheels; print(wheels.build_wheel({str(tools)!r}))"]
+            own = (
+                os.environ | {"PATH": f"{tools}:{os.environ['PATH']}", "ARBUTUS_MODULE_ONLY": ""} | variables
+            )
+            done = subprocess.run(
+                words, cwd=copy / "Sources/Python", env=own, capture_output=True, check=True
+            )
+            with zipfile.ZipFile(tools / done.stdout.decode().strip()) as wheel:
+                return set(wheel.namelist())
+
+        carried = {"arbutus_eo/bin/arbutus", "arbutus_eo/share/arbutus/web/index.html"}
+        self.assertLess(carried, files(VERSION="6.3"))
+        self.assertFalse(carried & (files(VERSION="5.10") | files(VERSION="6.3", ARBUTUS_MODULE_ONLY="1")))
 
     def test_an_area_may_be_an_object_in_another_system(self):
         corners = [(501000, 5196000), (503000, 5196000), (501000, 5198000)]
@@ -215,7 +261,7 @@ class ThisMachine(unittest.TestCase):
         schema = subprocess.run([PROGRAM, "run", "--print-request-schema"], capture_output=True, check=True)
         names = set(json.loads(schema.stdout)["properties"]) | {"expression", "stac", "collection", "limit"}
         names.add("layer")
-        names -= {"indices", "expressions", "layers", "scenes", "search", "found", "sheet"}
+        names -= {"indices", "expressions", "layers", "scenes", "search", "found", "sheet", "items"}
         from arbutus_eo._request import Options
 
         self.assertEqual(set(Options.__annotations__), names)
@@ -273,6 +319,14 @@ class OnACluster(unittest.TestCase):
         self.assertEqual(data.sizes["time"], 2)
         np.testing.assert_array_equal(data.ndvi.values, mosaic.to_xarray().ndvi[1:].values)
         self.assertEqual(mosaic._repr_html_().count("<img"), 3)
+
+    def test_nodes_take_items(self):
+        items = [pystac.Item.from_file(path) for path in sorted(WORK.glob("scenes/*33TWM*/S2*.json"))]
+        options = {"select": "max", "datetime": ("2024-07-15", None)}
+        made = self.lab.submit(items, **options).wait()
+        here = ab.run(SCENES, out=WORK / "items", **options)
+        np.testing.assert_array_equal(made.to_xarray().ndvi, here.to_xarray().ndvi)
+        self.assertRegex(json.loads(made._read("provenance.json"))["request"]["items"][0], "^STAC item of")
 
     def test_a_job_warns_as_a_run_does(self):
         with self.assertWarnsRegex(UserWarning, "^left out 2 of 3 scenes"):

@@ -72,7 +72,7 @@ import wheels
 
 target, program, platform = sys.argv[1:]
 print("package: dist/" + wheels.build_wheel(target, {"program": program, "platform": platform}))
-print("package: dist/" + wheels.build_wheel(target))
+print("package: dist/" + wheels.build_wheel(target, {"program": ""}))
 END
 )
 install -m 644 scripts/package-files/portable.md "$stage/README.md"

@@ -33,8 +33,10 @@ def program() -> str:
     found = os.environ.get("ARBUTUS") or (str(own) if own.exists() else shutil.which("arbutus"))
     if not found:
         raise ArbutusError(
-            "the program arbutus is not on this machine; install it or the wheel that carries it, or use "
-            "Client to have a cluster make the mosaic"
+            "the program arbutus is not on this machine. To get it, install the wheel that carries it; or "
+            "install Swift 6.3 and the libraries that scripts/setup names, and install this module again "
+            "with pip install --force-reinstall --no-cache-dir; or set ARBUTUS to its path. Client needs no "
+            "program: it has a cluster make the mosaic"
         )
     return found
 
@@ -137,6 +139,7 @@ def call(*words: str, text: str = "", progress: bool = False) -> None:
         child = Popen(command, stdin=PIPE, stdout=PIPE, stderr=said, encoding="utf-8", env=_environment())
         assert child.stdin and child.stdout
         try:
+            bar.show(None, "planning")
             with suppress(BrokenPipeError), child.stdin as stdin:  # it may have ended, and says why below
                 stdin.write(text)
             for event in map(json.loads, child.stdout):
