@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import Entries
+@testable import Features
 
 /// KML as Google Earth, My Maps and phones save it.
 @Suite struct KmlTests {

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import Entries
+@testable import Features
 
 /// CSV as spreadsheets, GPS programs and databases save it.
 @Suite struct TableTests {

@@ -37,11 +37,11 @@ import Testing
         let features = zip([Self.polygon, small, Self.polygon], ["a", "b", "c"]).map(Self.feature)
         let text = SourceAccess(
             #"{"type":"FeatureCollection","features":[\#(features.joined(separator: ","))]}"#)
-        let fields = try FieldFile.read(text, naming: nil).fields
-        #expect(fields.map(\.name) == ["a", "b", "c"])
-        #expect(fields.map { $0.polygons[0][0].x.count } == [5001, 4, 5001])
+        let fields = try FieldFile.read(text)
+        #expect(fields.names == ["a", "b", "c"])
+        #expect(fields.shapes.map { $0.polygons[0][0].x.count } == [5001, 4, 5001])
         for limit in [FieldLimit(rows: 2, corners: .max), FieldLimit(rows: 3, corners: 10_000)] {
-            #expect(throws: RasterError.self) { try FieldFile.read(text, naming: nil, limit: limit) }
+            #expect(throws: RasterError.self) { try FieldFile.read(text, limit: limit) }
         }
     }
 
