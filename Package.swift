@@ -169,10 +169,13 @@ let package = Package(
             ]),
         .testTarget(
             name: "BrowserTests", dependencies: ["arbutus"],
-            exclude: ["browser.py", "catalogue.py", "map.py", "nodes.py", "places.py", "share.py", "tabs.py"]),
+            exclude: [
+                "browser.py", "catalogue.py", "map.py", "nodes.py", "places.py", "questions.py",
+                "share.py", "tabs.py",
+            ]),
         .testTarget(
             name: "PythonTests", dependencies: ["arbutus"],
-            exclude: ["cluster.py", "module.py", "notebooks.py", "over_time.py", "tables.py"]),
+            exclude: ["cluster.py", "module.py", "notebooks.py", "over_time.py", "tables.py", "tutorials.py"]),
         .testTarget(
             name: "EngineTests",
             dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData"]),

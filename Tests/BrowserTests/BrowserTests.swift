@@ -80,4 +80,10 @@ import Testing
     func placesAndScenesAreFoundWithoutAnotherServer() throws {
         try Self.play("places.py", size: 256)
     }
+
+    @Test(
+        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+    func aQuestionBecomesALinkAndAPicture() throws {
+        try Self.play("questions.py", size: 256)
+    }
 }

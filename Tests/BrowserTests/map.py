@@ -381,7 +381,7 @@ def measure_fields(page, node, address, scenes, land, shots):
     tables.locator(".series").wait_for(timeout=60000)
     tables.get_by_label("Field", exact=True).select_option(label="Parcel 2")
     expect(tables.locator("h2")).to_have_text("Parcel 2")
-    shown = tables.locator("tr.chosen td").inner_text()
+    shown = tables.locator("tr.chosen td").first.inner_text()
     job = page.url.split("/")[-1]
     with urllib.request.urlopen(f"{address}/artifacts/{job}/ndvi.csv") as answer:
         rows = list(csv.DictReader(io.TextIOWrapper(answer)))

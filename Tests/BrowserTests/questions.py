@@ -40,7 +40,9 @@ def ask(page, address, shots):
     expect(each).to_have_value("")
     expect(formula).to_have_value("often = mean(ndvi > 0.5)")
     page.get_by_label("A change").check()
-    expect(formula).to_have_value(re.compile(r"change = median\(ndvi\[2024-.*\]\) - median\(ndvi\[2024-.*\]\)"))
+    expect(formula).to_have_value(
+        re.compile(r"change = median\(ndvi\[2024-.*\]\) - median\(ndvi\[2024-.*\]\)")
+    )
     page.get_by_label("A trend").check()
     expect(formula).to_be_visible()
     expect(formula).to_have_value("trend = slope(ndvi)")
@@ -117,7 +119,9 @@ def main():
     shots = work / "shots"
     shots.mkdir(parents=True, exist_ok=True)
     port = free_port()
-    node = Node(program, work / "questions", port, free_port(), port, {"ARBUTUS_WORK_SCENE_ROOTS": str(folder)})
+    node = Node(
+        program, work / "questions", port, free_port(), port, {"ARBUTUS_WORK_SCENE_ROOTS": str(folder)}
+    )
     address = f"http://127.0.0.1:{node.web}"
     try:
         until("the node answers", 60, lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
@@ -135,7 +139,9 @@ def main():
             assert re.fullmatch("trend (near|at) .*, 2024-07-10 to 2024-07-15", title), title
             read_map(page, address, job, shots)
             scenes = sorted(str(path) for path in folder.iterdir() if path.is_dir())
-            compare_fields(page, address, node, node.get(f"/jobs/{job}/tilejson.json")["bounds"], scenes, shots)
+            compare_fields(
+                page, address, node, node.get(f"/jobs/{job}/tilejson.json")["bounds"], scenes, shots
+            )
             doubt(page)
             assert not problems, f"the browser complains: {problems[:5]}"
             browser.close()

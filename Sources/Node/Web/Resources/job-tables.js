@@ -6,11 +6,11 @@ import { makeMap } from './basemap.js';
 import { itemOf } from './downloads.js';
 import { legend } from './legend.js';
 import { reasons, table } from './series.js';
-import { plot } from './series-plot.js';
+import { chart, enough, isDoubtful } from './series-plot.js';
 import { valuesOf } from './table-rows.js';
 
-/** Bytes of a table, and fields, up to which a browser shows them quickly. */
-const most = { bytes: 20e6, fields: 20000 };
+/** Bytes of a table, and fields, up to which a browser shows them quickly; further curves in a chart. */
+const most = { bytes: 20e6, fields: 20000, curves: 7 };
 
 /** A colour of the page, which a map's canvas has to be told. */
 const ink = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
@@ -42,6 +42,9 @@ export class JobTables {
   #period = 0;
   #field = 0;
   #isOpen = false;
+  /** Numbers of the fields whose curves stand beside that of the chosen one. */
+  #others = [];
+  #other = h('select', { 'aria-label': 'Compare with', onchange: () => this.#compare(this.#other.value) });
   #box = h('div', { class: 'map', role: 'application', 'aria-label': 'Map of the fields' });
   #index = h('select', { 'aria-label': 'Index', onchange: () => this.#load() });
   #date = h('input', { type: 'range', 'aria-label': 'Date', min: '0', oninput: () => this.#choose(this.#field, this.#date.value) });
@@ -96,9 +99,11 @@ export class JobTables {
       this.#name,
       features.map(({ id, properties }) => h('option', { value: id }, properties.field)),
     );
+    fill(this.#other, h('option', { value: '' }, 'Add a field…'), [...this.#name.children].map((one) => one.cloneNode(true)));
+    this.#other.hidden = features.length < 2;
     this.#index.hidden = this.files.length < 2;
     const field = h('label', {}, 'Field', this.#name);
-    const choices = h('div', { class: 'row' }, this.#index, this.#dates, field);
+    const choices = h('div', { class: 'row' }, this.#index, this.#dates, field, this.#other);
     fill(this.element, this.#box, choices, this.#colours, this.#curve, this.#problem);
     if (features.length > most.fields) this.#box.hidden = true;
     else this.#draw(features);
@@ -110,7 +115,7 @@ export class JobTables {
       renderer: L.canvas(),
       onEachFeature: ({ id, properties }, shape) => {
         this.#shapes[id] = shape;
-        shape.on('click', () => this.#choose(id, this.#period));
+        shape.on('click', ({ originalEvent }) => (originalEvent.shiftKey ? this.#compare(id) : this.#choose(id, this.#period)));
         shape.bindTooltip(h('span', {}, properties.field));
       },
     }).addTo(this.#map);
@@ -151,7 +156,7 @@ export class JobTables {
     this.#plot();
   }
 
-  #style({ value }, number) {
+  #style({ value, valid }, number) {
     const { low, high, colours } = this.scale;
     const place = Math.round(((value - low) / (high - low)) * (colours.length - 1));
     const isChosen = number === this.#field;
@@ -159,23 +164,49 @@ export class JobTables {
       color: ink(isChosen ? '--ink' : '--soft'),
       weight: isChosen ? 3 : 1,
       fillColor: value === undefined ? ink('--faint') : colours[Math.max(0, Math.min(colours.length - 1, place))],
-      fillOpacity: value === undefined ? 0.25 : 0.9,
+      fillOpacity: value === undefined || valid < enough ? 0.25 : 0.9,
     };
   }
 
-  /** The values of the chosen field. */
+  /** Adds the curve of a field to the chart, or takes it away. */
+  #compare(field) {
+    const number = Number(field);
+    const rest = this.#others.filter((other) => other !== number);
+    this.#others = rest.length < this.#others.length ? rest : [...rest, number].slice(-most.curves);
+    this.#other.value = '';
+    this.#plot();
+  }
+
+  #rows(field) {
+    return Array.from({ length: this.values.length / this.#fields }, (_, place) => {
+      const row = this.values[place * this.#fields + field];
+      const { time, value, valid: share } = row;
+      return { time, value, share, label: period(row), why: reasons[row.reason], isChosen: place === this.#period };
+    });
+  }
+
+  /** The values of the chosen field, and of those that it is compared with. */
   #plot() {
-    const rows = this.values
-      .filter((_, place) => place % this.#fields === this.#field)
-      .map((row, place) => ({
-        time: row.time,
-        label: period(row),
-        title: `${Math.round(row.valid * 100)} % of the field has a value`,
-        value: row.value,
-        why: reasons[row.reason],
-        isChosen: place === this.#period,
-      }));
     const name = this.#index.value;
-    fill(this.#curve, h('h2', {}, this.values[this.#field].field), plot(name, rows), table(name, rows));
+    const fields = [this.#field, ...this.#others.filter((other) => other !== this.#field)];
+    const curves = fields.map((field, place) => ({
+      name: this.values[field].field,
+      rows: this.#rows(field),
+      colour: `var(--n${place})`,
+    }));
+    const keys = curves.map((curve, place) => {
+      const words = [h('i', { class: 'swatch', style: { background: curve.colour } }), ` ${curve.name}`];
+      const remove = { type: 'button', class: 'quiet small', title: 'Remove', onclick: () => this.#compare(fields[place]) };
+      return place ? h('button', remove, words, ' ×') : h('h2', {}, fields.length > 1 ? words : curve.name);
+    });
+    const width = Math.max(300, Math.min(720, this.#curve.clientWidth)) / 1.15;
+    const hasDoubts = curves.some(({ rows }) => rows.some(isDoubtful));
+    fill(
+      this.#curve,
+      h('div', { class: 'curves' }, keys),
+      chart(name, curves, [width, 200]),
+      hasDoubts && h('p', { class: 'small soft' }, 'Rings are dates on which less than half of the field was clear.'),
+      table(name, curves[0].rows),
+    );
   }
 }

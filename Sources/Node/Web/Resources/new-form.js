@@ -1,6 +1,7 @@
 // The elements of the page *New mosaic*; `page-new.js` gives them life.
 import { h } from './dom.js';
 import { colormapTitle } from './legend.js';
+import { questionFields } from './new-question.js';
 import { ruleField } from './new-rules.js';
 
 const choices = (texts) => Object.entries(texts).map(([value, text]) => h('option', { value }, text));
@@ -144,6 +145,20 @@ function ruleFields(offers) {
   );
 }
 
+/** What statistics over time see. */
+function timeFields({ periods }) {
+  const steps = { '': 'each scene', ...textsOf(periods.filter(({ name }) => name !== 'month-of-year')) };
+  return h(
+    'details',
+    {},
+    h('summary', {}, 'Months, steps and gaps'),
+    ruleField('months', 'Only these months', 'Of each year, such as 6-8.', text('all')),
+    ruleField('where', 'Only where', 'Hides other observations, such as ndvi < 0.25.', text('everywhere')),
+    ruleField('step', 'First one value for each', 'Statistics then see these values.', select(steps)),
+    ruleField('fill', 'Close gaps', 'Days to bridge, as linear:60, or to smooth, as gauss:16.', text('no')),
+  );
+}
+
 const sampling = { '': 'bilinear', nearest: 'nearest pixel', cubic: 'cubic' };
 
 /** What few mosaics need. */
@@ -161,6 +176,8 @@ function rareFields({ colormaps }) {
     ruleField('png', 'Picture (PNG)', 'Beside the GeoTIFF.', tick(true)),
     ruleField('overlay', 'Picture for web maps', 'Also in Web Mercator.', tick()),
     ruleField('provenance', 'Source of each pixel', 'Also a raster of scenes and dates.', tick()),
+    ruleField('product', 'Product', 'Where names do not tell, such as planetscope-4.', text('as recognised')),
+    ruleField('scale', 'Scale', 'Factor of bands that declare none.', figure('as the scenes')),
     ruleField('bands', 'Bands of rasters', 'Band numbers of files with several bands.', text('red=1, nir=4')),
     ruleField('offset', 'Offset', 'Added to the digital numbers of all scenes.', figure('as the scenes')),
     ruleField(
@@ -262,7 +279,7 @@ const indexFields = ([colour, ...bands], indices) =>
         ruleField(
           'expressions',
           'One a line: name = formula',
-          'Bands such as red, nir and swir16, numbers, + − * / ^ ( ), min, max, abs and sqrt.',
+          'Bands, indices, + − * / ^, conditions, and statistics over time such as mean, median and sen.',
           h('textarea', {
             spellcheck: false,
             placeholder: 'osavi = 1.16 * (nir - red) / (nir + red + 0.16)',
@@ -288,6 +305,7 @@ export function buildPage(offers) {
     clear: button('Clear', { class: 'quiet' }),
     hint: h('p', { class: 'small soft', role: 'status' }),
     preview: h('figure', { class: 'float look', hidden: true, 'aria-hidden': 'true' }),
+    asked: h('div', { class: 'asked', hidden: true }),
     areaProblem: h('p', { class: 'error', id: 'area-problem', role: 'alert' }),
     service: h('select', { name: 'service' }),
     cloud: h('input', {
@@ -325,7 +343,9 @@ export function buildPage(offers) {
       'div',
       { class: 'body' },
       h('h1', {}, 'New mosaic'),
+      questionFields(),
       indexFields(offers.reflectances, offers.indices),
+      parts.asked,
       areaFields(parts),
       h(
         'fieldset',
@@ -339,6 +359,7 @@ export function buildPage(offers) {
       clipFields(parts),
       tableFields(parts),
       ruleFields(offers),
+      timeFields(offers),
       rareFields(offers),
       parts.elsewhere,
     ),

@@ -1,4 +1,5 @@
 // What the form of the page *New mosaic* says, as the API's request.
+import { asksFormula } from './new-question.js';
 import { tableRules } from './new-rules.js';
 
 /** The fields of the form, read when they are needed. */
@@ -24,9 +25,9 @@ export class FormRequest {
 
   /** What the mosaic shows: indices, and formulas where there are any. */
   #shown() {
-    const indices = [...this.form.querySelectorAll('input[name=index]:checked')].map((one) => one.value);
+    const indices = asksFormula(this.form) ? [] : new FormData(this.form).getAll('index');
     const expressions = this.rules.value('expressions');
-    if (!indices.length && !expressions) throw new Error('Choose at least one index.');
+    if (!indices.length && !expressions) throw new Error(asksFormula(this.form) ? 'Write a formula.' : 'Choose at least one index.');
     return expressions ? { indices, expressions } : { indices };
   }
 
@@ -61,6 +62,8 @@ export class FormRequest {
     const result = { ...this.#shown(), ...this.rules.values() };
     const bbox = this.#bbox();
     const [fields, clip] = [this.polygons.fields.value, this.polygons.clip.value];
+    if (!fields && this.form.elements.question.value === 'table')
+      throw new Error('A table needs fields: draw some, or give their file.');
     if (fields && clip)
       throw new Error('Fields make tables, which cannot be cut: remove the fields or the polygons.');
     // The area around the fields decides, which may be a bit larger than the box.

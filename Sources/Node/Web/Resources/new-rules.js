@@ -3,6 +3,9 @@ import { h, say } from './dom.js';
 import { send } from './api.js';
 
 const number = (text) => {
+  // A thousand in one language, and one in the next.
+  if (/^[-−+]?[1-9]\d{0,2}((,\d{3})+|(\.000)+)$/.test(text))
+    throw new Error(`Write ${text.replace(/[.,]/g, '')}, or a fraction with a point, such as 1.5.`);
   const value = Number(text.replace(',', '.').replace('−', '-'));
   if (Number.isNaN(value)) throw new Error('Enter a number, such as 10.');
   return value;
@@ -44,6 +47,7 @@ const readers = {
   resolution: number,
   mask_buffer: number,
   offset: number,
+  scale: number,
   sheets: number,
   radius: number,
   keep: (text) => text.split(',').map((name) => name.trim()),
@@ -158,6 +162,10 @@ export class Rules {
     try {
       inputs[name] = this.value(name);
       if (tableRules.includes(name)) inputs.fields = 'fields';
+      if (name === 'fill') Object.assign(inputs, { step: this.value('step'), each: this.value('each') });
+      if (name === 'where') inputs.expressions = this.value('expressions');
+      // Typed scenes may have bands of any name.
+      if (['expressions', 'where'].includes(name) && this.form.dataset.way === 'paths') inputs.scenes = ['-'];
       if (name === 'select') Object.assign(inputs, this.#company(inputs.select));
     } catch (error) {
       this.#complain(name, error.message);

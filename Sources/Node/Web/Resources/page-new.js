@@ -4,6 +4,7 @@ import { say, styles } from './dom.js';
 import { ask, send } from './api.js';
 import { makeMap } from './basemap.js';
 import { AreaPicker } from './new-area.js';
+import { Backdrop } from './new-backdrop.js';
 import { RequestText } from './new-copy.js';
 import { SceneDates } from './new-dates.js';
 import { BoxDrawing } from './new-drawing.js';
@@ -11,6 +12,7 @@ import { keepDraft } from './new-draft.js';
 import { Estimate } from './new-estimate.js';
 import { buildPage } from './new-form.js';
 import { PolygonPicker } from './new-polygons.js';
+import { Questions } from './new-question.js';
 import { FormRequest } from './new-request.js';
 import { Rules } from './new-rules.js';
 import { SceneList } from './new-scenes.js';
@@ -65,6 +67,8 @@ class NewMosaic {
     cloud.addEventListener('input', showCloud);
     showCloud();
     this.#makeMap();
+    this.backdrop = new Backdrop(this.map);
+    this.questions = new Questions(form, parts.asked);
     this.rules = new Rules(form, hints);
     this.request = new FormRequest(form, this.area, this.polygons, this.rules);
     this.estimate = new Estimate(parts.estimate, (answer) => this.#outline(answer));
@@ -76,7 +80,10 @@ class NewMosaic {
       () => this.request.search(),
       (answer) => this.#found(answer),
     );
-    this.text = new RequestText(() => this.#inputs());
+    this.text = new RequestText(
+      () => this.#inputs(),
+      () => this.request.isSearch && this.scenes.wanted.length < this.scenes.choices.length,
+    );
     parts.elsewhere.append(this.text.element);
     this.#listen();
   }
@@ -152,7 +159,7 @@ class NewMosaic {
 
   #listen() {
     const { form, estimateButton } = this.parts;
-    const searched = ['from', 'to', 'service', 'cloud', 'index', 'way', 'expressions'];
+    const searched = ['from', 'to', 'service', 'cloud', 'index', 'way', 'expressions', 'question'];
     form.addEventListener('change', ({ target }) => {
       if (searched.includes(target.name)) this.#changed();
       else if (target.closest('.rule, .classes')) this.#follow();
@@ -195,10 +202,12 @@ class NewMosaic {
     const { form, startProblem, start } = this.parts;
     const { isSearch } = this.request;
     form.dataset.way = isSearch ? 'search' : 'paths';
+    this.questions.fill();
     say(startProblem, '');
     this.search.stop();
     if (!isSearch) {
       this.scenes.clear();
+      this.backdrop.show([]);
       this.dates.show(this.area.box, []);
       start.disabled = false;
       this.estimate.say('');
@@ -228,6 +237,7 @@ class NewMosaic {
       this.parts.start.disabled = true;
     }
     this.dates.show(this.area.box, this.scenes.choices);
+    if (answer) this.backdrop.show(this.scenes.choices, answer.inputs.search);
   }
 
   /** Footprints of typed scenes, as the estimate found them. */
