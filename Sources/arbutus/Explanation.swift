@@ -59,7 +59,7 @@ struct Explanation: Codable {
         else {
             throw RequestError(
                 "--at \(longitude) \(latitude) is outside the mosaic, which has "
-                    + "\(plan.grid.columns) × \(plan.grid.rows) pixels in \(plan.grid.crs); see its "
+                    + "\(plan.grid.columns) × \(plan.grid.rows) pixels in \(plan.grid.crs.title); see its "
                     + "extent with arbutus plan")
         }
         let probe = try PixelProbe(plan: plan, sources: sources)
@@ -115,7 +115,7 @@ struct Explanation: Codable {
     var text: String {
         var lines = [
             "pixel \(column),\(row) of the mosaic (column, row), centre \(x),\(y) in "
-                + Terminal.printable(crs)
+                + Terminal.printable(CRS(crs).title)
         ]
         lines.append(scenes.isEmpty ? "no scene covers it" : sceneTable)
         lines += scenes.compactMap { account in

@@ -79,7 +79,7 @@ struct PlanReport: Codable {
             let size = Self.shown(grid.pixelWidth) + " × " + Self.shown(grid.pixelHeight)
             table.add(
                 place > 0 ? "" : fields == nil ? "mosaic" : "grid",
-                "\(grid.columns) × \(grid.rows) pixels of \(size), \(grid.crs)")
+                "\(grid.columns) × \(grid.rows) pixels of \(size), \(grid.crs.title)")
         }
         table.add("extent", Self.shown(grid.bounds))
         if let fields { table.add("fields", "\(fields)") }
@@ -137,7 +137,7 @@ struct PlanReport: Codable {
             table.add(
                 scene.id, Self.product(scene), Self.date(scene.acquired),
                 scene.cloudCover.map { "\(Self.shown(($0 * 10).rounded() / 10)) %" } ?? "–",
-                finest?.crs.description ?? "–", finest.map { Self.shown($0.pixelWidth) } ?? "–",
+                finest?.crs.title ?? "–", finest.map { Self.shown($0.pixelWidth) } ?? "–",
                 Self.radiometry(scene), Self.nodata(scene), scene.classification == nil ? "no" : "yes",
                 Self.shown(extent))
         }

@@ -141,13 +141,13 @@ struct AreaOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Coordinate system: EPSG:… or WKT (default: that of the scenes).", valueName: "crs"))
+            "Coordinate system: 32633, EPSG:32633 or WKT (default: that of the scenes).", valueName: "crs"))
     var crs: String?
 
     @Option(
         parsing: .unconditional,
         help: ArgumentHelp(
-            "Pixel size in units of the coordinate system (default: that of the finest band).",
+            "Pixel size in units of the coordinate system, or 10m (default: that of the finest band).",
             valueName: "size"))
     var resolution: String?
 
@@ -278,9 +278,9 @@ extension RequestOptions {
         request.product = try (product ?? request.product).map(ProfileFile.product)
         request.area = try area.box.area() ?? request.area
         request.clip = area.clip ?? request.clip
-        request.crs = area.crs ?? request.crs
+        request.crs = area.crs.map(PixelSize.system) ?? request.crs
         if let size = area.resolution {
-            request.resolution = try ArgumentText.number(size, option: "--resolution", unit: "CRS units")
+            request.resolution = try PixelSize.units(size, in: request.crs)
         }
         request.like = area.like ?? request.like
         table.apply(to: &request)

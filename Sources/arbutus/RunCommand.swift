@@ -26,7 +26,8 @@ struct RunCommand: ParsableCommand {
     @OptionGroup(title: "Machine")
     var machine: MachineOptions
 
-    @Option(help: ArgumentHelp("Output folder.", valueName: "dir"), completion: .directory)
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("Output folder.", valueName: "dir"), completion: .directory)
     var out: String?
 
     @Option(

@@ -16,6 +16,7 @@ struct SampleCommand: ParsableCommand {
             """)
 
     @Option(
+        name: .shortAndLong,
         help: ArgumentHelp("Output folder; each granule gets a folder of its own.", valueName: "dir"),
         completion: .directory)
     var out: String

@@ -8,15 +8,15 @@ enum SummaryPrinter {
     static let shownFailures = 10
 
     /// The table that ends a job on a terminal.
-    static func text(_ summary: JobSummary) -> String {
+    static func text(_ summary: JobSummary, width: Int = max(60, Terminal.columns)) -> String {
         var lines: [String] = []
-        if !summary.products.isEmpty { lines.append(pixels(summary.products)) }
+        if !summary.products.isEmpty { lines.append(PixelTable.text(summary.products, width: width)) }
         var facts = Table([.left, .left])
         if let fields = summary.fields {
-            facts.add("fields", "\(fields), measured in \(summary.crs)")
+            facts.add("fields", "\(fields), measured in \(CRS(summary.crs).title)")
             if let naming = summary.fieldNaming { facts.add("", Terminal.printable(naming)) }
         } else {
-            facts.add("size", "\(summary.columns) × \(summary.rows) pixels, \(summary.crs)")
+            facts.add("size", "\(summary.columns) × \(summary.rows) pixels, \(CRS(summary.crs).title)")
         }
         for (place, line) in (summary.readAs ?? []).flatMap(\.lines).enumerated() {
             facts.add(place == 0 ? "read as" : "", Terminal.printable(line))
@@ -25,41 +25,22 @@ enum SummaryPrinter {
         facts.add("time", Quantity.duration(summary.seconds))
         facts.add("read", Quantity.bytes(summary.bytesRead))
         facts.add("written", Quantity.bytes(summary.bytesWritten))
-        lines.append(facts.text)
+        lines.append(Wrapping.hanging(facts.text, width: width))
         if !summary.files.isEmpty {
             lines.append("files in \(Terminal.printable(summary.output)):")
-            lines.append("  " + summary.files.map(Terminal.printable).joined(separator: "  "))
+            lines += names(summary.files, width)
         }
         let empty = summary.products.filter(\.files.isEmpty).map(\.name)
         if !empty.isEmpty {
-            lines.append(
-                "no file written, because no pixel is valid: "
-                    + empty.map(Terminal.printable).joined(separator: "  "))
+            lines += ["no file written, because no pixel is valid:"] + names(empty, width)
         }
         lines.append(contentsOf: failures(summary))
         return lines.joined(separator: "\n")
     }
 
-    private static func pixels(_ products: [JobSummary.Product]) -> String {
-        let right = Table.Side.right
-        var table = Table([.left, right, right, right, right, right, right, right, right, right])
-        table.add(
-            "index", "pixels", "valid", "masked", "no data", "no scene", "undefined", "failed", "mean",
-            "min…max")
-        for product in products {
-            let counts = product.counts
-            let cells = [Reason.valid, .masked, .nodata, .outside, .undefined, .readFailed].map { reason in
-                Quantity.percent(counts[reason], of: counts.total)
-            }
-            let mean = product.mean.map(value) ?? "–"
-            var span = "–"
-            if let low = product.minimum, let high = product.maximum { span = "\(value(low))…\(value(high))" }
-            table.add([product.name, Quantity.pixels(counts.total)] + cells + [mean, span])
-        }
-        return table.text
+    private static func names(_ all: [String], _ width: Int) -> [String] {
+        Wrapping.lines(all.map(Terminal.printable), width: width - 2, separator: "  ").map { "  " + $0 }
     }
-
-    private static func value(_ number: Double) -> String { String(format: "%.4g", number) }
 
     private static func tasks(_ summary: JobSummary) -> String {
         var text = "\(summary.tasks)"

@@ -24,7 +24,8 @@ struct TableCommand: ParsableCommand {
         help: ArgumentHelp("Indices of the mosaic, separated by commas (default: all).", valueName: "name"))
     var indices: [String] = []
 
-    @Option(help: ArgumentHelp("Output folder.", valueName: "dir"), completion: .directory)
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("Output folder.", valueName: "dir"), completion: .directory)
     var out: String
 
     @Flag(help: "Write the summary as JSON to stdout.")

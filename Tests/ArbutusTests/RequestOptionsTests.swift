@@ -156,8 +156,8 @@ import Testing
                 + "commas, such as 3,8,9,10"
         ),
         (
-            ["A", "--index", "foo"],
-            "arbutus: unknown index \"foo\"; use ndvi, ndsi, ndwi, ndmi, nbr, evi, savi, "
+            ["A", "--index", "f+o"],
+            "arbutus: unknown index \"f+o\"; use ndvi, ndsi, ndwi, ndmi, nbr, evi, savi, "
                 + "truecolor, a band by its common name (coastal, blue, green, red, rededge1, rededge2, "
                 + "rededge3, nir, nir08, nir09, cirrus, swir16, swir22), or define your own: "
                 + "--expression NAME=EXPR"

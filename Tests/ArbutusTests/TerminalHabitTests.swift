@@ -56,6 +56,7 @@ import Testing
 
     @Test func longLinesGoOnBelowTheirColumn() {
         #expect(
-            Wrapping.hanging("size  1\nread  one two three", width: 14) == "size  1\nread  one two\n      three")
+            Wrapping.hanging("size  1\nread  one two three", width: 14)
+                == "size  1\nread  one two\n      three")
     }
 }

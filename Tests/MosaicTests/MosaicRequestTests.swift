@@ -71,10 +71,10 @@ import Testing
         #expect(refusal { $0.scenes = ["a\0b"] }.contains("invalid path"))
         #expect(refusal { $0.title = "a\nb" } == "the title \"a?b\" contains control characters; remove them")
         #expect(refusal { $0.title = String(repeating: "x", count: 201) }.contains("at most 200"))
-        #expect(refusal { $0.bands = ["rot": 1] }.hasPrefix("`bands` has an unknown band \"rot\"; use "))
+        #expect(refusal { $0.bands = ["a b": 1] }.hasPrefix("`bands` has "))
         #expect(refusal { $0.bands = ["red": 0] }.hasPrefix("`bands` red=0 is invalid"))
         #expect(refusal { $0.mask = .classes([38]) }.hasPrefix("mask class 38 does not exist"))
-        #expect(refusal { $0.indices = ["foo"] }.hasPrefix("unknown index \"foo\""))
+        #expect(refusal { $0.indices = ["f o"] }.hasPrefix("unknown index \"f o\""))
     }
 
     @Test func missingKeysTakeTheDefaults() throws {

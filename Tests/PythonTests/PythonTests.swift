@@ -35,10 +35,10 @@ import Testing
         return (process.terminationStatus, output)
     }
 
-    private static func play(_ name: String) throws {
+    private static func play(_ name: String, _ words: String...) throws {
         let work = NSTemporaryDirectory() + "arbutus-python-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: work, withIntermediateDirectories: true)
-        let outcome = try run(["-B", "\(root)/Tests/PythonTests/\(name)", program, work])
+        let outcome = try run(["-B", "\(root)/Tests/PythonTests/\(name)", program, work] + words)
         #expect(outcome.code == 0, "\(outcome.output.suffix(6000))")
         try FileManager.default.removeItem(atPath: work)
     }
@@ -51,6 +51,12 @@ import Testing
 
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
     func tablesTakeAnyPlotsFromAnyFile() throws { try Self.play("tables.py") }
+
+    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+    func aFirstMosaicIsMadeAsTheTutorialSays() throws { try Self.play("tutorials.py", "FirstMosaic.md") }
+
+    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+    func threeNodesDoAsTheTutorialSays() throws { try Self.play("tutorials.py", "ThreeMachines.md") }
 
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
     func theNotebooksRun() throws { try Self.play("notebooks.py") }

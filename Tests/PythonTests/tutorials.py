@@ -1,7 +1,8 @@
 """Follows a tutorial as a reader would: tutorials.py ARBUTUS WORK-FOLDER PAGE.
 
-All commands of its `console` blocks run in one shell, in an empty folder. The lines below a command have to be among
-what it prints, in their order; `…` stands for any text. A `python` block has to print what its comments show.
+All commands of its `console` blocks run in one shell, in an empty folder. The lines below a command have to
+be among what it prints, in their order; `…` stands for any text. A `python` block has to print what its
+comments show.
 """
 
 import os
@@ -63,7 +64,9 @@ def follow(program, work, page):
             code = shell.wait(timeout=280)
         finally:
             # Nodes that a failed step has left.
-            subprocess.run(["bash", "-c", f"kill -{signal.SIGKILL.value} -- -{shell.pid} 2>/dev/null"], check=False)
+            subprocess.run(
+                ["bash", "-c", f"kill -{signal.SIGKILL.value} -- -{shell.pid} 2>/dev/null"], check=False
+            )
     outputs = (work / "printed").read_text().split(MARK)
     assert code == 0, f"{found[len(outputs) - 1][0]}\nended with {code}:{outputs[-1]}"
     for (command, wanted), output in zip(found, outputs, strict=True):

@@ -41,7 +41,8 @@ struct MaskDecoding {
         if let last = mask.coding?.bands.compactMap(\.self).max(), last > info.bands.count {
             throw SceneError(
                 "cannot mask clouds in scene \(scene.onOneLine): \(mask.title) has \(last) bands or more, "
-                    + "but \(info.file.address.onOneLine) has \(info.bands.count); restore it, or use `mask=none`"
+                    + "but \(info.file.address.onOneLine) has \(info.bands.count); restore it, or use "
+                    + "`mask=none`"
             )
         }
         let (stored, isCoded) = (info.bands[number - 1], mask.flags != nil || mask.coding != nil)

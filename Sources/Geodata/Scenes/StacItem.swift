@@ -74,8 +74,8 @@ struct StacItem: Equatable {
         if !Self.hasBands(places) {
             throw SceneError(
                 "cannot use the item \(about.id) in \(name.onOneLine): none of its assets has a known band "
-                    + "name (\(assets.prefix(8).map { $0.key.onOneLine }.joined(separator: ", "))); to use plain "
-                    + "numbers, name them in `indices`")
+                    + "name (\(assets.prefix(8).map { $0.key.onOneLine }.joined(separator: ", "))); to use "
+                    + "plain numbers, name them in `indices`")
         }
     }
 

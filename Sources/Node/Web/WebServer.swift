@@ -149,7 +149,8 @@ public struct WebServer: Sendable {
             return id
         }
         do {
-            let (job, copies) = try await node.submit(execution.inputs, id: id)
+            let (job, copies) = try await node.submit(
+                execution.inputs, id: id, near: await town(of: execution.inputs))
             var response = try Self.json(
                 Accepted(jobID: "\(job)", type: "process", status: "accepted", copies: copies))
             response.status = .created

@@ -187,6 +187,8 @@ extension KeyedDecodingContainer {
 }
 
 extension RawRepresentable<String> {
-    /// The choice that a person wrote, in whatever case: `First`, `LEAST-CLOUD`.
-    public init?(word: String) { self.init(rawValue: word.lowercased()) }
+    /// The choice that a person wrote, in whatever case: `First`, `LEAST-CLOUD`. A `day` is a `date`.
+    public init?(word: String) {
+        self.init(rawValue: word.lowercased() == "day" ? "date" : word.lowercased())
+    }
 }

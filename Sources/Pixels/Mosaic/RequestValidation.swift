@@ -97,8 +97,8 @@ extension MosaicRequest {
     private func checkBands() throws {
         if let product, !(1...Self.maxProfileBytes).contains(product.utf8.count) {
             throw RequestError(
-                "`product` is empty, or longer than \(Self.maxProfileBytes >> 10) KiB; give a name or a profile"
-            )
+                "`product` is empty, or longer than \(Self.maxProfileBytes >> 10) KiB; give a name or a "
+                    + "profile")
         }
         for (name, number) in bands.sorted(by: { $0.key < $1.key }) {
             guard BandWords.isName(name) else {

@@ -21,7 +21,8 @@ struct FetchCommand: ParsableCommand {
     @OptionGroup var job: JobArgument
     @OptionGroup(title: "Cluster") var cluster: ClientOptions
 
-    @Option(help: ArgumentHelp("Output folder.", valueName: "dir"), completion: .directory)
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("Output folder.", valueName: "dir"), completion: .directory)
     var out: String
 
     @OptionGroup(title: "Area, for mosaics cut into sheets")

@@ -112,9 +112,11 @@ struct SharePutCommand: ParsableCommand {
         let user = ProcessInfo.processInfo.environment["USER"] ?? ""
         let (creator, isShared, name, again) = (String((creator ?? user).prefix(25)), !mine, name, again)
         for path in files where !ShapefileParts.isBeside(path, files) {
-            guard let file = FileHandle(forReadingAtPath: path), let start = try file.read(upToCount: 4)
-            else {
+            guard let file = FileHandle(forReadingAtPath: path) else {
                 throw RequestError("cannot read \(path); check the path")
+            }
+            guard let start = try file.read(upToCount: 4) else {
+                throw RequestError("\(path) is empty; save or download it again")
             }
             if Self.isPicture(Array(start)) {
                 let title = name ?? URL(filePath: path).deletingPathExtension().lastPathComponent
@@ -180,7 +182,9 @@ struct ShareGetCommand: ParsableCommand {
     @Option(help: ArgumentHelp("File format: geojson, csv, kml or gpx.", valueName: "format"))
     var format = "geojson"
 
-    @Option(help: ArgumentHelp("Output file (default: stdout).", valueName: "file"), completion: .file())
+    @Option(
+        name: .shortAndLong, help: ArgumentHelp("Output file (default: stdout).", valueName: "file"),
+        completion: .file())
     var out: String?
 
     @OptionGroup(title: "Filter") var options: EntryFilterOptions

@@ -40,7 +40,8 @@ extension MapPicture {
         guard GDALGetSpatialRef(picture.handle) != nil || GDALGetGCPSpatialRef(picture.handle) != nil else {
             throw RasterError(
                 "the position of the picture is unknown; give two corners, or save it as a "
-                    + "GeoTIFF with a coordinate reference system")
+                    + "GeoTIFF with a coordinate reference system. A photo goes to its place when you add "
+                    + "it on the page Data share")
         }
         let chosen = try Translation.run(picture.handle, Self.choice(of: picture))
         defer { GDALClose(chosen) }
