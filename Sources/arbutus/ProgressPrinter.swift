@@ -39,7 +39,8 @@ final class ProgressPrinter: Sendable {
     func report(_ progress: RenderProgress) {
         let now = (ContinuousClock.now - started) / .seconds(1)
         state.withLock { state in
-            guard !state.isFinished else { return }
+            // Until the tasks are counted, there is nothing to tell.
+            guard !state.isFinished, progress.phase != .rendering || progress.tasksTotal > 0 else { return }
             state.line.update(progress, at: now)
             let line = state.line
             show(ProgressValues(line), at: now, &state) {

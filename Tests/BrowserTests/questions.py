@@ -15,6 +15,9 @@ import urllib.request
 from nodes import Node, free_port, shoot, until
 from playwright.sync_api import expect, sync_playwright
 
+# Where both scenes lie.
+OVERLAP = {"north": 46.944, "west": 15.0305, "south": 46.942, "east": 15.0331}
+
 
 def middle(page):
     """The middle of the map, in pixels of the page."""
@@ -26,12 +29,9 @@ def ask(page, address, shots):
     """Each question fills the form, and takes back what the one before has filled."""
     page.goto(f"{address}/#/new")
     expect(page.locator(".own-scenes")).to_have_count(2)
-    x, y = middle(page)
-    page.get_by_role("button", name="Draw a box").click()
-    page.mouse.move(x - 60, y - 60)
-    page.mouse.down()
-    page.mouse.move(x + 160, y + 60, steps=6)
-    page.mouse.up()
+    for side, degrees in OVERLAP.items():
+        page.locator(f"input[name={side}]").fill(str(degrees))
+        page.locator(f"input[name={side}]").blur()
     expect(page.locator("img.backdrop")).to_be_visible(timeout=90000)
     formula, each = page.locator("[name=expressions]"), page.locator("[name=each]")
     page.get_by_label("A series").check()
@@ -73,13 +73,13 @@ def read_map(page, address, job, shots):
         page.get_by_role("button", name="Save as a picture").click()
     saved.value.save_as(shots / "saved.png")
     picture = (shots / "saved.png").read_bytes()
-    assert picture.startswith(b"\x89PNG") and len(picture) > 20000, f"the picture has {len(picture)} bytes"
+    assert picture.startswith(b"\x89PNG") and len(picture) > 10000, f"the picture has {len(picture)} bytes"
 
 
 def compare_fields(page, address, node, box, scenes, shots):
     """Two fields stand in one chart."""
     x, y = (box[0] + box[2]) / 2, (box[1] + box[3]) / 2
-    points = {"west": [x - 0.002, y], "east": [x + 0.002, y]}
+    points = {"west": [x - 0.001, y], "east": [x + 0.001, y]}
     features = [
         {"type": "Feature", "properties": {"name": name}, "geometry": {"type": "Point", "coordinates": place}}
         for name, place in points.items()

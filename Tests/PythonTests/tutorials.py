@@ -71,7 +71,7 @@ def follow(program, work, page):
     assert code == 0, f"{found[len(outputs) - 1][0]}\nended with {code}:{outputs[-1]}"
     for (command, wanted), output in zip(found, outputs, strict=True):
         lines = iter(" ".join(line.split()) for line in output.splitlines())
-        for line in wanted:
+        for line in (line for line in wanted if line != "…"):
             pattern = ".*".join(re.escape(part) for part in " ".join(line.split()).split("…"))
             assert any(re.fullmatch(pattern, one) for one in lines), f"{command}\nlacks {line!r}:{output}"
 

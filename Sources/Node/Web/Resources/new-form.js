@@ -274,7 +274,7 @@ const indexFields = ([colour, ...bands], indices) =>
       ),
       h(
         'details',
-        {},
+        { class: 'formulas' },
         h('summary', {}, 'Own formulas'),
         ruleField(
           'expressions',
