@@ -106,7 +106,12 @@ class Grids(unittest.TestCase):
             # These ask for the one grid of a mosaic.
             grid = {"seam": ["--crs", "EPSG:32632"], "mixed": ["--like", SCENES["home"]]}.get(name, [])
             (alone,) = rows(run(scenes, frame({name: shapes[name]}), "--select", "mean", *grid)[0])
-            self.assertEqual(table[name], alone)
+            for column, text in alone.items():
+                # Warped pixels differ in their last bit with the corner of the grid.
+                if name == "seam" and column not in ("field", "from", "to"):
+                    self.assertAlmostEqual(float(table[name][column]), float(text), places=5)
+                else:
+                    self.assertEqual(table[name][column], text)
         self.assertAlmostEqual(float(table["south"]["mean"]), NDVI["south"][3:8, 2:6].mean(), places=5)
         self.assertEqual(
             [table["seam"]["scenes"], table["sea"]["scenes"], table["sea"]["no_scene"]], [*"201"]
