@@ -359,7 +359,7 @@ class OnACluster(unittest.TestCase):
             job = self.lab.submit(SCENES, fields=given, field_id="name", each="date")
             pandas.testing.assert_frame_equal(job.wait().table(), expected, atol=1e-4)
         (WORK / "cut.geojson").write_text('{"type": "Feature')
-        with self.assertRaisesRegex(ab.ArbutusError, "not GeoJSON"):
+        with self.assertRaisesRegex(ab.ArbutusError, "cut.geojson: line 1 is not valid JSON"):
             self.lab.submit(SCENES, fields=WORK / "cut.geojson").wait()
         year = self.lab.submit(SCENES, each="date").wait()
         with self.assertRaisesRegex(ab.ArbutusError, "made no table"):
