@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the notebooks against a node on loopback with synthetic scenes.
+"""Runs the notebooks on the real scenes of the tests.
 
 usage: notebooks.py ARBUTUS WORK-FOLDER [--keep]
 
@@ -8,12 +8,11 @@ tables, text. --keep writes the new outputs into the notebooks. Exit code 0: all
 """
 
 import os
-import subprocess
 import sys
 from pathlib import Path
 
 import nbformat
-from cluster import Cluster, install
+from cluster import install
 from nbclient import NotebookClient
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -27,27 +26,24 @@ def kinds(notebook):
 
 def main():
     program, work = sys.argv[1], Path(sys.argv[2])
-    subprocess.run(
-        [program, "sample", "--granules", "12", "--size", "512", "--out", work / "scenes"], check=True
-    )
+    (work / "data").symlink_to(ROOT / ".build-data")
     install(work / "site")
-    with Cluster(program, work, nodes=1, scenes=work / "scenes") as cluster:
-        os.environ["ARBUTUS_NODES"] = cluster.address(0)
-        for path in sorted((ROOT / "docs/tutorials").glob("*.ipynb")):
-            notebook = nbformat.read(path, as_version=4)
-            expected = kinds(notebook)
-            # In a folder of its own: what a notebook writes does not land in the repository.
-            NotebookClient(notebook, timeout=300, resources={"metadata": {"path": str(work)}}).execute()
-            found = kinds(notebook)
-            if "--keep" in sys.argv:
-                for cell in notebook.cells:
-                    cell.metadata.pop("execution", None)
-                    if cell.cell_type == "code":  # without the progress
-                        cell.outputs = [output for output in cell.outputs if output.output_type != "stream"]
-                nbformat.write(notebook, path)
-            elif found != expected:
-                sys.exit(f"{path.name} shows {found}, in the repository {expected}; run this with --keep")
-            print(f"{path.name}: {sum(map(len, found))} outputs")
+    os.environ |= {"ARBUTUS": program, "XDG_CACHE_HOME": str(work / "cache")}
+    for path in sorted((ROOT / "docs/tutorials").glob("*.ipynb")):
+        notebook = nbformat.read(path, as_version=4)
+        expected = kinds(notebook)
+        # In a folder of its own: what a notebook writes does not land in the repository.
+        NotebookClient(notebook, timeout=300, resources={"metadata": {"path": str(work)}}).execute()
+        found = kinds(notebook)
+        if "--keep" in sys.argv:
+            for cell in notebook.cells:
+                cell.metadata.pop("execution", None)
+                if cell.cell_type == "code":  # without the progress
+                    cell.outputs = [output for output in cell.outputs if output.output_type != "stream"]
+            path.write_text(nbformat.writes(notebook).replace(f"{work}/", "") + "\n", encoding="utf-8")
+        elif found != expected:
+            sys.exit(f"{path.name} shows {found}, in the repository {expected}; run this with --keep")
+        print(f"{path.name}: {sum(map(len, found))} outputs")
 
 
 main()
