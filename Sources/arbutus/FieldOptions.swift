@@ -5,8 +5,8 @@ import Mosaic
 struct FieldOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Write a table instead of a mosaic: one row for each polygon or point of this file and each date or "
-                + "other period (formats as for --clip).", valueName: "file"),
+            "Write a table instead of a mosaic: one row for each polygon or point of this file and each "
+                + "date or other period (formats as for --clip).", valueName: "file"),
         completion: .file(extensions: [
             "geojson", "json", "gpkg", "shp", "kml", "kmz", "gpx", "csv", "xlsx", "zip",
         ]))
@@ -15,7 +15,8 @@ struct FieldOptions: ParsableArguments {
     @Option(
         name: .customLong("field-id"),
         help: ArgumentHelp(
-            "Column that names the fields (default: the first whose values are all different and no fractions).",
+            "Column that names the fields (default: the first whose values are all different and no "
+                + "fractions).",
             valueName: "column"))
     var fieldID: String?
 

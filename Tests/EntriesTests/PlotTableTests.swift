@@ -65,7 +65,8 @@ import Testing
             "xl/s1.xml": sheet(row("lat", "lon") + row("1", "2")), "xl/s2.xml": sheet(row("Read me")),
             "xl/s3.xml": sheet(
                 row("name", "gap", "lat", "lon", "date", "tag")
-                    + "<row r='4'><c r='A4' t='s' s='1'><v>0</v></c><c r='C4' s='2'><v>46.100000000000001</v></c>"
+                    + "<row r='4'><c r='A4' t='s' s='1'><v>0</v></c>"
+                    + "<c r='C4' s='2'><v>46.100000000000001</v></c>"
                     + "<c><f>5*3</f><v>15</v></c><c s='1'><v>\(day)</v></c><c s='3'><v>7</v></c></row>"
                     + "<row r='9'><c r='A9' t='s'><v>0</v></c></row>"),
         ]

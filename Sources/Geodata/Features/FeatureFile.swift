@@ -1,39 +1,9 @@
-import Foundation
-
 /// What people draw or list places in: the one reader behind fields, clips and the data share. The content
 /// decides what a file is, never its name.
 public struct FeatureFile {
     /// A format that is read here.
     public enum Kind: Sendable {
         case geoJSON, kml, gpx, table
-    }
-
-    /// What a file turns out to hold.
-    public enum Content {
-        /// GeoJSON, KML, GPX or a table in UTF-8, and what there is to say of how it was read.
-        case text([UInt8], warnings: [String])
-        /// Shapefiles and GeoPackages, which are GDAL's, by their paths in an archive.
-        case maps([(name: String, files: MapFiles)])
-
-        /// Unpacks archives and workbooks, and decodes text.
-        ///
-        /// - Parameter limit: bytes that an archive may unpack to.
-        /// - Throws: `FeatureError` with the reason and what to do.
-        public init(_ bytes: [UInt8], limit: Int = FeatureFile.maxBytes) throws {
-            if let other = FeatureFile.foreign(bytes) { throw FeatureError(other) }
-            if let files = MapFiles(bytes) {
-                self = .maps([("", files)])
-            } else if bytes.starts(with: ZipFile.start) {
-                self = try ZipFile(bytes).content(limit: limit)
-            } else {
-                try self.init(text: bytes)
-            }
-        }
-
-        init(text bytes: [UInt8]) throws {
-            let file = try FileBytes(bytes)
-            self = .text(file.text, warnings: file.warning.map { [$0] } ?? [])
-        }
     }
 
     /// The most bytes of a file that is held in memory.
@@ -51,42 +21,5 @@ public struct FeatureFile {
     init(_ kind: Kind, _ layers: [FeatureLayer], warnings: [String] = [], else nothing: String) throws {
         guard layers.contains(where: { !$0.features.isEmpty }) else { throw FeatureError(nothing) }
         (self.kind, self.layers, self.warnings) = (kind, layers, warnings)
-    }
-
-    /// Reads the text of a file's content.
-    ///
-    /// - Parameter limit: the reading ends when there are more features than these.
-    /// - Throws: `FeatureError` with the line or the element that is wrong.
-    public init(text: [UInt8], limit: Int) throws {
-        switch text.first(where: { $0 > 0x20 }) {
-        case nil: throw FeatureError("it is empty")
-        case UInt8(ascii: "{"), UInt8(ascii: "["): self = try GeoJSONReader.read(text, limit: limit)
-        case UInt8(ascii: "<"): self = try Self.markup(text, limit: limit)
-        default: self = try TableReader.read(text, limit: limit)
-        }
-    }
-
-    private static func markup(_ text: [UInt8], limit: Int) throws -> FeatureFile {
-        let document = try XmlDocument(text)
-        switch document.root.name.lowercased() {
-        case "kml", "document", "folder", "placemark": return try KmlReader.read(document, limit: limit)
-        case "gpx": return try GpxReader.read(document, limit: limit)
-        case "html":
-            throw FeatureError("it is a web page; download the file itself, as GeoJSON, CSV, KML or GPX")
-        case let name: throw FeatureError("<\(name.prefix(40))> is not KML or GPX")
-        }
-    }
-
-    /// Says what to do with well-known files of other kinds.
-    private static func foreign(_ bytes: [UInt8]) -> String? {
-        let kinds: [(start: [UInt8], name: String)] = [
-            ([0xFF, 0xD8, 0xFF], "a photo"), ([0x89, 0x50, 0x4E, 0x47], "a picture"),
-            ([0x49, 0x49, 0x2A, 0], "a TIFF"), ([0x4D, 0x4D, 0, 0x2A], "a TIFF"),
-            (Array("%PDF".utf8), "a PDF"),
-        ]
-        if bytes.starts(with: [0xD0, 0xCF, 0x11, 0xE0]) {
-            return "it is an old Excel workbook (.xls), or has a password; save it as .xlsx without one"
-        }
-        return kinds.first { bytes.starts(with: $0.start) }.map { "it is \($0.name); use \(formats)" }
     }
 }

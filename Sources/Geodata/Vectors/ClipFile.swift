@@ -64,7 +64,11 @@ extension Clip {
 
     private static func layers(ofText text: [UInt8]) throws -> [VectorFile.Layer] {
         let most = FieldLimit.ofNodes.rows
-        return try VectorSource.worded { try FeatureFile(text: text, limit: most) }.layers.map { layer in
+        let file: FeatureFile
+        do { file = try FeatureFile(text: text, limit: most) } catch {
+            throw RasterError("\(error) (`clip` takes \(FeatureFile.formats))")
+        }
+        return try file.layers.map { layer in
             guard layer.features.count <= most else {
                 throw RasterError("it has more than \(most) features; convert it: ogr2ogr new.gpkg FILE")
             }
@@ -209,7 +213,8 @@ extension RasterError {
             ? "unpack it, and give `\(option)` one of them"
             : "export one of them: ogr2ogr \(option).gpkg FILE LAYER"
         self.init(
-            "it has \(shapes) in \(names.count) layers (\(names.joined(separator: ", ").onOneLine)); \(remedy)"
+            "it has \(shapes) in \(names.count) layers (\(names.joined(separator: ", ").onOneLine)); "
+                + remedy
         )
     }
 }

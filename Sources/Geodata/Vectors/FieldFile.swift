@@ -68,8 +68,8 @@ public struct FieldFile {
         let empty = zip(names, shapes).filter(\.1.isEmpty).map(\.0)
         if !empty.isEmpty {
             warnings.append(
-                "\(empty.count) of \(names.count) fields \(empty.count == 1 ? "has" : "have") no polygon or point, "
-                    + "and rows without numbers: \(Self.some(empty))"
+                "\(empty.count) of \(names.count) fields \(empty.count == 1 ? "has" : "have") no "
+                    + "polygon or point, and rows without numbers: \(Self.some(empty))"
                     + (layer.faults.isEmpty ? "" : " (\(layer.faults.prefix(3).joined(separator: "; ")))"))
         }
         guard crs == .wgs84 else { return }

@@ -59,16 +59,7 @@ public enum RequestSchema {
             {"type": ["string", "object", "null"], "description": "Path of a GeoJSON, GeoPackage, \
             Shapefile or KML file, or GeoJSON, also as text"}
             """
-        case .fields: fields
-        case .fieldID: fieldID
-        case .radius: radius
-        case .items:
-            """
-            {"type": ["array", "null"], "items": {"type": "string"}, "description": "STAC items as JSON text, \
-            whose assets have whole addresses; they follow scenes"}
-            """
-        case .pixels: pixels
-        case .keep: keep
+        case .items, .fields, .fieldID, .radius, .pixels, .keep: carried[key, default: "{}"]
         case .select: select
         case .each: period
         case .months, .condition, .step, .fill, .layers, .like: time[key, default: "{}"]

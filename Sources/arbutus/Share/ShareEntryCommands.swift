@@ -79,8 +79,8 @@ struct SharePutCommand: ParsableCommand {
         commandName: "put",
         abstract: "Adds files to the map.",
         discussion: """
-            GeoPackages, Shapefiles, GeoJSON, CSV and Excel with coordinates, KML, KMZ and GPX become entries. A \
-            GeoTIFF, or a PNG or JPEG with --corners, becomes an overlay.
+            GeoPackages, Shapefiles, GeoJSON, CSV and Excel with coordinates, KML, KMZ and GPX become \
+            entries. A GeoTIFF, or a PNG or JPEG with --corners, becomes an overlay.
             """)
 
     @Argument(help: "Files to add.", completion: .file())

@@ -44,7 +44,8 @@ struct TableHeader {
             }
             guard latitudes.count < 2 else {
                 throw FeatureError(
-                    "several columns have latitudes (\(latitudes.prefix(4).joined(separator: ", ").tidyLine)); "
+                    "several columns have latitudes "
+                        + "(\(latitudes.prefix(4).joined(separator: ", ").tidyLine)); "
                         + "name the two that count latitude and longitude")
             }
             throw FeatureError(

@@ -30,8 +30,8 @@ struct AngleText: Equatable {
         let sides = letters.compactMap(side)
         guard sides.count == letters.count, Set(sides.map(\.axis)).count == sides.count else {
             throw FeatureError(
-                "\(column.tidyLine.prefix(40)) “\(text.tidyLine.prefix(40))” is not a hemisphere; write N, S, E "
-                    + "or W")
+                "\(column.tidyLine.prefix(40)) “\(text.tidyLine.prefix(40))” is not a hemisphere; "
+                    + "write N, S, E or W")
         }
         return sides
     }

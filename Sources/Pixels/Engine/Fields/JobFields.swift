@@ -58,8 +58,9 @@ struct JobFields {
         // In a table of statistics their rows say so.
         if outlines.listsPixels, !lost.isEmpty {
             outlines.warnings.append(
-                "\(lost.count) of \(outlines.count) fields \(lost.count == 1 ? "lies" : "lie") outside all scenes, "
-                    + "without a row: \(FieldFile.some(lost.map { outlines.names[$0] }))")
+                "\(lost.count) of \(outlines.count) fields \(lost.count == 1 ? "lies" : "lie") outside "
+                    + "all scenes, without a row: "
+                    + FieldFile.some(lost.map { outlines.names[$0] }))
         }
         return outlines
     }
@@ -87,7 +88,8 @@ struct JobFields {
             && swapped.south <= scenes.north
             && scenes.south <= swapped.north
         return EngineError(
-            "\(Self.start(of: request)): they lie in \(area.sentence), outside all scenes (\(scenes.sentence)); "
+            "\(Self.start(of: request)): they lie in \(area.sentence), outside all scenes "
+                + "(\(scenes.sentence)); "
                 + (isSwapped
                     ? "latitude and longitude are swapped: write longitude first"
                     : "check the coordinate system of the fields, or add scenes"))

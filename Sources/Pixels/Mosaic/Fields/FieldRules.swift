@@ -125,6 +125,16 @@ extension SpectralIndex {
 }
 
 extension RequestSchema {
+    /// The keys for what a request may carry itself, and for tables.
+    static let carried: [MosaicRequest.CodingKeys: String] = [
+        .items: items, .fields: fields, .fieldID: fieldID, .radius: radius, .pixels: pixels, .keep: keep,
+    ]
+
+    static let items = """
+        {"type": ["array", "null"], "items": {"type": "string"}, "description": "STAC items as JSON text, \
+        whose assets have whole addresses; they follow scenes"}
+        """
+
     static let fields = """
         {"type": ["string", "null"], "description": "Makes tables of the fields in this file (as clip), or \
         in GeoJSON text, in place of a mosaic"}
@@ -141,8 +151,8 @@ extension RequestSchema {
         """
 
     static let pixels = """
-        {"type": ["boolean", "null"], "description": "One table with a row for each pixel of the fields, and a \
-        column for each output and period"}
+        {"type": ["boolean", "null"], "description": "One table with a row for each pixel of the fields, \
+        and a column for each output and period"}
         """
 
     static let keep = """

@@ -64,8 +64,8 @@ public struct RequestRules: Sendable {
     private func check(_ request: MosaicRequest, _ clipped: Area?) throws(RequestError) {
         guard request.found == nil, request.items == nil else {
             throw RequestError(
-                "`\(request.found == nil ? "items" : "found")` refers to files on servers, which is not allowed; use `search` to let the "
-                    + "nodes find scenes")
+                "`\(request.found == nil ? "items" : "found")` refers to files on servers, which is not "
+                    + "allowed; use `search` to let the nodes find scenes")
         }
         // GDAL reads whatever a name below /vsi leads to.
         for scene in request.scenes where !scene.hasPrefix("/") || scene.hasPrefix("/vsi") {
