@@ -39,26 +39,26 @@ def ask(page, address, shots):
     page.get_by_label("How often").check()
     expect(each).to_have_value("")
     expect(formula).to_have_value("often = mean(ndvi > 0.5)")
+    page.get_by_label("A trend").check()
+    expect(formula).to_be_visible()
+    expect(formula).to_have_value("trend = slope(ndvi)")
     page.get_by_label("A change").check()
     expect(formula).to_have_value(
         re.compile(r"change = median\(ndvi\[2024-.*\]\) - median\(ndvi\[2024-.*\]\)")
     )
-    page.get_by_label("A trend").check()
-    expect(formula).to_be_visible()
-    expect(formula).to_have_value("trend = slope(ndvi)")
     expect(page.locator(".estimate")).to_contain_text("to read", timeout=60000)
     shoot(page, shots, "question")
     page.get_by_role("button", name="Start").click()
 
 
 def read_map(page, address, job, shots):
-    """A click shows what is behind a trend; the view survives a reload, and becomes a picture."""
+    """A click shows what is behind a change; the view survives a reload, and becomes a picture."""
     page.goto(f"{address}/#/map/{job}")
     page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
     x, y = middle(page)
     page.mouse.click(x, y)
-    expect(page.locator(".popup")).to_contain_text(re.compile("ndvi behind trend", re.I), timeout=60000)
-    shoot(page, shots, "trend")
+    expect(page.locator(".popup")).to_contain_text(re.compile("ndvi behind change", re.I), timeout=60000)
+    shoot(page, shots, "change")
     page.goto("about:blank")
     page.goto(f"{address}/#/map/{job}")
     page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
@@ -93,7 +93,7 @@ def compare_fields(page, address, node, box, scenes, shots):
     )
     job = json.load(urllib.request.urlopen(request))["jobID"]
     until("the table is made", 120, lambda: node.get(f"/jobs/{job}")["status"] == "successful")
-    page.goto(f"{address}/#/jobs/{job}")
+    page.goto(f"{address}/#/job/{job}")
     page.get_by_label("Compare with").select_option(label="east")
     expect(page.locator(".curves")).to_contain_text(re.compile("west.*east"))
     page.locator(".curves").scroll_into_view_if_needed()
@@ -132,11 +132,11 @@ def main():
             problems = []
             page.on("pageerror", lambda error: problems.append(str(error)))
             ask(page, address, shots)
-            expect(page).to_have_url(re.compile("#/jobs/."), timeout=120000)
+            expect(page).to_have_url(re.compile("#/job/."), timeout=120000)
             job = page.url.split("/")[-1]
-            until("the trend is made", 120, lambda: node.get(f"/jobs/{job}")["status"] == "successful")
+            until("the change is made", 120, lambda: node.get(f"/jobs/{job}")["status"] == "successful")
             title = node.get(f"/jobs/{job}")["title"]
-            assert re.fullmatch("trend (near|at) .*, 2024-07-10 to 2024-07-15", title), title
+            assert re.fullmatch("change (near|at) .*, 2024-07-10 to 2024-07-15", title), title
             read_map(page, address, job, shots)
             scenes = sorted(str(path) for path in folder.iterdir() if path.is_dir())
             compare_fields(

@@ -44,7 +44,7 @@ export class JobTables {
   #isOpen = false;
   /** Numbers of the fields whose curves stand beside that of the chosen one. */
   #others = [];
-  #other = h('select', { 'aria-label': 'Compare with', onchange: () => this.#compare(this.#other.value) });
+  #other = h('select', { class: 'other', 'aria-label': 'Compare with', onchange: () => this.#compare(this.#other.value) });
   #box = h('div', { class: 'map', role: 'application', 'aria-label': 'Map of the fields' });
   #index = h('select', { 'aria-label': 'Index', onchange: () => this.#load() });
   #date = h('input', { type: 'range', 'aria-label': 'Date', min: '0', oninput: () => this.#choose(this.#field, this.#date.value) });

@@ -25,7 +25,7 @@ const thresholds = new Map([['ndvi', 0.5], ['evi', 0.3], ['savi', 0.3], ['ndsi',
 function beforeAndAfter(subject) {
   const [first, last] = [Date.parse(subject.from), Date.parse(subject.to)];
   if (!(first < last)) return ['FIRST/LAST', 'FIRST/LAST'];
-  const length = years(subject) >= 2 ? 365 * day : Math.ceil((last - first) / day / 2) * day;
+  const length = years(subject) >= 2 ? 365 * day : Math.floor(((last - first) / day + 1) / 2) * day;
   return [`${dayOf(first)}/${dayOf(first + length - day)}`, `${dayOf(last - length + day)}/${dayOf(last)}`];
 }
 
@@ -101,6 +101,8 @@ export class Questions {
    * @type {[Element, Comment][]}
    */
   #moved = [];
+  /** The days of the scenes that were found last, in order. @type {string[]} */
+  #days = [];
 
   /**
    * @param {HTMLFormElement} form
@@ -128,10 +130,13 @@ export class Questions {
   /** @returns {Subject} */
   #subject() {
     const ticked = new FormData(this.form).getAll('index').map(String);
+    const [from, to] = [this.#field('from').value, this.#field('to').value];
+    // Of a long period, scenes may cover a part.
+    const days = this.#days.filter((one) => one >= from && (!to || one <= to));
     return {
       index: ticked.find((name) => name !== 'truecolor') ?? 'ndvi',
-      from: this.#field('from').value,
-      to: this.#field('to').value,
+      from: days[0] ?? from,
+      to: days.at(-1) ?? to,
       isSouth: Number.parseFloat(this.#field('north').value) < 0,
     };
   }
@@ -163,6 +168,12 @@ export class Questions {
     }
     this.filled = values;
     say(this.form.querySelector('#help-question'), this.question.hint(subject));
+  }
+
+  /** Fits the question to the scenes that a search found. @param {(string | undefined)[]} days */
+  see(days) {
+    this.#days = days.flatMap((one) => (one && Date.parse(one) ? [one] : [])).sort();
+    this.fill();
   }
 
   #arrange() {

@@ -29,7 +29,7 @@ class MapPage {
       this.views[0],
       this.choice,
       this.views[1],
-      h('button', { type: 'button', onclick: () => this.#try(() => this.#save()) }, 'Save as a picture'),
+      h('button', { type: 'button', class: 'small save', onclick: () => this.#try(() => this.#save()) }, 'Save as a picture'),
       h(
         'p',
         { class: 'small soft hint' },

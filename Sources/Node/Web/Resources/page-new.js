@@ -231,6 +231,9 @@ class NewMosaic {
     this.estimate.say('');
     if (answer) {
       this.scenes.show(answer, answer.inputs.search.stac, this.area.box);
+      this.questions.see(this.scenes.choices.map((one) => one.day));
+      // Another formula may need another search.
+      if (!this.search.answer) return this.#changed();
       this.#follow();
     } else {
       this.scenes.clear();
