@@ -24,7 +24,7 @@ public struct FieldColumns: Sendable {
     /// A column of a layer, or its key.
     ///
     /// - Parameter option: names it.
-    /// - Throws: `RasterError` when there is none of that name.
+    /// - Throws: `RasterError` when no column has that name.
     private static func find(_ text: String, in layer: FieldLayer, for option: String) throws -> FieldColumn {
         let all = layer.columns + (layer.key.map { [$0.name] } ?? [])
         guard let name = column(text, of: all), let values = layer.values[name] ?? layer.key?.values else {

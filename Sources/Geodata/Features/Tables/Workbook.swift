@@ -132,7 +132,7 @@ struct Workbook {
                     ? .date : .plain
             }
             if code.allSatisfy({ $0 == "0" }) { return .padded(min(code.count, 30)) }
-            // Units stand in quotes or behind backslashes, colours and languages in brackets.
+            // Units are in quotes or behind backslashes, colours and languages in brackets.
             let bare = code.replacing(/"[^"]*"|\\.|\[[^\]]*\]/, with: "").lowercased()
             return bare.contains { "dyh".contains($0) } ? .date : .plain
         } ?? []
