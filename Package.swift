@@ -175,7 +175,9 @@ let package = Package(
             ]),
         .testTarget(
             name: "PythonTests", dependencies: ["arbutus"],
-            exclude: ["cluster.py", "module.py", "notebooks.py", "over_time.py", "tables.py", "tutorials.py"]),
+            exclude: [
+                "cluster.py", "module.py", "notebooks.py", "over_time.py", "tables.py", "tutorials.py",
+            ]),
         .testTarget(
             name: "EngineTests",
             dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData"]),

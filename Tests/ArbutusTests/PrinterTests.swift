@@ -90,8 +90,8 @@ import Testing
             blocksDecoded: 4, failures: ["cannot read A.tif: it is cut short"], warnings: [])
         #expect(
             SummaryPrinter.text(summary) == """
-                index    pixels   valid  masked  no data  no scene  undefined  failed  mean      min…max
-                ndvi   1.00 kpx  75.0 %  15.0 %    0.0 %    10.0 %      0.0 %   0.0 %   0.5  -0.25…0.875
+                index    pixels   valid  masked  no scene  mean      min…max
+                ndvi   1.00 kpx  75.0 %  15.0 %    10.0 %   0.5  -0.25…0.875
                 size     40 × 25 pixels, EPSG:32633
                 tasks    4, 1 reused, 1 failed
                 time     1 min 5 s
@@ -104,7 +104,7 @@ import Testing
                 """)
         var empty = summary
         empty.products[0].files = []
-        #expect(SummaryPrinter.text(empty).contains("no file written, because no pixel is valid: ndvi\n"))
+        #expect(SummaryPrinter.text(empty).contains("no file written, because no pixel is valid:\n  ndvi\n"))
     }
 
     @Test func aTableKeepsTerminalsSafe() {

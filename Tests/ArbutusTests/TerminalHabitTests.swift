@@ -7,10 +7,11 @@ import Testing
 /// What people type from habit, and what they find in the help.
 @Suite struct TerminalHabitTests {
     private static func commands(below root: any ParsableCommand.Type, _ path: [String] = []) -> [[String]] {
-        [path]
-            + root.configuration.subcommands.filter(\.configuration.shouldDisplay).flatMap {
-                commands(below: $0, path + [$0._commandName])
-            }
+        var all = [path]
+        for command in root.configuration.subcommands where command.configuration.shouldDisplay {
+            all += commands(below: command, path + [command._commandName])
+        }
+        return all
     }
 
     private func ending(_ words: [String]) -> Ending? {

@@ -68,7 +68,7 @@ def compare(page, old, new):
     line = page.get_by_label("Line between the two pictures")
     expect(line).to_be_visible()
     expect(page.locator(".mosaics a[aria-current]")).to_have_count(2)
-    assert page.url.endswith(f"#/map/{new}/{old}"), page.url
+    assert page.url.split("/?")[0].endswith(f"#/map/{new}/{old}"), page.url
     cut = "pane => document.querySelector(pane).style.clipPath"
     before = page.evaluate(cut, ".leaflet-left-pane")
     line.focus()
@@ -228,9 +228,9 @@ def ask_for_all(page, program, address, scenes):
     for part in ("Own formulas", "Cut to polygons", "Title and rules", "Picture, files and sensors"):
         page.get_by_text(part, exact=True).click()
     formulas = page.get_by_label("One a line")
-    formulas.fill("sr = nir / rot")
+    formulas.fill("sr = nir / (red")
     formulas.blur()
-    expect(page.locator("#problem-expressions")).to_contain_text('unknown band "rot"')
+    expect(page.locator("#problem-expressions")).to_contain_text("expected )")
     formulas.fill("sr = nir / red\nosavi = 1.16 * (nir - red) / (nir + red + 0.16)")
     formulas.blur()
     expect(page.locator("#problem-expressions")).to_be_empty()

@@ -22,7 +22,8 @@ import Testing
         }
         let size = try #require(try await asking.job(id).job.size)
         let deleted = try await asking.delete(id, forced: false)
-        #expect(deleted == DeletionReport(jobID: id, title: "ndvi", size: size))
+        let title = "ndvi of 33TWM 33TXM, 2024-07-10 to 2024-07-15"
+        #expect(deleted == DeletionReport(jobID: id, title: title, size: size))
         #expect(try await asking.jobs().jobs == [])
         await #expect(
             throws: ClientError.refused(

@@ -147,9 +147,9 @@ private final class StandIn: JobService {
         let (session, desk) = (try database.migrated(), StandIn())
         let service = service(database.address, desk)
         defer { service.cancel() }
-        try ask(session, #"{"indices": ["ndvo"], "scenes": ["/data/a"]}"#)
+        try ask(session, #"{"indices": ["nd vi"], "scenes": ["/data/a"]}"#)
         try await eventually { try count("failed", session) == 1 }
-        #expect(try session.run("SELECT error FROM mosaic_request")[0]["error"]?.contains("ndvo") == true)
+        #expect(try session.run("SELECT error FROM mosaic_request")[0]["error"]?.contains("nd vi") == true)
         #expect(desk.served == [])
     }
 

@@ -66,7 +66,7 @@ import Testing
         func read(_ formula: String) throws -> [Scene] {
             try resolve(path) { $0.expressions = [NamedExpression(name: "x", formula: formula)] }
         }
-        #expect(try read("SR_B4 + 0")[0].bands["sr_b4"]?.number == 2)
+        #expect(try read("SR_B4 + 0")[0].bands["nir"]?.number == 2)
         #expect(try read("nir / red").count == 1)
     }
 
