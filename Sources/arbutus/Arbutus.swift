@@ -123,7 +123,8 @@ struct Ending: Equatable {
         case .validationFailure:
             status = ExitStatus.usage
             complaint =
-                "arbutus: " + MistypedCommand.option(in: Arbutus.message(for: error), Self.hint(error))
+                "arbutus: "
+                + MistypedCommand.option(in: Arbutus.message(for: error), Self.hint(error), of: Arbutus.self)
             if let hint = Self.hint(error) { complaint += "\n" + hint }
         case let code:
             if let code = error as? ExitCode {

@@ -10,11 +10,11 @@ struct MistypedCommand: Error, CustomStringConvertible {
     /// it counts letters, and offers `--title` for `--date`.
     ///
     /// - Parameter hint: the line that names the command's help.
-    static func option(in complaint: String, _ hint: String?) -> String {
+    static func option(in complaint: String, _ hint: String?, of root: any ParsableCommand.Type) -> String {
         guard let typed = complaint.firstMatch(of: /^Unknown option '(--[a-z-]{3,})'/), let hint else {
             return complaint
         }
-        var command: any ParsableCommand.Type = Arbutus.self
+        var command = root
         for word in hint.split(separator: " ") {
             command = command.configuration.subcommands.first { $0._commandName == word } ?? command
         }

@@ -13,6 +13,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from cluster import install
+
 ROOT = Path(__file__).resolve().parents[2]
 MARK = "--- next step ---"
 
@@ -50,9 +52,10 @@ def follow(program, work, page):
     work.mkdir(parents=True, exist_ok=True)
     (work / "scripts").symlink_to(ROOT / "scripts")
     script = "set -e\n" + f"\necho '{MARK}'\n".join(command for command, _ in found)
+    if "```python" in page:
+        install(work / "site")
     environment = os.environ | {
         "PATH": f"{program.parent}:{os.environ['PATH']}",
-        "PYTHONPATH": str(ROOT / "Sources/Python"),
         "PYTHONDONTWRITEBYTECODE": "1",
         "XDG_CACHE_HOME": str(work / "cache"),
     }

@@ -101,7 +101,10 @@ export class Questions {
    * @type {[Element, Comment][]}
    */
   #moved = [];
-  /** The days of the scenes that were found last, in order. @type {string[]} */
+  /**
+   * The days of the scenes that were found last, in order.
+   * @type {string[]}
+   */
   #days = [];
 
   /**
@@ -170,7 +173,10 @@ export class Questions {
     say(this.form.querySelector('#help-question'), this.question.hint(subject));
   }
 
-  /** Fits the question to the scenes that a search found. @param {(string | undefined)[]} days */
+  /**
+   * Fits the question to the scenes that a search found.
+   * @param {(string | undefined)[]} days
+   */
   see(days) {
     this.#days = days.flatMap((one) => (one && Date.parse(one) ? [one] : [])).sort();
     this.fill();
