@@ -1,30 +1,27 @@
 import Mosaic
 
-/// The modules below name what a job or a machine is set by as requests and settings do: `clip`,
-/// `offset=-1000`. Who gave options reads them as options: --clip, --offset -1000.
+/// Messages and help mark the options that they name, with the key and the value of a written request:
+/// `clip`, `offset=-1000`. The marks travel in the text, through HTTP and through nodes of any version. Here
+/// they become flags: --clip, --offset -1000. The words around them play no part.
 enum OptionWords {
-    /// Fields whose option has another name.
-    private static let others = [
-        "scenes": "--scene", "indices": "--index", "expressions": "--expression", "layers": "--layer",
-    ]
-    /// What is no field of a request.
-    private static let machine: Set = ["out", "store", "memory", "threads", "stac"]
-
-    /// A sentence with options in the place of the fields that it names.
-    static func worded(_ sentence: String) -> String {
-        sentence.replacing(/`([a-z_]+)(?:=([^`]*))?`/) { match in
-            option(String(match.1), match.2.map { String($0) }) ?? String(match.0)
+    /// By key. Those of the machine are no options of a request.
+    private static let flags =
+        Dictionary(uniqueKeysWithValues: RequestOption.all.map { ($0.key, $0.flagName) })
+        .merging(["out", "store", "memory", "threads", "stac"].map { ($0, $0) } + [("scenes", "scene")]) {
+            $1
         }
-    }
 
-    /// nil for what is no field: some sentences quote other words so.
-    private static func option(_ field: String, _ value: String?) -> String? {
-        guard MosaicRequest.CodingKeys(rawValue: field) != nil || machine.contains(field) else { return nil }
-        let option = others[field] ?? "--" + field.replacing("_", with: "-")
-        switch value {
-        case nil, "true": return option
-        case "false": return "--no-" + option.dropFirst(2)
-        case let value?: return "\(option) \(value)"
+    /// A text with flags in the place of its marks.
+    static func worded(_ text: String) -> String {
+        guard text.utf8.contains(UInt8(ascii: "`")) else { return text }
+        return text.replacing(/`([a-z_]+)(?:=([^`]*))?`/) { match in
+            // Some messages quote other words so.
+            guard let flag = flags[String(match.1)] else { return String(match.0) }
+            switch match.2 {
+            case nil, "true": return "--\(flag)"
+            case "false": return "--no-\(flag)"
+            case let value?: return "--\(flag) \(value)"
+            }
         }
     }
 }

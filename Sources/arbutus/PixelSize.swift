@@ -1,13 +1,8 @@
 import Mosaic
 import Raster
 
-/// `--resolution` and `--crs` as people write them.
+/// `--resolution` as people write it.
 enum PixelSize {
-    /// `32633` is a code of EPSG.
-    static func system(_ text: String) -> String {
-        text.wholeMatch(of: /[0-9]{4,6}/) == nil ? text : "EPSG:" + text
-    }
-
     /// In units of the coordinate system, of `10`, `10m` or `1km`.
     ///
     /// - Throws: `RequestError` for what is no size, and for metres in a system of degrees.

@@ -1,7 +1,7 @@
 public import ArgumentParser
 import Engine
 import Foundation
-import Sample
+public import Sample
 
 /// `arbutus sample`: granules to try the program on.
 struct SampleCommand: ParsableCommand {
@@ -95,4 +95,7 @@ struct SampleStopped: Error, CustomStringConvertible {
     var description: String { "stopped; nothing was written" }
 }
 
-extension SampleFormat: ExpressibleByArgument {}
+extension SampleFormat: ExpressibleByArgument {
+    /// One of the words in any case.
+    public init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+}

@@ -17,7 +17,7 @@ struct TableCommand: ParsableCommand {
     var mosaic: String
 
     @OptionGroup
-    var table: FieldOptions
+    var table: OptionFlags<TableGroup>
 
     @Option(
         name: .customLong("index"),
@@ -38,12 +38,12 @@ struct TableCommand: ParsableCommand {
     var machine: MachineOptions
 
     mutating func run() throws {
-        guard table.fields != nil else {
+        guard table.given["fields"] != nil else {
             throw RequestError("table needs a file with polygons or points: `fields=FILE`")
         }
         let output = try RunOutput(json: json, jsonLines: jsonLines)
         var request = MosaicRequest()
-        table.apply(to: &request)
+        try table.apply(to: &request)
         let job = try FinishedMosaic(in: mosaic).job(
             measuring: request, of: indices.flatMap(ArgumentText.list),
             fingerprint: try EngineFingerprint().text)

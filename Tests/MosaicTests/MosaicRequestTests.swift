@@ -122,7 +122,7 @@ import Testing
         let written = try JSONEncoder().encode(request)
         #expect(try JSONDecoder().decode(MosaicRequest.self, from: written) == request)
         let keys = try #require(try JSONSerialization.jsonObject(with: written) as? [String: Any]).keys
-        #expect(Set(keys) == Set(MosaicRequest.CodingKeys.allCases.map(\.rawValue)))
+        #expect(Set(keys) == Set(RequestOption.all.map(\.key)))
     }
 
     @Test func aClipMayBeGeoJSONItself() throws {
@@ -151,12 +151,10 @@ import Testing
         #expect(
             unreadable(#"{"indexes": ["ndvi"]}"#)
                 == "the request has an unknown key \"indexes\"; use title, indices, expressions, "
-                + "scenes, items, search, "
-                + "found, datetime, max_cloud, product, bands, bbox, clip, fields, field_id, "
-                + "radius, pixels, keep, "
-                + "select, each, months, where, step, fill, layers, like, "
-                + "mask, mask_file, mask_kind, mask_buffer, offset, scale, clamp, resampling, averaging, "
-                + "crs, resolution, colormap, range, png, overlay, provenance, on_error, sheets, sheet")
+                + "bands, product, scenes, items, search, found, datetime, max_cloud, bbox, clip, crs, "
+                + "resolution, like, fields, field_id, radius, pixels, keep, select, each, mask, mask_file, "
+                + "mask_kind, mask_buffer, offset, scale, clamp, resampling, averaging, on_error, months, "
+                + "where, step, fill, layers, colormap, range, png, overlay, provenance, sheets, sheet")
         #expect(
             unreadable(#"{"expressions": [{"name": "a", "formula": "nir", "unit": 1}]}"#)
                 == "an expression has an unknown key \"unit\"; use name, formula")

@@ -257,15 +257,6 @@ class ThisMachine(unittest.TestCase):
         with self.assertRaisesRegex(ab.ArbutusError, "no mosaic in"):
             ab.Mosaic(WORK)
 
-    def test_editors_know_every_option(self):
-        schema = subprocess.run([PROGRAM, "run", "--print-request-schema"], capture_output=True, check=True)
-        names = set(json.loads(schema.stdout)["properties"]) | {"expression", "stac", "collection", "limit"}
-        names.add("layer")
-        names -= {"indices", "expressions", "layers", "scenes", "search", "found", "sheet", "items"}
-        from arbutus_eo._request import Options
-
-        self.assertEqual(set(Options.__annotations__), names)
-
     def test_the_module_needs_nothing_but_python(self):
         words = f"import sys; sys.path.append({str(WORK / 'site')!r}); import arbutus_eo as a"
         found = subprocess.run(

@@ -1,7 +1,8 @@
 /// What a user asks for: sources, area, indices and rules. The command line, the HTTP API and the database
 /// all make one of these; everything after it is decided by its values (Commands.md, Requests).
 ///
-/// Every field has its default, so that a JSON or YAML request names only what differs.
+/// Every field has its default, so that a JSON or YAML request names only what differs. Each is a
+/// `RequestOption`.
 public struct MosaicRequest: Codable, Hashable, Sendable {
     public var title: String?
     /// Names of built-in indices (`ndvi`, `ndsi`, …) in output order.

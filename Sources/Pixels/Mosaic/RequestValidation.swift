@@ -15,7 +15,7 @@ extension MosaicRequest {
                     + "\(Self.largestClip >> 20); simplify it, or give the path of a file")
         }
         try checkFields()
-        try checkNumbers()
+        for option in RequestOption.all { try option.check(self) }
         try checkSheets()
         try checkMask()
         try checkTime()
@@ -130,38 +130,9 @@ extension MosaicRequest {
 
     private func checkSheets() throws {
         try sheet?.validate()
-        guard let sheets else { return }
-        let edge = MosaicPlan.blockEdge
-        guard sheets % edge == 0, (edge...65_536).contains(sheets) else {
-            throw RequestError(
-                "`sheets` \(sheets) is invalid; use a multiple of \(edge) pixels, up to 65536, such as "
-                    + "\(SheetPart.usualSide)")
-        }
-        guard fields == nil else {
+        guard sheets == nil || fields == nil else {
             throw RequestError("`sheets` cuts mosaics, and `fields` makes tables; leave one of them out")
         }
-    }
-
-    private func checkNumbers() throws {
-        guard maskBuffer >= 0, maskBuffer <= 10_000 else {
-            throw RequestError(
-                "`mask_buffer` \(RequestError.shown(maskBuffer)) is out of range; use 0 to 10000 metres")
-        }
-        if let offset, !(abs(offset) <= 65535) {
-            throw RequestError(
-                "`offset` \(RequestError.shown(offset)) is out of range; use -65535 to 65535 digital numbers"
-            )
-        }
-        if let scale, !Float(scale).isNormal {
-            throw RequestError(
-                "`scale` \(RequestError.shown(scale)) is no factor; use one such as 0.0001")
-        }
-        if let resolution, !(resolution > 0 && resolution <= 1_000_000) {
-            throw RequestError(
-                "`resolution` \(RequestError.shown(resolution)) is out of range; give the pixel "
-                    + "size in units of the coordinate system, up to 1000000")
-        }
-        try range?.validate()
     }
 }
 

@@ -8,11 +8,11 @@ func refuseUnknownKeys(_ decoder: any Decoder, allowed: [some CodingKey], of own
 }
 
 /// Any key of a file.
-private struct WrittenKey: CodingKey {
-    let stringValue: String
-    let intValue: Int? = nil
+public struct WrittenKey: CodingKey {
+    public let stringValue: String
+    public let intValue: Int? = nil
 
-    init(stringValue: String) { self.stringValue = stringValue }
+    public init(stringValue: String) { self.stringValue = stringValue }
 
-    init?(intValue: Int) { nil }
+    public init?(intValue: Int) { nil }
 }

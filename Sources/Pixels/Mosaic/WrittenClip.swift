@@ -37,7 +37,7 @@ struct WrittenClip: Decodable {
                     while !list.isAtEnd { parts.append(try list.decode(Part.self)) }
                 }
                 self = .list(parts)
-            } else if (try? decoder.container(keyedBy: MosaicRequest.CodingKeys.self)) != nil {
+            } else if (try? decoder.container(keyedBy: WrittenKey.self)) != nil {
                 self = .object(try value.decode([String: Part].self))
             } else if let number = try? value.decode(Double.self) {
                 self = .number(number)

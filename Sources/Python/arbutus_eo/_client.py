@@ -15,7 +15,8 @@ from ._errors import ArbutusError
 from ._local import answer as program_answer
 from ._mosaic import Mosaic
 from ._progress import Progress
-from ._request import Names, Options, Scenes, dumps, fields
+from ._options import Names, Options
+from ._request import Scenes, dumps, fields
 from ._shapes import packed
 
 if TYPE_CHECKING:

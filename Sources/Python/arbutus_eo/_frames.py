@@ -6,7 +6,8 @@ import warnings
 from typing import TYPE_CHECKING
 
 from ._local import answer, written
-from ._request import Names, Options, Scenes
+from ._options import Names, Options
+from ._request import Scenes
 
 if TYPE_CHECKING:
     import pandas

@@ -19,7 +19,8 @@ from ._errors import ArbutusError
 from ._grids import empty_raster
 from ._mosaic import Mosaic
 from ._progress import Progress
-from ._request import Names, Options, Scenes, dumps, fields
+from ._options import Names, Options
+from ._request import Scenes, dumps, fields
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack

@@ -7,62 +7,14 @@ import json
 import os
 from collections.abc import Iterable, Mapping, Set
 from datetime import datetime, time, timezone
-from typing import Any, TypedDict, Union
+from typing import Any
 
 from ._errors import ArbutusError
 from ._items import scenes_in
+from ._options import Names, Path
 from ._shapes import outlines
 
-Path = Union[str, "os.PathLike[str]"]
 Scenes = Any  # paths, addresses and STAC items: one, or any iterable
-Names = Union[str, Iterable[str]]
-
-
-class Options(TypedDict, total=False):
-    """What a request may say beside its scenes and indices, for editors; the program checks the values."""
-
-    title: str
-    expression: Names | Mapping[str, str]
-    product: Path
-    bands: Mapping[str, int]
-    stac: Names
-    collection: Names
-    limit: int
-    datetime: Any
-    max_cloud: float
-    bbox: str | Iterable[float]
-    clip: Any
-    fields: Any
-    field_id: str
-    radius: float
-    pixels: bool
-    keep: Names
-    crs: Any
-    resolution: float
-    select: Names
-    each: str
-    months: str | int | Iterable[int]
-    where: str
-    step: str
-    fill: str
-    layer: Names | Mapping[str, Path]
-    like: Any
-    mask: str | Iterable[int]
-    mask_file: str
-    mask_kind: str
-    mask_buffer: float
-    offset: float
-    scale: float
-    clamp: str
-    resampling: str
-    averaging: str
-    colormap: str
-    range: Iterable[float]
-    png: bool
-    overlay: bool
-    provenance: bool
-    on_error: str
-    sheets: int
 
 
 def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:

@@ -39,17 +39,11 @@ const formulas = (text) =>
       return { name: line.slice(0, at).trim(), formula: line.slice(at + 1).trim() };
     });
 
-/** How what is typed becomes a value of the request; texts stay as they are. */
+/** How what is typed becomes a value of the request; other fields hold a number or a text. */
 const readers = {
   expressions: formulas,
   bands: pairs,
   range: numbers,
-  resolution: number,
-  mask_buffer: number,
-  offset: number,
-  scale: number,
-  sheets: number,
-  radius: number,
   keep: (text) => text.split(',').map((name) => name.trim()),
 };
 
@@ -120,7 +114,7 @@ export class Rules {
     const text = field.value.trim();
     if (!text) return undefined;
     if (name === 'select' && text.endsWith(':')) return text + this.form.elements.guide.value.trim();
-    return readers[name]?.(text) ?? text;
+    return readers[name]?.(text) ?? (field.inputMode === 'decimal' ? number(text) : text);
   }
 
   /**

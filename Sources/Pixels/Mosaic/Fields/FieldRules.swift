@@ -1,8 +1,6 @@
 extension MosaicRequest {
     /// Bytes of fields that are written in the request, at most: a hundred thousand parcels take some 30 MB.
     public static let largestFields = 48 << 20
-    /// Metres of a circle around a point, at most: a larger one is no circle on a plane.
-    static let largestRadius = 50_000.0
 
     /// - Throws: `RequestError` when the request's fields cannot be, or it wants a table and a raster.
     func checkFields() throws {
@@ -27,12 +25,6 @@ extension MosaicRequest {
         }
         guard fieldID != "" else {
             throw RequestError("`field_id` is empty; name a column, or leave it out")
-        }
-        if let radius, !(radius > 0 && radius <= Self.largestRadius) {
-            throw RequestError("`radius` \(radius) is not between 0 and \(Int(Self.largestRadius)) metres")
-        }
-        if let keep, keep.contains("") || keep.count > 1000 {
-            throw RequestError("`keep` takes the names of up to 1000 columns, none of them empty")
         }
         guard !indices.contains(SpectralIndex.trueColour) else {
             throw RequestError(
@@ -122,43 +114,6 @@ extension SpectralIndex {
         (index.name, index.title) = (name, title ?? name)
         return index
     }
-}
-
-extension RequestSchema {
-    /// The keys for what a request may carry itself, and for tables.
-    static let carried: [MosaicRequest.CodingKeys: String] = [
-        .items: items, .fields: fields, .fieldID: fieldID, .radius: radius, .pixels: pixels, .keep: keep,
-    ]
-
-    static let items = """
-        {"type": ["array", "null"], "items": {"type": "string"}, "description": "STAC items as JSON text, \
-        whose assets have whole addresses; they follow scenes"}
-        """
-
-    static let fields = """
-        {"type": ["string", "null"], "description": "Makes tables of the fields in this file (as clip), or \
-        in GeoJSON text, in place of a mosaic"}
-        """
-
-    static let fieldID = """
-        {"type": ["string", "null"], "description": "Column that names the fields (default: the first whose \
-        values are all different and no fractions)"}
-        """
-
-    static let radius = """
-        {"type": ["number", "null"], "exclusiveMinimum": 0, "maximum": 50000, "description": "Metres of a \
-        circle around each field that is a point (default: the pixel under it)"}
-        """
-
-    static let pixels = """
-        {"type": ["boolean", "null"], "description": "One table with a row for each pixel of the fields, \
-        and a column for each output and period"}
-        """
-
-    static let keep = """
-        {"type": ["array", "null"], "items": {"type": "string"}, "description": "Columns of the fields that \
-        the tables get too"}
-        """
 }
 
 extension Bounds {

@@ -1,11 +1,9 @@
-import Mosaic
-
 /// The values of options as text, turned into numbers and pairs.
-enum ArgumentText {
+public enum ArgumentText {
     /// `-123,49,-122,50` as so many finite numbers.
     ///
     /// - Throws: `RequestError` that names the option and its form.
-    static func numbers(_ text: String, option: String, form: String) throws -> [Double] {
+    public static func numbers(_ text: String, option: String, form: String) throws -> [Double] {
         let count = form.split(separator: ",").count
         let parts = text.split(separator: ",", omittingEmptySubsequences: false)
         let numbers = parts.compactMap { number($0) }
@@ -18,7 +16,7 @@ enum ArgumentText {
     }
 
     /// One finite number.
-    static func number(_ text: String, option: String, unit: String) throws -> Double {
+    public static func number(_ text: String, option: String, unit: String) throws -> Double {
         guard let value = number(text[...]) else {
             throw RequestError(
                 "invalid value \(RequestError.quoted(text)) for \(option): use a number of \(unit)")
@@ -27,7 +25,7 @@ enum ArgumentText {
     }
 
     /// `ndvi,ndsi` as its words.
-    static func list(_ text: String) -> [String] {
+    public static func list(_ text: String) -> [String] {
         text.split(separator: ",", omittingEmptySubsequences: false).map(trimmed)
     }
 
@@ -38,12 +36,12 @@ enum ArgumentText {
             let sides = part.split(separator: "=", omittingEmptySubsequences: false).map(trimmed)
             guard sides.count == 2, let number = Int(sides[1]) else {
                 throw RequestError(
-                    "invalid value \(RequestError.quoted(part)) for --bands: use NAME=NUMBER, "
+                    "invalid value \(RequestError.quoted(part)) for `bands`: use NAME=NUMBER, "
                         + "separated by commas, such as red=1,nir=2")
             }
             let name = sides[0].lowercased()
             guard bands.updateValue(number, forKey: name) == nil else {
-                throw RequestError("--bands names \(RequestError.quoted(name)) twice; name each band once")
+                throw RequestError("`bands` names \(RequestError.quoted(name)) twice; name each band once")
             }
         }
         return bands
@@ -53,11 +51,26 @@ enum ArgumentText {
     static func expression(_ text: String) throws -> NamedExpression {
         guard let mark = text.firstIndex(of: "=") else {
             throw RequestError(
-                "--expression \(RequestError.quoted(text)) has no name; write NAME=EXPR, such "
+                "`expressions` \(RequestError.quoted(text)) has no name; write NAME=EXPR, such "
                     + "as ratio=nir/red")
         }
         return NamedExpression(
             name: trimmed(text[..<mark]), formula: trimmed(text[text.index(after: mark)...]))
+    }
+
+    /// `NAME=FILE`, several times, as paths by their names.
+    static func layers(_ texts: [String]) throws -> [String: String] {
+        try texts.reduce(into: [:]) { all, text in
+            guard text.contains("=") else {
+                throw RequestError(
+                    "`layers` \(RequestError.quoted(text)) has no name; write NAME=FILE, such as "
+                        + "cover=cover.tif")
+            }
+            let layer = try expression(text)
+            guard all.updateValue(layer.formula, forKey: layer.name) == nil else {
+                throw RequestError("`layers` \(RequestError.quoted(layer.name)) is given twice; remove one")
+            }
+        }
     }
 
     private static func number(_ text: Substring) -> Double? {

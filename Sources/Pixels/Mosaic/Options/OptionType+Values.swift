@@ -1,0 +1,109 @@
+// The options whose values have a form of their own.
+
+extension OptionType<[NamedExpression]> {
+    static var expressions: Self {
+        json(
+            "array",
+            limits: """
+                "items": {"type": "object", "additionalProperties": false, "required": ["name", "formula"], \
+                "properties": {"name": {"type": "string", "pattern": \
+                "^[a-z0-9_-]{1,\(SpectralIndex.maximumNameLength)}$"}, "formula": {"type": "string", \
+                "maxLength": \(Expression.maximumLength)}}}
+                """
+        ).repeated(isSigned: true) { try $0.map(ArgumentText.expression) }
+    }
+}
+
+extension OptionType<SceneQuery> {
+    static var search: Self {
+        json(
+            "object",
+            limits: """
+                "additionalProperties": false, "required": ["stac"], "properties": {"stac": {"type": \
+                "string", "minLength": 1, "description": "A service (earth-search, …), the address of a STAC \
+                API, or nodes for the scenes on the nodes"}, "also": {"type": ["array", "null"], "items": \
+                {"type": "string", "minLength": 1}, "description": "Further services, which fill the passes \
+                that those before lack"}, "collections": {"type": "array", "items": {"type": "string", \
+                "minLength": 1}}, "datetime": {"type": ["string", "null"], "examples": ["2024-07", \
+                "2024-07-01/2024-07-31"]}, "max_cloud": {"type": ["number", "null"], "minimum": 0, \
+                "maximum": 100}, "limit": {"type": ["integer", "null"], "minimum": 1, "description": \
+                "Maximum acquisitions per tile"}}
+                """)
+    }
+}
+
+extension OptionType<[String: Int]> {
+    static var bandNumbers: Self {
+        json(
+            "object",
+            limits: """
+                "propertyNames": {"pattern": "^[a-z_][a-z0-9_]{0,39}$"}, "additionalProperties": {"type": \
+                "integer", "minimum": 1, "maximum": 65535}
+                """
+        ).typed(.signedValue) { try ArgumentText.bands($0) }
+    }
+}
+
+extension OptionType<[String: String]> {
+    static var layers: Self {
+        json(
+            "object",
+            limits: """
+                "maxProperties": \(MosaicRequest.maxLayers), "additionalProperties": {"type": "string", \
+                "minLength": 1}
+                """
+        ).repeated { try ArgumentText.layers($0) }
+    }
+}
+
+extension OptionType<String> {
+    /// A path, or GeoJSON as text or as it is.
+    static var shapes: Self {
+        json("string", "object").typed { $0 }.with { type in
+            type.remark = "Or GeoJSON, also as text."
+            type.decode = { try $0.decodeIfPresent(WrittenClip.self, forKey: $1)?.text }
+        }
+    }
+
+    /// Typed, `32633` is a code of EPSG.
+    static var coordinateSystem: Self {
+        json("string").typed { text in
+            (4...6).contains(text.count) && text.allSatisfy { $0.isASCII && $0.isNumber }
+                ? "EPSG:" + text : text
+        }.with { $0.remark = "A written request needs the EPSG: before a code." }
+    }
+}
+
+extension OptionType<SelectionRule> {
+    static var rules: Self {
+        let rule = (SelectionRule.allCases + SelectionRule.overTime).map(\.rawValue) + ["p[0-9][0-9]?"]
+        let one = "(\(rule.joined(separator: "|")))"
+        let schema = """
+            "anyOf": [{"enum": [\(RequestSchema.quoted(SelectionRule.allCases.map(\.rawValue)))]}, {"type": \
+            "string", "pattern": "^(max|min):[a-z0-9_-]+$"}, {"type": "string", "pattern": \
+            "^\(one)(, ?\(one))*$"}]
+            """
+        return choice.with { $0.schema = { _ in schema } }
+    }
+}
+
+extension OptionType<MaskRule> {
+    static var mask: Self {
+        let schema = """
+            "anyOf": [{"enum": ["auto", "none"]}, {"type": "array", "minItems": 1, "uniqueItems": true, \
+            "items": {"type": "integer", "minimum": 0, "maximum": 65535}}, {"type": "string", "pattern": \
+            "^[0-9]+(, *[0-9]+)*$"}]
+            """
+        return Self(schema: { _ in schema }).typed(.signedValue) { try MaskRule($0) }
+    }
+}
+
+extension OptionType<ValueRange> {
+    static var range: Self {
+        json("array", limits: #""items": {"type": "number"}, "minItems": 2, "maxItems": 2"#)
+            .typed(.signedValue) { text in
+                let ends = try ArgumentText.numbers(text, option: "`range`", form: "LO,HI")
+                return ValueRange(low: ends[0], high: ends[1])
+            }.with { $0.check = { range, _ in try range.validate() } }
+    }
+}

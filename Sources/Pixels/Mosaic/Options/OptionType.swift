@@ -1,0 +1,135 @@
+/// What an option takes: how it is written, typed and checked.
+struct OptionType<Value: Codable & Sendable>: Sendable {
+    /// The members of its JSON Schema, for an option that may be null or not.
+    var schema: @Sendable (_ isOptional: Bool) -> String
+    /// What only written requests can say.
+    var remark: String?
+    var form = RequestOption.Form.value
+    /// Nil: as if the key were absent.
+    var decode: @Sendable (KeyedDecodingContainer<WrittenKey>, WrittenKey) throws -> Value? = {
+        try $0.decodeIfPresent(Value.self, forKey: $1)
+    }
+    var parse: @Sendable (_ texts: [String], _ option: String) throws -> Value? = { _, _ in nil }
+    var check: @Sendable (Value, _ option: String) throws -> Void = { _, _ in }
+
+    /// A value of these types of JSON.
+    ///
+    /// - Parameter limits: further members of its schema.
+    static func json(_ types: String..., limits: String = "") -> Self {
+        Self(schema: { isOptional in
+            let all = types + (isOptional ? ["null"] : [])
+            let type = all.count == 1 ? RequestSchema.quoted(all) : "[\(RequestSchema.quoted(all))]"
+            return #""type": \#(type)"# + (limits.isEmpty ? "" : ", \(limits)")
+        })
+    }
+
+    /// The same, typed as one text.
+    func typed(_ form: RequestOption.Form = .value, _ read: @escaping @Sendable (String) throws -> Value)
+        -> Self
+    {
+        with { ($0.form, $0.parse) = (form, { texts, _ in try texts.last.map(read) }) }
+    }
+
+    /// The same, typed any number of times.
+    func repeated(isSigned: Bool = false, _ read: @escaping @Sendable ([String]) throws -> Value) -> Self {
+        with { ($0.form, $0.parse) = (.repeated(isSigned: isSigned), { texts, _ in try read(texts) }) }
+    }
+
+    /// The same, where `fault` has nothing to say about it.
+    func refusing(_ fault: @escaping @Sendable (Value) -> String?) -> Self {
+        with { type in
+            type.check = { value, option in
+                if let fault = fault(value) { throw RequestError("\(option) \(fault)") }
+            }
+        }
+    }
+
+    /// The same, where some written values say nothing.
+    func absent(if isAbsent: @escaping @Sendable (Value) -> Bool) -> Self {
+        with { type in type.decode = { try decode($0, $1).flatMap { isAbsent($0) ? nil : $0 } } }
+    }
+
+    func with(_ change: (inout Self) -> Void) -> Self {
+        var changed = self
+        change(&changed)
+        return changed
+    }
+}
+
+extension OptionType<String> {
+    static func text(_ limits: String = "", remark: String? = nil) -> Self {
+        json("string", limits: limits).typed { $0 }.with { $0.remark = remark }
+    }
+}
+
+extension OptionType<[String]> {
+    /// Typed with commas between them.
+    static func names(_ limits: String = "", isSigned: Bool = false) -> Self {
+        json("array", limits: #""items": {"type": "string"}"# + (limits.isEmpty ? "" : ", \(limits)"))
+            .repeated(isSigned: isSigned) { $0.flatMap(ArgumentText.list) }
+    }
+}
+
+extension OptionType<Bool> {
+    static var toggle: Self { json("boolean").typed(.toggle) { $0 == "true" } }
+
+    /// True, or absent.
+    static var present: Self { json("boolean").typed(.present) { _ in true }.absent { !$0 } }
+}
+
+extension OptionType<Double> {
+    static func number(of unit: String, _ limits: String = "") -> Self {
+        json("number", limits: limits).with { type in
+            type.form = .signedValue
+            type.parse = { texts, option in
+                try texts.last.map { try ArgumentText.number($0, option: option, unit: unit) }
+            }
+        }
+    }
+
+    static func number(of unit: String, in range: ClosedRange<Double>) -> Self {
+        let (low, high) = (RequestError.shown(range.lowerBound), RequestError.shown(range.upperBound))
+        return number(of: unit, #""minimum": \#(low), "maximum": \#(high)"#).refusing {
+            range.contains($0)
+                ? nil : "\(RequestError.shown($0)) is out of range; use \(low) to \(high) \(unit)"
+        }
+    }
+}
+
+extension OptionType<Int> {
+    static func count(of unit: String, _ limits: String = "") -> Self {
+        json("integer", limits: limits).with { type in
+            type.parse = { texts, option in
+                guard let count = texts.last.flatMap({ Int($0) }) else {
+                    throw RequestError(
+                        "invalid value \(RequestError.quoted(texts.last ?? "")) for \(option): use a whole "
+                            + "number of \(unit)")
+                }
+                return count
+            }
+        }
+    }
+}
+
+extension OptionType where Value: OptionChoice {
+    static var choice: Self { choice(of: Value.words) }
+
+    /// - Parameter words: those that the schema lists.
+    static func choice(of words: [String]) -> Self {
+        @Sendable func read(_ word: String, _ option: String) throws -> Value {
+            guard let choice = Value(word: word) else {
+                throw RequestError(
+                    "invalid value \(RequestError.quoted(word)) for \(option): use one of "
+                        + Value.words.joined(separator: ", "))
+            }
+            return choice
+        }
+        var type = Self(schema: { #""enum": [\#(RequestSchema.quoted(words))\#($0 ? ", null" : "")]"# })
+        type.form = .choice(Value.self)
+        type.decode = { keys, key in
+            try keys.decodeIfPresent(String.self, forKey: key).map { try read($0, key.stringValue) }
+        }
+        type.parse = { texts, option in try texts.last.map { try read($0, option) } }
+        return type
+    }
+}

@@ -1,0 +1,57 @@
+"""The options of a request, for editors. scripts/generate-options writes this file."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Mapping
+from typing import Any, TypedDict, Union
+
+Path = Union[str, "os.PathLike[str]"]
+Names = Union[str, Iterable[str]]
+
+
+class Options(TypedDict, total=False):
+    """What a request may say beside its scenes and indices; the program checks the values."""
+
+    title: str
+    expression: Names | Mapping[str, str]
+    bands: Mapping[str, int]
+    product: Path
+    stac: Names
+    collection: Names
+    limit: int
+    datetime: Any
+    max_cloud: float
+    bbox: str | Iterable[float]
+    clip: Any
+    crs: Any
+    resolution: float
+    like: Any
+    fields: Any
+    field_id: str
+    radius: float
+    pixels: bool
+    keep: Names
+    select: Names
+    each: str
+    mask: str | Iterable[int]
+    mask_file: str
+    mask_kind: str
+    mask_buffer: float
+    offset: float
+    scale: float
+    clamp: str
+    resampling: str
+    averaging: str
+    on_error: str
+    months: str | int | Iterable[int]
+    where: str
+    step: str
+    fill: str
+    layer: Names | Mapping[str, Path]
+    colormap: str
+    range: Iterable[float]
+    png: bool
+    overlay: bool
+    provenance: bool
+    sheets: int
