@@ -66,7 +66,7 @@ let package = Package(
             name: "NodeRuntime",
             dependencies: [
                 "Cluster", "Transport", "Wire", "Sodium", "Cipher", "Engine", "Mosaic", "Raster", "Scenes",
-                "Blobs", "Journals", "Threads", "ObjectStorage", "Vectors",
+                "Blobs", "Journals", "Threads", "ObjectStorage", "Vectors", "API",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
@@ -135,7 +135,7 @@ let package = Package(
             name: "NodeRuntimeTests",
             dependencies: [
                 "NodeRuntime", "Cluster", "Transport", "Wire", "Engine", "Mosaic", "Raster", "Blobs",
-                "Journals", "Scenes", "Sample", "CGDAL", "Entries", "ShareNode", "ObjectStorage",
+                "Journals", "Scenes", "Sample", "CGDAL", "Entries", "ShareNode", "ObjectStorage", "API",
                 .product(name: "GRDB", package: "GRDB.swift"),
                 .product(name: "Logging", package: "swift-log"),
             ]),
@@ -180,7 +180,7 @@ let package = Package(
             ]),
         .testTarget(
             name: "EngineTests",
-            dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData"]),
+            dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData", "Fuzzing"]),
         .testTarget(
             name: "ScenesTests",
             dependencies: ["Mosaic", "Raster", "Scenes", "Archives", "CGDAL", "RealData"]),

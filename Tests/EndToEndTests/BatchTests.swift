@@ -21,7 +21,9 @@ final class BatchTests {
         let process = Process()
         process.executableURL = URL(filePath: Program.path)
         (process.arguments, process.currentDirectoryURL) = (words, URL(filePath: folder))
-        process.environment = ["TMPDIR": folder, "HOME": folder, "SLURM_CPUS_PER_TASK": "1"]
+        process.environment = [
+            "TMPDIR": folder, "HOME": folder, "SLURM_CPUS_PER_TASK": "1", "ARBUTUS_HOLD": folder + "/hold",
+        ]
         let files = try ["out", "err"].map { kind in
             let file = URL(filePath: "\(folder)/\(processes.count).\(kind)")
             try Data().write(to: file)
@@ -78,6 +80,8 @@ final class BatchTests {
         _ = try NoiseScene.write(folder + "/noise", columns: 3000, rows: 2000)
         // Indices without a common band, which `run` alone renders one after the other.
         let request = ["noise", "--expression", "a=red*2", "--expression", "b=nir*2"]
+        // Each process renders one task, and then waits.
+        try Data("1".utf8).write(to: URL(filePath: folder + "/hold"))
         let stopped = try together(request)[0]
         try await wait { storedTasks > 0 }
         stopped.terminate()
@@ -89,6 +93,7 @@ final class BatchTests {
         let first = try together(request)[0]
         try await wait { storedTasks > before }
         kill(first.processIdentifier, SIGKILL)
+        try FileManager.default.removeItem(atPath: folder + "/hold")
         let others = try together(request, count: 2)
         #expect(try await codes(others) == [0, 0], "\(others.map { text("err", of: $0) })")
         #expect(try summary(others)["tasksReused"] as? Int ?? 0 > before)

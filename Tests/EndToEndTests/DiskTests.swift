@@ -1,4 +1,5 @@
 import Foundation
+import Fuzzing
 import Testing
 
 /// Disks that fail under a node: full, or with a journal that was torn.
@@ -32,8 +33,9 @@ struct DiskTests {
         case .cutInHalf: bytes = bytes.prefix(max(1000, bytes.count / 2 - 77))
         case .zeroedPages: bytes.replaceSubrange(0..<min(4096, bytes.count), with: Data(count: 4096))
         case .noise:
+            var chance = Fuzzer(seed: 1)
             for index in stride(from: 60, to: bytes.count, by: 13) {
-                bytes[index] = UInt8.random(in: 0...255)
+                bytes[index] = UInt8.random(in: 0...255, using: &chance)
             }
         case .empty: bytes = Data()
         }

@@ -56,8 +56,15 @@ final class LocalCluster: Sendable {
 
     func start(_ node: NodeProcess) throws {
         let seeds = nodes.filter { $0 !== node }.map(\.address)
-        try node.start(keyFile: keyFile, seeds: seeds)
+        try node.start(keyFile: keyFile, seeds: seeds, hold: folder + "/hold")
     }
+
+    /// Each node renders so many tasks since its start, and no more until `release`.
+    func hold(after tasks: Int) throws {
+        try Data("\(tasks)".utf8).write(to: URL(filePath: folder + "/hold"), options: .atomic)
+    }
+
+    func release() throws { try FileManager.default.removeItem(atPath: folder + "/hold") }
 
     /// Starts all and waits until each sees all others alive.
     func startAll() async throws {
@@ -97,10 +104,16 @@ final class LocalCluster: Sendable {
 
     /// The job as the HTTP API tells it.
     struct Job: Decodable {
+        struct Cause: Decodable {
+            let code: String
+            let count: Int?
+            let total: Int?
+        }
         let status: String
         let state: String
         let phase: String
         let message: String?
+        let cause: Cause?
         let coordinator: String
         let keepers: [String]
         let holders: [String]
@@ -214,7 +227,7 @@ final class LocalCluster: Sendable {
         for name in ["x.tif", "x.png"] {
             let expected = try Data(contentsOf: URL(filePath: out + "/" + name))
             try await eventually("\(name) of job \(job) can be had", within: 60) {
-                guard let node = asked.filter(\.isRunning).randomElement(),
+                guard let node = asked.last(where: \.isRunning),
                     let answer = await node.ask("/artifacts/\(job)/\(name)", within: 30),
                     answer.status == 200
                 else { return false }

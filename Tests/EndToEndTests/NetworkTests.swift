@@ -47,6 +47,7 @@ struct NetworkTests {
     @Test(.timeLimit(.minutes(6))) func aPartitionInTheMiddleOfAJobMerges() async throws {
         let network = try TestNetwork(4)
         let cluster = try LocalCluster(on: network)
+        try cluster.hold(after: 1)
         try await cluster.startAll()
         let job = try await cluster.submit(8, to: cluster.nodes[0])
         try await cluster.eventually("all know the job", within: 20) {
@@ -59,6 +60,7 @@ struct NetworkTests {
                 try network.drop(at: index, other.map { "ip saddr \(TestNetwork.address($0))" })
             }
         }
+        try cluster.release()
         try await Task.sleep(for: .seconds(15))
         for index in 0..<4 { try network.heal(at: index) }
         try await allSeeAll(cluster)

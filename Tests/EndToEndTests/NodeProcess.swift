@@ -42,7 +42,7 @@ final class NodeProcess: @unchecked Sendable {
     }
 
     /// Starts it; the log goes on where it was.
-    func start(keyFile: String, seeds: [String], slots: Int = 1) throws {
+    func start(keyFile: String, seeds: [String], slots: Int = 1, hold: String? = nil) throws {
         let words =
             prefix + [
                 Program.path, "node", "--name", name, "--data", folder, "--listen", address, "--advertise",
@@ -57,6 +57,8 @@ final class NodeProcess: @unchecked Sendable {
         let started = Process()
         started.executableURL = URL(filePath: prefix.isEmpty ? words[0] : "/usr/bin/env")
         started.arguments = prefix.isEmpty ? Array(words.dropFirst()) : words
+        started.environment = ProcessInfo.processInfo.environment
+        started.environment?["ARBUTUS_HOLD"] = hold
         started.standardOutput = log
         started.standardError = log
         started.standardInput = FileHandle.nullDevice

@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import Fuzzing
 import Raster
 
 /// A folder with B04 and B08 of noise, at 10 m in UTM zone 33.
@@ -9,7 +10,7 @@ enum NoiseScene {
     static func write(_ path: String, columns: Int, rows: Int) throws -> String {
         try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         GDALRuntime.start()
-        var generator = SystemRandomNumberGenerator()
+        var generator = Fuzzer(seed: 1)
         var samples = (0..<2 * columns).map { _ in UInt16.random(in: 200...6000, using: &generator) }
         for name in ["B04", "B08"] {
             let file = GDALCreate(

@@ -1,6 +1,7 @@
 import Blobs
 import CGDAL
 import Foundation
+import Fuzzing
 import Mosaic
 import Testing
 
@@ -14,7 +15,7 @@ import Testing
     /// A scene of 700 × 64 pixels whose file ends in its last blocks, over one of 8 × 8 pixels beside it.
     private func trial(_ options: [String] = ["COMPRESS=DEFLATE"]) throws -> Trial {
         let trial = try Trial().kept
-        var numbers = SystemRandomNumberGenerator()
+        var numbers = Fuzzer(seed: 1)
         let noise = TinyBand(columns: 700, rows: 64) { _, _ in Double(1000 + numbers.next() % 9000) }
         let path =
             try trial.scene("broken", ["B08": noise.with { $0.options = tiled + options }]) + "/B08.tif"
@@ -240,7 +241,7 @@ import Testing
 
     @Test func theStoreKeepsItsLimitOnceAJobIsDone() throws {
         let trial = try Trial().kept
-        var numbers = SystemRandomNumberGenerator()
+        var numbers = Fuzzer(seed: 1)
         let noise = TinyBand(columns: 1100, rows: 600) { _, _ in Double(1000 + numbers.next() % 9000) }
         try trial.scene("a", ["B08": noise])
         trial.show("nir")

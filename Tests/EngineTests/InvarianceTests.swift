@@ -1,6 +1,7 @@
 import Blobs
 import CGDAL
 import Foundation
+import Fuzzing
 import Mosaic
 import Synchronization
 import Testing
@@ -56,9 +57,10 @@ import Testing
         #expect(plain.summary.tasks == 6 && plain.summary.columns == 1131)
         for (threads, edge) in [(2, 1024), (5, 2048), (5, 512)] {
             trial.storeName = "store-\(threads)-\(edge)"
-            // Workers that pause at random finish in another order.
+            // Workers that pause for different times finish in another order.
+            let chance = Mutex(Fuzzer(seed: Fuzzer.seed(otherwise: 1)))
             let other = try trial.run(threads: threads, edge: edge, into: "out-\(threads)-\(edge)") {
-                usleep(UInt32.random(in: 0...20_000))
+                usleep(UInt32(chance.withLock { $0.below(20_000) }))
                 return false
             }
             // The item is named by its tasks' keys, which know the task size.
@@ -218,6 +220,9 @@ import Testing
         process.arguments = arguments + [trial.folder + "/out"]
         process.standardOutput = FileHandle.nullDevice
         process.standardError = FileHandle.nullDevice
+        let hold = trial.folder + "/hold"
+        try Data("3".utf8).write(to: URL(filePath: hold))
+        process.environment = ProcessInfo.processInfo.environment.merging(["ARBUTUS_HOLD": hold]) { $1 }
         let store = try trial.store()
         try process.run()
         while process.isRunning, store.usage().blobs < 3 { usleep(1000) }
@@ -225,7 +230,7 @@ import Testing
         process.waitUntilExit()
         #expect(process.terminationReason == .uncaughtSignal)
         let kept = store.usage().blobs
-        #expect((3..<12).contains(kept))
+        #expect(kept == 3)
         let names = try trial.names()
         #expect(names.allSatisfy { $0.hasPrefix(".") }, "no output appears before all are ready: \(names)")
 

@@ -142,6 +142,7 @@ final class RenderPhase: Sendable {
             state.withLock { $0.results[part][number] = stored }
             return advance(number, of: part)
         }
+        TaskHold.wait(isStopped: stop)
         let (task, before, opened) = (job.plan.tasks[number], renderer.bytesRead, renderer.filesOpened)
         let rendered = renderer.render(
             task,

@@ -208,6 +208,7 @@ public final class TaskPool: Sendable {
     ) throws -> Outcome {
         let started = ContinuousClock.now
         if let stored = try stored(number, of: job, in: store) { return stored }
+        TaskHold.wait(isStopped: isStopped)
         let before = renderer.bytesRead
         var steps = 0
         let rendered = renderer.render(

@@ -12,7 +12,7 @@ struct SettingsError: Error, Equatable, CustomStringConvertible {
 }
 
 /// Settings by dotted key (`cluster.listen`), each with where it came from. Later layers hide earlier ones:
-/// file < `ARBUTUS_*` environment < flags (Settings.md, Where settings stand).
+/// file < `ARBUTUS_*` environment < flags (Settings.md, Where settings come from).
 struct SettingsTable {
     /// Texts of one key; a list has several, and a plain value one.
     struct Value: Equatable {
@@ -89,8 +89,8 @@ struct SettingsTable {
 
     /// Variables that look like settings and are none, such as misspelled ones.
     func unknownVariables(_ environment: [String: String]) -> [String] {
-        // Of the client commands, and of the build.
-        let others = ["ARBUTUS_NODES", "ARBUTUS_TOKEN", "ARBUTUS_WARNINGS"]
+        // Of the client commands, of the build and of tests.
+        let others = ["ARBUTUS_NODES", "ARBUTUS_TOKEN", "ARBUTUS_WARNINGS", "ARBUTUS_HOLD"]
         let names = Set(known.keys.map(Self.variable) + others)
         return environment.keys.filter {
             $0.hasPrefix("ARBUTUS_") && !names.contains($0) && !services.knows($0)

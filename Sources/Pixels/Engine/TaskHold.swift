@@ -1,0 +1,24 @@
+import Foundation
+import Synchronization
+
+/// Lets tests stop a job at a known point. `ARBUTUS_HOLD` names a file with a number: while it exists, the
+/// process renders so many tasks and no more. Release builds do not look.
+enum TaskHold {
+    #if DEBUG
+        private static let path = ProcessInfo.processInfo.environment["ARBUTUS_HOLD"]
+    #else
+        private static let path: String? = nil
+    #endif
+    private static let begun = Atomic(0)
+
+    /// Returns when the next task may be rendered, or is not wanted any more.
+    static func wait(isStopped: () -> Bool) {
+        guard let path else { return }
+        let number = begun.add(1, ordering: .relaxed).newValue
+        while let text = try? String(contentsOfFile: path, encoding: .utf8), number > Int(text) ?? 0,
+            !isStopped()
+        {
+            Thread.sleep(forTimeInterval: 0.02)
+        }
+    }
+}
