@@ -1,3 +1,4 @@
+import API
 import Client
 import Foundation
 import Testing
@@ -14,7 +15,9 @@ import Testing
               {"node": "b1", "name": "vm2", "state": "alive", "address": "b:1", "epoch": 3, "slots": 4,
                "hasRoom": true, "why": "this node"},
               {"node": "c1", "state": "alive", "address": "a:1", "epoch": 2, "slots": 2, "hasRoom": false,
-               "why": "reachable", "facts": {"name": "vm1", "version": "0.2.0"}}]}
+               "why": "reachable", "facts": {"name": "vm1", "version": "0.2.0", "node": "c1", "load": 0,
+               "cores": 2, "memory": 1, "memoryLimit": 2, "slots": 2, "running": 0, "queued": 0,
+               "coordinates": 0, "uptime": 9, "steals": []}}]}
             """
         let report = try JSONDecoder().decode(MembersReport.self, from: Data(json.utf8))
         #expect(

@@ -110,8 +110,8 @@ import Testing
         var report = VerificationReport()
         report.total = 48
         report.drawn = 3
-        func task(_ isEqual: Bool?) -> VerificationReport.Task {
-            VerificationReport.Task(task: 1, maker: "a", checker: "b", isEqual: isEqual, reason: nil)
+        func task(_ isEqual: Bool?) -> VerifiedTask {
+            VerifiedTask(task: 1, maker: "a", checker: "b", isEqual: isEqual, reason: nil)
         }
         report.tasks = [task(true), task(true), task(true)]
         #expect(VerifyCommand.summary(report) == "3 of 48 tasks recomputed: all equal")

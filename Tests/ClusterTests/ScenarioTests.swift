@@ -28,7 +28,7 @@ import Testing
         #expect(world.trouble == [])
         let outputs = TestWorld.outputs((0..<24).filter { $0 != 3 }.map { result($0).digest })
         #expect(header(world)?.state.manifest == .partial(done: 23, outputs: outputs))
-        #expect(header(world)?.note == "1 of 24 tasks failed: not a GeoTIFF")
+        #expect(header(world)?.note.text == "1 of 24 tasks failed: not a GeoTIFF")
         #expect(world.runs[TaskID(3)] == 3)
     }
 
@@ -95,7 +95,7 @@ import Testing
         #expect(!isOver(world))
         world.run(until: 1100) { !isOver($0) }
         #expect(isOver(world))
-        #expect(header(world)?.note == "1 of 24 tasks failed: 503 of the catalogue")
+        #expect(header(world)?.note.text == "1 of 24 tasks failed: 503 of the catalogue")
     }
 
     @Test func cancelAndResumeNameTheirRunAndKeepTheResults() {

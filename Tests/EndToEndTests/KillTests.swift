@@ -9,6 +9,7 @@ struct KillTests {
         async throws
     {
         let cluster = try LocalCluster(3)
+        try cluster.hold(after: 1)
         try await cluster.startAll()
         let job = try await cluster.submit(1, to: cluster.nodes[1])
         try await cluster.eventually("the job runs", within: 60) {
@@ -18,10 +19,11 @@ struct KillTests {
         let coordinator = try #require(await cluster.process(of: view.coordinator))
         coordinator.kill()
         let witness = try #require(cluster.nodes.first { $0 !== coordinator })
-        try await cluster.eventually("another coordinates", within: 20) {
-            let now = await cluster.job(job, at: witness)
-            return now?.coordinator != view.coordinator || now?.status == "successful"
+        try await cluster.eventually("another coordinates", within: 60) {
+            guard let now = await cluster.job(job, at: witness) else { return false }
+            return now.coordinator != view.coordinator && now.status == "running"
         }
+        try cluster.release()
         try await cluster.expectSuccess(1, job, within: 120)
         try cluster.start(coordinator)
         try await cluster.eventually("the node that came back knows the job", within: 60) {
@@ -33,13 +35,20 @@ struct KillTests {
     /// Each sheet has a coordinator of its own, and the whole another one.
     @Test(.timeLimit(.minutes(8))) func aMosaicInSheetsSurvivesTwoNodesAndHasNoSeam() async throws {
         let cluster = try LocalCluster(5)
+        // Of 48 tasks, five nodes may never render all.
+        try cluster.hold(after: 9)
         try await cluster.startAll()
         let job = try await cluster.submit(3, to: cluster.nodes[0], sheets: 1024)
         let witness = cluster.nodes[0]
         try await cluster.eventually("some sheets are complete", within: 120) {
-            await cluster.job(job, at: witness)?.message?.contains("of 12 sheets are complete") == true
+            guard let now = await cluster.job(job, at: witness), let cause = now.cause,
+                cause.code == "makingSheets"
+            else { return false }
+            #expect(cause.total == 12 && now.message == "\(cause.count ?? 0) of 12 sheets are complete")
+            return cause.count ?? 0 > 0
         }
         for node in cluster.nodes[3...] { node.kill() }
+        try cluster.release()
         try await cluster.eventually("the mosaic is complete", within: 300) {
             await cluster.job(job, at: witness)?.status == "successful"
         }
@@ -96,13 +105,17 @@ struct KillTests {
     /// in the output.
     @Test(.timeLimit(.minutes(5))) func aStoppedNodeGoesOnLater() async throws {
         let cluster = try LocalCluster(3)
+        try cluster.hold(after: 1)
         try await cluster.startAll()
         let job = try await cluster.submit(2, to: cluster.nodes[0])
         try await cluster.eventually("the job runs", within: 60) {
             await cluster.job(job, at: cluster.nodes[0])?.status == "running"
         }
         cluster.nodes[2].signal(SIGSTOP)
-        try await Task.sleep(for: .seconds(8))
+        try cluster.release()
+        try await cluster.eventually("the others have done its tasks", within: 120) {
+            await cluster.job(job, at: cluster.nodes[0])?.status == "successful"
+        }
         cluster.nodes[2].signal(SIGCONT)
         try await cluster.expectSuccess(2, job, within: 120)
         try await cluster.eventually("all see all again", within: 60) {

@@ -26,7 +26,7 @@ import Wire
         let trio = try NodeGroup()
         let node = try await trio.start("a")
         let stranger = try await trio.start("b", secret: [UInt8](repeating: 8, count: 32))
-        try await eventually("the stranger is refused") { await node.figures().handshakesFailed > 0 }
+        try await eventually("the stranger is refused") { await node.meter.figures().handshakesFailed > 0 }
         #expect(await node.members().isEmpty)
         #expect(await stranger.members().isEmpty)
         await trio.stop()
@@ -98,7 +98,7 @@ import Wire
         }
         let header = try #require(await other.job(job)?.header)
         #expect(header.term.node != other.id)
-        let figures = await other.figures()
+        let figures = await other.meter.figures()
         #expect((figures.tasks["finished"] ?? 0, figures.assemblies) == (0, 0))
         #expect(try await holders(of: job, request, trio) == 2)
         for name in ["a", "b", "c"] { #expect(trio.log.count(name, "node has a different engine") >= 1) }
@@ -115,12 +115,12 @@ import Wire
         _ = try runner.run(into: trio.folder + "/out")
         try await eventually("two nodes have the outputs", within: 60) {
             guard let view = await trio.nodes[0].job(job) else { return false }
-            return trio.nodes.count { !$0.localOutputs(of: view).isEmpty } >= min(2, trio.nodes.count)
+            return trio.nodes.count { !$0.files.local(of: view).isEmpty } >= min(2, trio.nodes.count)
         }
         var holders = 0
         for node in trio.nodes {
             guard let view = await node.job(job) else { continue }
-            let files = node.localOutputs(of: view)
+            let files = node.files.local(of: view)
             if files.isEmpty {
                 try await passesOn(view, node, "\(trio.folder)/out")
                 continue
@@ -140,9 +140,9 @@ import Wire
         let file = try #require(try await node.outputs(of: job).first { $0.name == "ndvi.tif" })
         let whole = try Data(contentsOf: URL(fileURLWithPath: "\(folder)/ndvi.tif"))
         #expect(file.path == nil && file.bytes == whole.count)
-        #expect(try await node.bytes(100..<300, of: file, of: job) == Array(whole[100..<300]))
+        #expect(try await node.files.bytes(100..<300, of: file, of: job) == Array(whole[100..<300]))
         #expect(try await node.smallOutput("mosaic.json", of: job)?.isEmpty == false)
-        #expect(node.localOutputs(of: job).isEmpty)
+        #expect(node.files.local(of: job).isEmpty)
     }
 
     @Test(.timeLimit(.minutes(3))) func scenesOfOneNodeAreReadByAllThroughTheSealedLink() async throws {

@@ -1,3 +1,4 @@
+import API
 import Blobs
 import Cluster
 import Foundation

@@ -20,7 +20,7 @@ import Testing
     /// Whether a node tells who began the job, and how it ended.
     private func tells(_ node: ClusterNode, _ id: JobID) async -> Bool {
         guard let job = await node.job(id),
-            let history = try? await node.history(of: job)
+            let history = try? await node.monitor.history(of: job)
         else { return false }
         let texts = JobStory(history, of: job, now: 0).events.map(\.text)
         return texts.contains { $0.contains("submitted") && $0.contains("10.0.0.7") }
@@ -63,7 +63,7 @@ import Testing
         }
         let late = try await group.start("late")
         try await eventually("a node that joins later knows when the job began") {
-            guard let job = await late.job(id), let times = await late.times(of: [job])[id],
+            guard let job = await late.job(id), let times = await late.facts.times(of: [job])[id],
                 let started = times.started, let finished = times.finished
             else { return false }
             return began...Date().timeIntervalSince1970 ~= started && started <= finished + 1

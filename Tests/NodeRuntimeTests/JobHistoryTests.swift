@@ -12,11 +12,12 @@ import Testing
 
     private func header(
         _ phase: JobPhase, term: UInt64 = 1, by node: NodeID? = nil, manifest: Manifest = .running,
-        note: String = ""
+        note: JobReason = .none, reason: JobReason = .none
     ) -> JobHeader {
         let term = Term(counter: term, node: node ?? a, start: 1)
         var reign = Reign(term: term)
         reign.phase = phase
+        reign.reason = reason
         return JobHeader(
             id: job, title: "test", request: Digest(9, 9, 9, 9), reign: reign,
             state: RunState(run: .first, manifest: manifest, author: term), note: note)
@@ -109,7 +110,9 @@ import Testing
             let attempts = [0, 1].map { file in
                 FailedAttempt(
                     number: round * 2 + file + 1, task: TaskID(file), node: a,
-                    reason: "cannot read /s/B0\(file).tif of node \(b): the node cannot be reached")
+                    reason: JobReason(
+                        "cannot read /s/B0\(file).tif of node \(b): the node cannot be reached",
+                        code: .unreadable))
             }
             writer.see(sight(attempts: attempts), slots: [:], at: time)
             _ = writer.heard(header(.running), at: time + 5)
@@ -124,6 +127,30 @@ import Testing
                 "40 attempts failed on node vm1 within 22 min 10 s, first at task 0: cannot read "
                     + "/s/B00.tif of node vm2: the node cannot be reached",
             ])
+    }
+
+    /// What hinders a job and how it ended follow from codes, whatever the words are.
+    @Test func codesDecideAndOlderHistoriesGetThem() {
+        func events(_ chapter: HistoryChapter) -> [String] {
+            let history = JobHistory(chapters: [chapter])
+            return JobStory(history, id: job, title: "", state: .failed, run: 1, now: 500).events
+                .filter(\.isBad).map(\.text)
+        }
+        var writer = writer()
+        let reasons = [
+            JobReason("checked 2 of 2 scenes", code: .checkingScenes, tally: .init(2, of: 2)),
+            JobReason("waiting for node \(b)", code: .waitingForNodes, nodes: [b]),
+        ]
+        for reason in reasons { _ = writer.heard(header(.planning, reason: reason), at: 102) }
+        _ = writer.heard(header(.ended, manifest: .partial(done: 0, outputs: nil), note: "no luck"), at: 104)
+        writer.name(["\(b)": "vm2"])
+        var chapter = writer.next()
+        let expected = ["Waiting for node vm2", "The job is failed: no luck"]
+        #expect(events(chapter) == expected)
+
+        for place in chapter.steps.indices { chapter.steps[place].code = nil }
+        chapter.add(HistoryStep(time: 101, kind: .wait, run: 1, text: "checked 2 of 2 scenes"))
+        #expect(events(chapter) == expected)
     }
 
     @Test func aCancelledJobSaysSo() {

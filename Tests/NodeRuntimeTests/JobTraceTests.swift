@@ -11,7 +11,7 @@ import Testing
 
     private func sight(
         done: TaskSet = TaskSet(), fresh: [TaskID: NodeID] = [:], waiting: TaskSet = TaskSet(),
-        givenUp: TaskSet = TaskSet(), reasons: [TaskID: String] = [:], took: [TaskID: Span] = [:],
+        givenUp: TaskSet = TaskSet(), reasons: [TaskID: JobReason] = [:], took: [TaskID: Span] = [:],
         _ shares: JobSnapshot.Share...
     ) -> JobSnapshot {
         var header = JobHeader(

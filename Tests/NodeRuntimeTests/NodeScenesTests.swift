@@ -81,7 +81,7 @@ import Wire
         ).run(into: group.folder + "/out")
         var files: [JobOutput] = []
         for node in group.nodes where files.isEmpty {
-            files = await node.job(job).map(node.localOutputs) ?? []
+            files = await node.job(job).map(node.files.local) ?? []
         }
         let ndvi = try #require(files.first { $0.name == "ndvi.tif" })
         #expect(

@@ -125,7 +125,7 @@ import Wire
             Issue.record("a task that reads from a dead node is to wait")
             return
         }
-        #expect(reason.contains("node \(owner.id): the node cannot be reached"))
+        #expect(reason.text.contains("node \(owner.id): the node cannot be reached"))
         peers.add(owner)
         // The owner is asked again after a rest of 2 s.
         let end = ContinuousClock.now + .seconds(20)
@@ -145,8 +145,10 @@ import Wire
             if case .planWaits(job, _, let reason) = event { reason } else { nil }
         }
         let away = "node \(NodeID(short: 15))"
-        #expect(reason.hasPrefix("waiting for \(away) until "))
-        #expect(reason.contains("cannot read /no/such/scene: no node that answers has it; start \(away)"))
+        #expect(reason.code == .waitingForNodes && reason.nodes.count == 1)
+        #expect(reason.text.hasPrefix("waiting for \(away) until "))
+        #expect(
+            reason.text.contains("cannot read /no/such/scene: no node that answers has it; start \(away)"))
     }
 
     /// A search told which node has the scene: no other one is waited for.
@@ -158,7 +160,7 @@ import Wire
         (found.address, found.nodes) = ("/no/such/scene", ["\(NodeID(short: 16))"])
         (request.scenes, request.found) = ([], [found])
         func wait(_ job: JobID) throws -> String {
-            try bench.wait { if case .planWaits(job, _, let reason) = $0 { reason } else { nil } }
+            try bench.wait { if case .planWaits(job, _, let reason) = $0 { reason.text } else { nil } }
         }
         try bench.beginPlan(request, as: job)
         #expect(try wait(job).hasPrefix("waiting for node \(NodeID(short: 16)) until "))
@@ -186,8 +188,8 @@ import Wire
             Issue.record("a changed file is an error, and there was \(String(describing: failure))")
             return
         }
-        #expect(reason.contains("changed"))
-        #expect(!reason.contains("@"))
+        #expect(reason.text.contains("changed"))
+        #expect(!reason.text.contains("@"))
     }
 
     /// Requests of people who may not command the nodes.

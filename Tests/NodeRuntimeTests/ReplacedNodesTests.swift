@@ -1,3 +1,4 @@
+import API
 import Cluster
 import Engine
 import Foundation
@@ -20,10 +21,10 @@ import Wire
     private func shown(_ id: JobID, at node: ClusterNode) async throws -> [String] {
         let job = try #require(await node.job(id))
         var digests: [String] = []
-        for part in [job] + (try await node.sheets(of: job).map(\.job)) {
+        for part in [job] + (try await node.sheets.all(of: job).map(\.job)) {
             digests += try await node.outputs(of: part).map(\.digest).sorted()
         }
-        let area = try #require(try await node.grid(of: job)?.area)
+        let area = try #require(try await node.plans.grid(of: job)?.area)
         let point = try await node.pixels.point(
             longitude: (area.west + area.east) / 2, latitude: (area.south + area.north) / 2, of: job)
         return digests + ["\(try #require(point).values.map(\.value))"]
@@ -40,7 +41,7 @@ import Wire
         for node in [a, b] {
             try await eventually("it sees the new one") { await node.members().count == 2 }
         }
-        for node in [a, b] { try await node.drain(node.id, forced: false) }
+        for node in [a, b] { try await node.drains.begin(node.id, forced: false) }
         for node in [a, b] {
             #expect(await node.departure() == .drained)
             await group.stop(node)
@@ -74,14 +75,14 @@ import Wire
             return all.contains { $0?.facts.drain?.contains("\(id), are only on node") == true }
                 || all.contains { $0?.facts.drain == nil }
         }
-        try await a.cancelDrain(of: a.id)
+        try await a.drains.cancel(of: a.id)
         #expect(a.isReady)
-        try await a.drain(b.id, forced: false)
+        try await a.drains.begin(b.id, forced: false)
         #expect(await b.departure() == .drained)
         // It dies before it says that it left.
         await group.stop(b)
         try await eventually("it is dead") { await a.members().first?.standing == .dead }
-        #expect(try await a.drain(b.id, forced: false) == .removed)
+        #expect(try await a.drains.begin(b.id, forced: false) == .removed)
         #expect(await a.members().first?.standing == .left)
         await group.stop()
     }

@@ -96,7 +96,7 @@ import Testing
             }
         }
         for (node, name) in [(b, "b"), (c, "c")] {
-            let warnings = await node.clusterView().warnings
+            let warnings = await node.cluster.view().warnings
             #expect(warnings.contains { $0.kind == .address && $0.text.contains("\(a.id)") })
             try await eventually("\(name) logs it") { group.log.count(name, "Correct cluster.advertise") > 0 }
         }

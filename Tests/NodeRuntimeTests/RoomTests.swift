@@ -133,6 +133,6 @@ import Testing
             Issue.record("it was started")
             return
         }
-        #expect(reason.contains("memory"))
+        #expect(reason.text.contains("memory"))
     }
 }

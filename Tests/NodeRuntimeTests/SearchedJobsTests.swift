@@ -107,7 +107,8 @@ import Testing
         let other = JobID(high: 1, low: 3)
         try poor.beginPlan(request, as: other)
         let reason = try poor.wait { if case .planWaits(other, _, let reason) = $0 { reason } else { nil } }
-        #expect(reason.contains("earth-search needs KEY, which vm1 does not have (no other reachable node"))
+        #expect(
+            reason.text.contains("earth-search needs KEY, which vm1 does not have (no other reachable node"))
     }
 
     @Test func aServicesSceneWithAPathIsRefused() throws {

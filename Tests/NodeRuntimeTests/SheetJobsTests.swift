@@ -16,15 +16,15 @@ import Testing
         let (id, _) = try await node.submit(request)
         #expect(try await node.end(of: id).state == .complete)
         let job = try #require(await node.job(id))
-        let sheets = try await node.sheets(of: job)
+        let sheets = try await node.sheets.all(of: job)
         #expect(sheets.map { [$0.column, $0.row] } == (0..<9).map { [$0 % 3, $0 / 3] })
         #expect(sheets.allSatisfy { $0.job.state == .complete })
         #expect(await node.jobs().map(\.id) == [id])
-        let size = await node.sizes(of: [job])[id] ?? 0
+        let size = await node.facts.sizes(of: [job])[id] ?? 0
         #expect(size > 10_000_000, "all sheets count")
         _ = try await node.delete(job, forced: false)
         #expect(await node.jobs().isEmpty)
-        #expect(await node.sheetJobs(of: [id]).isEmpty)
+        #expect(await node.sheets.jobs(of: [id]).isEmpty)
         await group.stop()
     }
 

@@ -56,7 +56,7 @@ import Testing
             Issue.record("a task whose process dies fails")
             return
         }
-        #expect(reason.contains(ending), "\(reason)")
+        #expect(reason.text.contains(ending), "\(reason)")
         // The node goes on.
         #expect(try bench.render(TaskID(1), of: plan, as: job) == nil)
     }
@@ -68,7 +68,7 @@ import Testing
             Issue.record("it cannot be started")
             return
         }
-        #expect(reason.contains("cannot start /nowhere/arbutus"))
+        #expect(reason.text.contains("cannot start /nowhere/arbutus"))
     }
 
     @Test(.timeLimit(.minutes(1))) func aStoppedChildIsKilled() throws {
@@ -118,7 +118,7 @@ import Testing
             Issue.record("a task whose process dies fails")
             return
         }
-        #expect(reason.contains("signal 11"), "\(reason)")
+        #expect(reason.text.contains("signal 11"), "\(reason)")
         #expect(struck.withLock { $0 } > 0)
     }
 }

@@ -115,7 +115,8 @@ import Testing
         let simulation = run(nodes: 3, sheets: 6, for: 30, [(0, .trouble(job: 0, task: 5, .isPoison))])
         let before = try headers(simulation)
         #expect(!before[0].isComplete && before[0].state.manifest.outputs != nil)
-        #expect(before[0].note.hasPrefix("1 of 6 sheets have gaps"))
+        #expect(before[0].note.text.hasPrefix("1 of 6 sheets have gaps"))
+        #expect(before[0].note.code == .sheetsFailed && before[0].note.tally == .init(1, of: 6))
         simulation.world.troubles = [:]
         simulation.world.strike(.ask(job: 0, 2, .resume))
         simulation.go(on: .seconds(30))

@@ -17,10 +17,11 @@ import Testing
     @Test(.timeLimit(.minutes(1))) func saysThatItLivesAndWhoIsThere() async throws {
         let station = try await Station()
         #expect(try await station.ask("/healthz").body == Data("ok\n".utf8))
-        let members = try JSONDecoder().decode(MemberList.self, from: try await station.ask("/members").body)
+        let members = try JSONDecoder().decode(
+            MembersReport.self, from: try await station.ask("/members").body)
         #expect(members.node == "\(station.node.id)")
         #expect(members.members.map(\.isSelf) == [true])
-        let jobs = try JSONDecoder().decode(JobList.self, from: try await station.ask("/jobs").body)
+        let jobs = try JSONDecoder().decode(JobsReport.self, from: try await station.ask("/jobs").body)
         #expect(jobs.jobs.isEmpty)
         try await station.stop()
     }
@@ -81,7 +82,8 @@ import Testing
             let body = "{\"inputs\":{\"scenes\":[\"/no/such/scene\"],\"title\":\"\(title)\"}}"
             let answer = try await station.ask("/processes/mosaic/execution", method: "POST", body: body)
             #expect(answer.status == 201)
-            let jobs = try JSONDecoder().decode(JobList.self, from: try await station.ask("/jobs").body).jobs
+            let jobs = try JSONDecoder().decode(JobsReport.self, from: try await station.ask("/jobs").body)
+                .jobs
             #expect(jobs.contains { $0.title == title })
         }
         try await station.stop()

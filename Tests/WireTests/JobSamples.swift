@@ -19,7 +19,7 @@ extension Samples {
         reign.phase = phases[number(phases.count)]
         reign.plan = maybe { $0.digest() }
         reign.fingerprint = maybe { $0.digest() }
-        reign.reason = text(areExtreme ? 1024 : 80)
+        reign.reason = reason()
         reign.sheets = maybe { SheetTally(ended: $0.number(300), count: 300 + $0.number(65_000)) }
         let sheet = maybe {
             SheetOrigin(
@@ -33,8 +33,16 @@ extension Samples {
         return JobHeader(
             id: job(), title: text(areExtreme ? 800 : 40), request: digest(), reign: reign,
             state: RunState(run: run(), manifest: manifests[number(4)], author: term()),
-            note: text(areExtreme ? 1024 : 80), outputHolders: some(JobHeader.holderLimit) { $0.node() },
+            note: reason(), outputHolders: some(JobHeader.holderLimit) { $0.node() },
             sheet: sheet)
+    }
+
+    mutating func reason(isOfTask: Bool = false) -> JobReason {
+        let (text, code) = (sentence(), JobReason.Code.allCases[number(JobReason.Code.allCases.count)])
+        guard code != .other else { return JobReason(text) }
+        return JobReason(
+            text, code: code, tally: maybe { JobReason.Tally($0.number(9), of: 9 + $0.number(1 << 20)) },
+            nodes: some(JobReason.maxNodes) { $0.node() }, file: isOfTask ? maybe { _ in "B04.tif" } : nil)
     }
 
     /// Every kind of message about the book, once.
@@ -119,8 +127,8 @@ extension Samples {
                 .finished(
                     plan: digest(), TaskResult(task: task(), digest: digest()), took: maybe { $0.span(600) },
                     start: word(), holdSequence: counter(10_000))),
-            .report(.failed(plan: digest(), task(), .input(reason: sentence()))),
-            .report(.failed(plan: digest(), task(), .error(reason: sentence()))),
+            .report(.failed(plan: digest(), task(), .input(reason: reason(isOfTask: true)))),
+            .report(.failed(plan: digest(), task(), .error(reason: reason(isOfTask: true)))),
         ]
     }
 

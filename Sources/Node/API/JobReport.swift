@@ -9,6 +9,8 @@ public struct JobReport: Codable, Equatable, Sendable {
     public var title: String
     /// Why it stands so; nil when all is well.
     public var message: String?
+    /// The code and the values of that.
+    public var cause: CauseReport?
     /// `running`, `complete`, `partial`, `failed` or `cancelled`.
     public var state: String
     /// What happens now.
@@ -88,6 +90,17 @@ public struct JobReport: Codable, Equatable, Sendable {
     }
 }
 
+/// All jobs.
+public struct JobsReport: Codable, Equatable, Sendable {
+    public var jobs: [JobReport]
+    public var links: [String]?
+
+    package init(jobs: [JobReport], links: [String]? = nil) {
+        self.jobs = jobs
+        self.links = links
+    }
+}
+
 /// The sheets of a mosaic.
 public struct SheetsReport: Codable, Equatable, Sendable {
     /// None of a mosaic that is one file.
@@ -128,6 +141,13 @@ public struct DeletionReport: Codable, Equatable, Sendable {
     public var size: Int?
     /// The copy in object storage, which stays; nil without one.
     public var copy: CopyReport?
+
+    package init(jobID: String, title: String, size: Int? = nil, copy: CopyReport? = nil) {
+        self.jobID = jobID
+        self.title = title
+        self.size = size
+        self.copy = copy
+    }
 }
 
 /// How the copy of a job's outputs in object storage stands.

@@ -35,12 +35,9 @@ extension ClusterClient {
 
     /// All jobs, by id, and the JSON that said so.
     public func jobs() async throws -> (jobs: [JobReport], json: Data) {
-        struct List: Decodable {
-            let jobs: [JobReport]
-        }
         var call = Call("/jobs")
         call.goesRound = true
-        let (list, json) = try await answer(List.self, call)
+        let (list, json) = try await answer(JobsReport.self, call)
         return (list.jobs, json)
     }
 

@@ -1,25 +1,10 @@
+public import API
 public import Foundation
 import HTTP
 
 // What operators ask of the cluster.
 
-/// A key of the cluster.
-public struct KeyReport: Codable, Equatable, Sendable {
-    /// Its name.
-    public var id: String
-    /// `installed`, `narrowed`, `retired`.
-    public var stage: String
-    public var isInUse: Bool
-    /// Members that do not hold it.
-    public var lacking: [String]
-}
-
 extension ClusterClient {
-    private struct Keys: Decodable {
-        let keys: [KeyReport]
-        let installed: String?
-    }
-
     /// The cluster's keys, and the JSON that said so.
     public func keys() async throws -> (keys: [KeyReport], json: Data) { try await keys(Call("/keys")) }
 
@@ -30,7 +15,7 @@ extension ClusterClient {
     /// - Throws: `ClientError` also when the key would cross a network in clear.
     public func installKey(_ secret: String) async throws -> String {
         let (body, node) = try await data(try call("/keys", carrying: secret))
-        guard let name = try Self.read(Keys.self, body, of: node).installed else {
+        guard let name = try Self.read(KeysReport.self, body, of: node).installed else {
             throw ClientError.notUnderstood("\(node)", reason: "it did not return the key's id")
         }
         return name
@@ -97,7 +82,7 @@ extension ClusterClient {
     ///
     /// - Parameter report: called for each task.
     public func verify(
-        _ job: String, share: Double, report: (VerificationReport.Task) -> Void
+        _ job: String, share: Double, report: (VerifiedTask) -> Void
     ) async throws -> VerificationReport {
         var call = Call("/jobs/\(Self.part(job))/verify?share=\(share)")
         (call.method, call.isSlow) = ("POST", true)
@@ -131,7 +116,7 @@ extension ClusterClient {
 
     private func keys(_ call: Call) async throws -> (keys: [KeyReport], json: Data) {
         let (body, node) = try await data(call)
-        return (try Self.read(Keys.self, body, of: node).keys, body)
+        return (try Self.read(KeysReport.self, body, of: node).keys, body)
     }
 
     /// A user's word as one part of a path.
@@ -142,22 +127,10 @@ extension ClusterClient {
 
 /// What came of a verification.
 public struct VerificationReport: Codable, Equatable, Sendable {
-    /// One task.
-    public struct Task: Codable, Equatable, Sendable {
-        public var task: Int
-        /// Who made it; nil when nobody remembers.
-        public var maker: String?
-        public var checker: String?
-        /// Whether the digests are equal; nil when it could not be made again.
-        public var isEqual: Bool?
-        /// Why not.
-        public var reason: String?
-    }
-
     /// Tasks of the job that have a result, and how many of them were drawn.
     public var total = 0
     public var drawn = 0
-    public var tasks: [Task] = []
+    public var tasks: [VerifiedTask] = []
 
     /// Nothing is recomputed yet.
     public init() {}
@@ -170,12 +143,12 @@ public struct VerificationReport: Codable, Equatable, Sendable {
     }
 
     /// Tasks that came out otherwise.
-    public var differing: [Task] { tasks.filter { $0.isEqual == false } }
+    public var differing: [VerifiedTask] { tasks.filter { $0.isEqual == false } }
     /// Tasks that nobody could make again.
-    public var unchecked: [Task] { tasks.filter { $0.isEqual == nil } }
+    public var unchecked: [VerifiedTask] { tasks.filter { $0.isEqual == nil } }
 
     /// A line of the answer; the task, when it is about one.
-    mutating func take(_ line: Data, of node: NodeURL) throws -> Task? {
+    mutating func take(_ line: Data, of node: NodeURL) throws -> VerifiedTask? {
         struct Head: Decodable {
             let drawn: Int?
             let total: Int?
@@ -185,7 +158,7 @@ public struct VerificationReport: Codable, Equatable, Sendable {
             (self.drawn, self.total) = (drawn, total)
             return nil
         }
-        let task = try ClusterClient.read(Task.self, line, of: node)
+        let task = try ClusterClient.read(VerifiedTask.self, line, of: node)
         tasks.append(task)
         return task
     }

@@ -1,3 +1,4 @@
+import API
 public import Foundation
 public import HTTP
 import Synchronization
@@ -231,11 +232,8 @@ public final class ClusterClient: Sendable {
 
     /// The sentence in a refusal; not every proxy writes problem details.
     private func detail(_ answer: Answer) async throws -> String {
-        struct Problem: Decodable {
-            let detail: String
-        }
         let body = try await whole(answer)
-        switch Result(catching: { try JSONDecoder().decode(Problem.self, from: body) }) {
+        switch Result(catching: { try JSONDecoder().decode(ProblemReport.self, from: body) }) {
         case .success(let problem): return problem.detail
         case .failure: return "\(answer.node) returned status \(answer.status)"
         }

@@ -123,21 +123,11 @@ extension JobReport {
     ///
     /// - Returns: whether it could be read.
     mutating func take(_ json: String) -> Bool {
-        struct State: Decodable {
-            let state: String
-            let phase: String
-            let note: String
-            let run: Int
-            let coordinator: String
-            let count: Int?
-            let done: Int?
-            let secondsLeft: [Double]?
-        }
         guard
-            let now = try? JSONDecoder().decode(State.self, from: Data(json.utf8))
+            let now = try? JSONDecoder().decode(JobStanding.self, from: Data(json.utf8))
         else { return false }
         (state, phase, run, coordinator) = (now.state, now.phase, now.run, now.coordinator)
-        message = now.note.isEmpty ? nil : now.note
+        (message, cause) = (now.note.isEmpty ? nil : now.note, now.cause)
         if let count = now.count, count > 0 {
             (tasksTotal, tasksDone) = (count, now.done)
             secondsLeft = now.secondsLeft

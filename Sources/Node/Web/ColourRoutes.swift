@@ -12,7 +12,7 @@ extension WebServer {
         let range = parameters["range"].map(String.init)
         let colormap = parameters["colormap"].map(String.init)
         guard range != nil || colormap != nil,
-            let grid = try await reaching({ try await node.grid(of: job) }),
+            let grid = try await reaching({ try await node.plans.grid(of: job) }),
             grid.indices.indices.contains(index), !grid.indices[index].isTrueColour
         else { return nil }
         let own = grid.indices[index]
@@ -44,7 +44,7 @@ extension WebServer {
                 throw Problem(.badRequest, "invalid bbox \(text.prefix(80)); use west,south,east,north")
             }
         } else {
-            box = try await reaching({ try await node.grid(of: job) })?.area.flatMap { area in
+            box = try await reaching({ try await node.plans.grid(of: job) })?.area.flatMap { area in
                 MapBox(west: area.west, south: area.south, east: area.unwrappedEast, north: area.north)
             }
         }

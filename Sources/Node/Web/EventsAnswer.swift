@@ -1,20 +1,13 @@
+import API
 import Cluster
 import NodeRuntime
 
-/// How a job stands, for a client that has missed events or reads the rest anew.
-struct JobStanding: Encodable {
-    let job: String
-    let state: JobState
-    let phase: String
-    let note: String
-    let run: UInt32
-    let coordinator: String
-    /// Events are missing between what the client has and what comes next.
-    let reload: Bool
-
+extension JobStanding {
+    /// For a client that has missed events or reads the rest anew.
     init(_ job: JobView, hasGap: Bool) {
-        (state, phase, note, run) = (job.state, "\(job.phase)", job.reason, job.run)
-        (self.job, coordinator, reload) = ("\(job.id)", "\(job.coordinator)", hasGap)
+        self.init(
+            job: "\(job.id)", state: job.state.rawValue, phase: "\(job.phase)", note: job.reason,
+            cause: job.cause, run: Int(job.run), coordinator: "\(job.coordinator)", reload: hasGap)
     }
 }
 

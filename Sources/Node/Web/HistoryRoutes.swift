@@ -26,7 +26,7 @@ extension WebServer {
 
     private func story(_ context: some RequestContext) async throws -> JobStory {
         let job = try await job(context)
-        let history = try await reaching { try await node.history(of: job) }
+        let history = try await reaching { try await node.monitor.history(of: job) }
         return JobStory(history, of: job, now: Date().timeIntervalSince1970)
     }
 }

@@ -31,20 +31,15 @@ extension JobReport {
             state: job.state.rawValue, phase: "\(job.phase)", run: Int(job.run),
             coordinator: "\(job.coordinator)",
             keepers: job.keepers.map { "\($0)" }, holders: job.holders.map { "\($0)" })
-        self.copy = copy.map { CopyReport(state: $0.state.rawValue, address: $0.address, reason: $0.reason) }
+        self.copy = copy?.report
         self.size = size
+        cause = job.cause
         type = "process"
         created = text(times?.created)
         started = text(times?.started)
         finished = text(times?.finished)
         progress = job.state == .complete ? 100 : share.map { Int($0 * 100) }
     }
-}
-
-/// All jobs.
-struct JobList: Codable {
-    let jobs: [JobReport]
-    let links: [String]
 }
 
 extension OutputReport {

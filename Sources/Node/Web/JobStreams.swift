@@ -1,3 +1,4 @@
+import API
 import Cluster
 import Foundation
 import Hummingbird

@@ -32,17 +32,17 @@ extension WebServer {
         router.get("jobs/:id/tasks") { _, context in try await self.tasks(context) }
         router.get("jobs/:id/scenes") { _, context in
             let job = try await self.job(context)
-            let grid = try await self.reaching { try await self.node.grid(of: job) }
+            let grid = try await self.reaching { try await self.node.plans.grid(of: job) }
             return try Self.json(["scenes": grid?.scenes ?? []])
         }
         router.get("jobs/:id/warnings") { _, context in
             let job = try await self.job(context)
-            let grid = try await self.reaching { try await self.node.grid(of: job) }
+            let grid = try await self.reaching { try await self.node.plans.grid(of: job) }
             return try Self.json(WarningsReport((grid?.warnings ?? []).map { WarningReport($0) }))
         }
         router.get("jobs/:id/fields") { _, context in
             let job = try await self.job(context)
-            guard let fields = try await self.reaching({ try await self.node.fields(of: job) }) else {
+            guard let fields = try await self.reaching({ try await self.node.plans.fields(of: job) }) else {
                 throw Problem(.notFound, "this job has no fields: it makes mosaics, or has no plan yet")
             }
             return Response(
@@ -83,17 +83,17 @@ extension WebServer {
 
     private func tasks(_ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
-        guard let grid = try await reaching({ try await node.grid(of: job) }) else {
+        guard let grid = try await reaching({ try await node.plans.grid(of: job) }) else {
             return try Self.json(TaskGridAnswer(job))
         }
         let states: TaskStates?
         var doubt: String?
         do {
-            states = try await node.taskStates(of: job)
+            states = try await node.monitor.taskStates(of: job)
         } catch let failure as BulkFailure {
             (states, doubt) = (nil, "\(failure)")
         }
-        let missing = states == nil ? await node.missingTasks(of: job) : nil
+        let missing = states == nil ? await node.monitor.missingTasks(of: job) : nil
         return try Self.json(
             TaskGridAnswer(job, grid, states, missing: missing ?? TaskSet(), doubt: doubt))
     }
@@ -146,7 +146,7 @@ extension WebServer {
     /// The place of an index in the plan: by its name, or by its number; the first one when nothing is said.
     func place(of text: String?, _ job: JobView) async throws -> Int {
         guard let text else { return 0 }
-        guard let grid = try await reaching({ try await node.grid(of: job) }) else { return 0 }
+        guard let grid = try await reaching({ try await node.plans.grid(of: job) }) else { return 0 }
         if let place = grid.indices.firstIndex(where: { $0.name == text }) { return place }
         if let place = Int(text), grid.indices.indices.contains(place) { return place }
         let known = grid.indices.map(\.name).joined(separator: ", ")
@@ -155,7 +155,7 @@ extension WebServer {
 
     private func tileJSON(_ request: Request, _ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
-        guard let grid = try await reaching({ try await node.grid(of: job) }) else {
+        guard let grid = try await reaching({ try await node.plans.grid(of: job) }) else {
             throw Problem(.notFound, "job \(job.id) has no plan yet; ask again when it is running")
         }
         guard !grid.indices.isEmpty else {

@@ -1,3 +1,4 @@
+import API
 import Cluster
 import Foundation
 import HTTPTypes
@@ -35,8 +36,8 @@ final class MemberCache: Sendable {
     init(_ node: ClusterNode, for reader: Reader) { (self.node, self.reader) = (node, reader) }
 
     /// The members now. What they say is at most some seconds old; who does not answer is not waited for.
-    func list() async -> MemberList {
-        let cluster = await node.clusterView()
+    func list() async -> MembersReport {
+        let cluster = await node.cluster.view()
         let views = cluster.members
         let asked = views.filter { $0.standing == .alive }.map(\.id)
         let due = state.withLock { state in
@@ -58,12 +59,12 @@ final class MemberCache: Sendable {
             _ = await timeout.result
         }
         return state.withLock { state in
-            MemberList(
+            MembersReport(
                 node: "\(node.id)",
-                members: views.map { view in
+                unordered: views.map { view in
                     let heard = state.heard[view.id]
                     let facts = heard?.facts?.offered(to: reader, at: view.address, beside: own)
-                    return MemberAnswer(view, facts: facts, roundTrip: heard?.seconds)
+                    return MemberReport(view, facts: facts, roundTrip: heard?.seconds)
                 }, warnings: cluster.warnings)
         }
     }
@@ -112,7 +113,7 @@ final class MemberCache: Sendable {
     /// Ends the stream.
     func finish() { fan.finish() }
 
-    private func snapshot(_ list: MemberList) -> String {
+    private func snapshot(_ list: MembersReport) -> String {
         let id = state.withLock { LiveEventID(term: term, number: $0.next - 1) }
         return ServerSentEvent.text(id: id, name: "members", data: list)
     }
@@ -128,7 +129,7 @@ final class MemberCache: Sendable {
 
     private func follow() {
         let changes = Task {
-            for await news in node.memberChanges() {
+            for await news in node.cluster.changes() {
                 let event = state.withLock { state in
                     let event = LiveEvent(
                         id: LiveEventID(term: term, number: state.next),
@@ -141,7 +142,7 @@ final class MemberCache: Sendable {
             }
         }
         Task {
-            var last: MemberList?
+            var last: MembersReport?
             var lonely = 0
             while lonely < 30 {
                 do { try await Task.sleep(for: .seconds(1)) } catch { break }

@@ -11,7 +11,7 @@ import Raster
 extension WebServer {
     func addMetricsRoutes(to router: Router<BasicRequestContext>) {
         router.get("readyz") { [node] _, _ in
-            let figures = await node.figures()
+            let figures = await node.meter.figures()
             guard figures.isReady else {
                 throw Problem(.serviceUnavailable, figures.unreadiness)
             }
@@ -22,7 +22,7 @@ extension WebServer {
                 body: ResponseBody(byteBuffer: ByteBuffer(string: lines.joined(separator: "\n") + "\n")))
         }
         router.get("metrics") { [node] _, _ in
-            let text = Metrics.text(await node.figures(), ProcessFigures())
+            let text = Metrics.text(await node.meter.figures(), ProcessFigures())
             return Response(
                 status: .ok, headers: [.contentType: "text/plain; version=0.0.4; charset=utf-8"],
                 body: ResponseBody(byteBuffer: ByteBuffer(string: text)))

@@ -1,3 +1,4 @@
+import API
 import Cluster
 import Foundation
 import HTTPTypes
@@ -11,7 +12,7 @@ extension WebServer {
         router.get("keys") { [node] request, _ in
             // Their names help nobody who may not change them.
             try self.access.demandToken(request.head, to: "reading the keys")
-            return try Self.json(KeyList(keys: await node.keys.all()))
+            return try Self.json(KeysReport(keys: await node.keys.all()))
         }
         router.post("keys") { request, _ in try await self.installKey(request) }
         router.post("keys/:key/use") { _, context in
@@ -26,14 +27,16 @@ extension WebServer {
         }
         router.post("members/:node/drain") { request, context in
             let (id, forced) = (try Self.node(context), request.uri.queryParameters["forced"] == "true")
-            var response = try await self.tell(id) { try await self.node.drain(id, forced: forced).rawValue }
+            var response = try await self.tell(id) {
+                try await self.node.drains.begin(id, forced: forced).rawValue
+            }
             response.status = .accepted
             return response
         }
         router.delete("members/:node/drain") { _, context in
             let id = try Self.node(context)
             return try await self.tell(id) {
-                try await self.node.cancelDrain(of: id)
+                try await self.node.drains.cancel(of: id)
                 return "alive"
             }
         }
@@ -42,13 +45,6 @@ extension WebServer {
             let (name, secret) = try await self.key(in: request)
             return try await self.decide(.deny(id, newKey: name, secret: secret))
         }
-    }
-
-    /// The keys of the cluster.
-    private struct KeyList: Codable {
-        let keys: [ClusterKeys.Status]
-        /// The one that this request installed.
-        var installed: String?
     }
 
     private static func key(_ context: some RequestContext) throws -> KeyID {
@@ -62,7 +58,7 @@ extension WebServer {
     private func installKey(_ request: Request) async throws -> Response {
         let (name, secret) = try await key(in: request)
         _ = try await decide(.install(name, secret: secret))
-        return try Self.json(KeyList(keys: await node.keys.all(), installed: "\(name)"))
+        return try Self.json(KeysReport(keys: await node.keys.all(), installed: "\(name)"))
     }
 
     /// The secret in the body, and its name.
@@ -89,7 +85,7 @@ extension WebServer {
         } catch let error as RuntimeError {
             throw Problem(.conflict, "\(error)")
         }
-        return try Self.json(KeyList(keys: await node.keys.all()))
+        return try Self.json(KeysReport(keys: await node.keys.all()))
     }
 
     /// Answers with a line of JSON for each task, as it comes, and blank lines meanwhile.

@@ -16,14 +16,15 @@ extension WebServer {
         let wanted = range.map { Range($0) } ?? 0..<file.bytes
         // What fails at once is still an answer of its own.
         let first =
-            wanted.isEmpty ? [] : try await node.bytes(wanted.prefix(Self.pieceBytes), of: file, of: job)
+            wanted.isEmpty
+            ? [] : try await node.files.bytes(wanted.prefix(Self.pieceBytes), of: file, of: job)
         return ResponseBody(contentLength: wanted.count) { [node] writer in
             var (piece, place) = (first, wanted.lowerBound)
             while true {
                 place += piece.count
                 let next = (place..<wanted.upperBound).prefix(Self.pieceBytes)
                 // The next piece is on its way while the reader takes this one.
-                async let following = next.isEmpty ? [] : node.bytes(next, of: file, of: job)
+                async let following = next.isEmpty ? [] : node.files.bytes(next, of: file, of: job)
                 try await writer.write(ByteBuffer(bytes: piece))
                 piece = try await following
                 if piece.isEmpty { break }
@@ -44,7 +45,7 @@ extension WebServer {
         defer { unlink(path) }
         for start in stride(from: 0, to: file.bytes, by: Self.pieceBytes) {
             let piece = start..<min(file.bytes, start + Self.pieceBytes)
-            try copy.write(contentsOf: try await node.bytes(piece, of: file, of: job))
+            try copy.write(contentsOf: try await node.files.bytes(piece, of: file, of: job))
         }
         try copy.close()
         return try await work(path)

@@ -1,9 +1,10 @@
+import API
 import Foundation
 package import HTTPTypes
 import Hummingbird
 
 /// An error as RFC 9457 problem details: what failed, which one, what to do.
-package struct Problem: Error, Codable {
+package struct Problem: Error {
     let title: String
     let status: Int
     let detail: String
@@ -16,7 +17,7 @@ package struct Problem: Error, Codable {
     func response() throws -> Response {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        let body = try encoder.encode(self)
+        let body = try encoder.encode(ProblemReport(title: title, status: status, detail: detail))
         var headers: HTTPFields = [.contentType: "application/problem+json"]
         // RFC 9110, section 15.5.2, and RFC 6750, section 3.
         if status == 401 { headers[.wwwAuthenticate] = "Bearer realm=\"arbutus\"" }

@@ -10,7 +10,7 @@ extension WebServer {
     func addSheetRoutes(to router: Router<BasicRequestContext>) {
         router.get("jobs/:id/sheets") { _, context in
             let job = try await self.job(context)
-            let sheets = try await self.reaching { try await self.node.sheets(of: job) }.map { sheet in
+            let sheets = try await self.reaching { try await self.node.sheets.all(of: job) }.map { sheet in
                 SheetReport(
                     jobID: "\(sheet.job.id)", column: sheet.column, row: sheet.row,
                     state: sheet.job.state.rawValue,
@@ -23,7 +23,7 @@ extension WebServer {
         }
         router.get("artifacts/:id/sheets/:place/:file") { request, context in
             let (job, place) = (try await self.job(context), try context.parameters.require("place"))
-            let sheets = try await self.reaching { try await self.node.sheets(of: job) }
+            let sheets = try await self.reaching { try await self.node.sheets.all(of: job) }
             guard let sheet = sheets.first(where: { "\($0.column)-\($0.row)" == place }) else {
                 throw Problem(.notFound, "job \(job.id) has no sheet \(place.prefix(20))")
             }
@@ -33,14 +33,14 @@ extension WebServer {
 
     /// A job's grid; nil also when its plan cannot be had.
     func gridIfAny(of job: JobView) async -> JobGrid? {
-        do { return try await node.grid(of: job) } catch { return nil }
+        do { return try await node.plans.grid(of: job) } catch { return nil }
     }
 
     /// A file that joins the sheets of a finished mosaic; nil when no file has that name.
     func joinedFile(_ name: String, of job: JobView) async throws -> Response? {
         guard name == SheetFiles.itemName || name.hasSuffix(".vrt") else { return nil }
-        let sheets = try await node.sheets(of: job)
-        guard !sheets.isEmpty, let grid = try await node.grid(of: job), let side = grid.sheetSide,
+        let sheets = try await node.sheets.all(of: job)
+        guard !sheets.isEmpty, let grid = try await node.plans.grid(of: job), let side = grid.sheetSide,
             let bytes = try await node.smallOutput("mosaic.json", of: job)
         else { return nil }
         let files = SheetFiles(

@@ -97,7 +97,7 @@ public struct WebServer: Sendable {
         router.middlewares.add(AccessMiddleware(rules: access, pages: files.paths))
         router.get("healthz") { _, _ in "ok\n" }
         router.get("jobs") { _, _ in
-            try Self.json(JobList(jobs: await self.answers(await self.node.jobs()), links: []))
+            try Self.json(JobsReport(jobs: await self.answers(await self.node.jobs()), links: []))
         }
         router.get("jobs/:id") { _, context in
             let job = try await self.job(context)
@@ -181,8 +181,8 @@ public struct WebServer: Sendable {
 
     /// Jobs with their times and sizes, and how far the running ones are.
     private func answers(_ jobs: [JobView], copy: CopyStanding? = nil) async -> [JobReport] {
-        async let times = node.times(of: jobs)
-        async let sizes = node.sizes(of: jobs)
+        async let times = node.facts.times(of: jobs)
+        async let sizes = node.facts.sizes(of: jobs)
         let shares = await self.shares.shares(of: jobs)
         let (known, bytes) = await (times, sizes)
         return jobs.map { job in

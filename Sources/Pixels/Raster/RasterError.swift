@@ -4,9 +4,11 @@ public struct RasterError: Error, Codable, Hashable, Sendable, CustomStringConve
     public let description: String
     /// Of a source that could not be read: what follows from it. nil for everything else.
     public let failure: ReadFailure?
+    /// The file, where the sentence names a place in it: other tasks fail at other places.
+    public let file: String?
 
-    public init(_ description: String, _ failure: ReadFailure? = nil) {
-        (self.description, self.failure) = (description, failure)
+    public init(_ description: String, _ failure: ReadFailure? = nil, file: String? = nil) {
+        (self.description, self.failure, self.file) = (description, failure, file)
     }
 
     /// The error as it is, or its sentence.

@@ -26,7 +26,7 @@ public enum WireFrame {
                     })
             case .keys(let table): .keys(ProtoKeyTable(table))
             case .job(let message): .job(ProtoJobMessage(message))
-            case .book(let message): .book(ProtoBookMessage(message))
+            case .book(let message): .book(ProtoJobTableMessage(message))
             }
         return Field.write(proto)
     }

@@ -46,7 +46,8 @@ extension ProtoJobHeader {
         request = Data(header.request)
         reign = ProtoReign(header.reign)
         state = ProtoRunState(header.state)
-        note = header.note
+        note = header.note.text
+        if let known = ProtoCause(header.note) { cause = known }
         outputHolders = header.outputHolders.map(\.short)
         holderChanges = header.holderChanges
         if let origin = header.sheet {
@@ -78,7 +79,7 @@ extension JobHeader {
         self.init(
             id: id, title: title,
             request: try Field.digest(proto.request, "header.request"), reign: try Reign(proto.reign),
-            state: try RunState(proto.state), note: proto.note,
+            state: try RunState(proto.state), note: try JobReason(proto.note, proto.cause, "header.cause"),
             outputHolders: proto.outputHolders.map(NodeID.init(short:)), holderChanges: proto.holderChanges,
             sheet: sheet)
         if let flaw { throw .refused("header", flaw) }
@@ -94,7 +95,8 @@ extension ProtoReign {
         phase = ProtoJobPhase(reign.phase)
         if let digest = reign.plan { plan = Data(digest) }
         if let digest = reign.fingerprint { fingerprint = Data(digest) }
-        reason = reign.reason
+        reason = reign.reason.text
+        if let known = ProtoCause(reign.reason) { cause = known }
         sheetCount = UInt32(clamping: reign.sheets?.count ?? 0)
         sheetsEnded = UInt32(clamping: reign.sheets?.ended ?? 0)
     }
@@ -107,7 +109,7 @@ extension Reign {
         try Field.count(proto.keepers.count, most: 2, "reign.keepers")
         keepers = proto.keepers.map(NodeID.init(short:))
         phase = try proto.phase.core()
-        reason = proto.reason
+        reason = try JobReason(proto.reason, proto.cause, "reign.cause")
         try Field.count(Int(proto.sheetCount), most: SheetOrigin.maxCount, "reign.sheetCount")
         if proto.sheetCount > 0 {
             sheets = SheetTally(ended: Int(proto.sheetsEnded), count: Int(proto.sheetCount))
@@ -190,7 +192,7 @@ extension RunState {
     }
 }
 
-extension ProtoBookMessage {
+extension ProtoJobTableMessage {
     init(_ message: JobTableMessage) {
         self.init()
         says =
@@ -223,7 +225,7 @@ extension ProtoBookMessage {
 }
 
 extension JobTableMessage {
-    init(_ proto: ProtoBookMessage) throws(WireError) {
+    init(_ proto: ProtoJobTableMessage) throws(WireError) {
         switch try Field.known(proto.says, "book message") {
         case .root(let root): self = .root(root.high, root.low)
         case .buckets(let buckets):

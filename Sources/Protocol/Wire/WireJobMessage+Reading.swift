@@ -121,7 +121,8 @@ extension JobMessage.Body {
     }
 
     private static func failed(_ proto: ProtoFailed) throws(WireError) -> Self {
-        let reason = try Field.text(proto.reason, most: WireLimit.sentence, "failed.reason")
+        let text = try Field.text(proto.reason, most: WireLimit.sentence, "failed.reason")
+        let reason = try JobReason(text, proto.cause, "failed.cause")
         let kind: FailureKind =
             switch proto.kind {
             case .unspecified: throw .missing("failed.kind")

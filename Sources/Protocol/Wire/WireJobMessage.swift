@@ -158,9 +158,11 @@ extension ProtoFailed {
         self.plan = Data(plan)
         self.task = task.wire
         switch failure {
-        case .input(let reason): (kind, self.reason) = (.input, reason.sentence)
-        case .error(let reason): (kind, self.reason) = (.error, reason.sentence)
+        case .input: kind = .input
+        case .error: kind = .error
         }
+        reason = failure.reason.text.sentence
+        if let known = ProtoCause(failure.reason) { cause = known }
     }
 }
 

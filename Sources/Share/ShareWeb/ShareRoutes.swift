@@ -1,3 +1,4 @@
+import API
 package import Hummingbird
 import NodeRuntime
 package import Web
@@ -17,7 +18,7 @@ extension WebServer {
     /// Whether a team's database is behind the list of entries.
     func addShareRoutes(to router: Router<BasicRequestContext>) {
         router.get("share") { _, _ in
-            let state = await self.node.shareState()
+            let state = await self.node.cluster.shareState()
             return try Self.json(
                 ShareAnswer(
                     database: state.standing.rawValue, since: state.since, message: state.message,

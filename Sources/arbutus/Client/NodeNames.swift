@@ -1,3 +1,4 @@
+import API
 import Client
 
 /// What people call the nodes of a cluster.

@@ -56,7 +56,7 @@ struct VerifyCommand: ParsableCommand {
     }
 
     /// `task 12: equal (computed by vm1, checked by vm2)`
-    static func line(_ task: VerificationReport.Task, _ names: NodeNames = NodeNames()) -> String {
+    static func line(_ task: VerifiedTask, _ names: NodeNames = NodeNames()) -> String {
         let maker = task.maker.map { names[$0] } ?? "an unknown node"
         switch (task.isEqual, task.checker.map { names[$0] }) {
         case (true?, let checker?):

@@ -1,3 +1,4 @@
+import API
 import Cluster
 import DataShare
 import Foundation
@@ -59,7 +60,7 @@ struct ShareDuty: Sendable {
     }
 
     private func livingNodes() async -> [NodeID] {
-        await node.memberViews().filter { $0.standing == .alive }.map(\.id)
+        await node.cluster.all().filter { $0.standing == .alive }.map(\.id)
     }
 
     private var options: ShareService.Options {

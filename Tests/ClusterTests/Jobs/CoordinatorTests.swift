@@ -266,7 +266,8 @@ import Testing
         _ = machine.failed(job(1), plan: strict.digest, TaskID(0), .error(reason: "bad"), now: at(1))
         let ended = try #require(machine.book[job(1)])
         #expect(ended.state.manifest == .partial(done: 0, outputs: nil))
-        #expect(ended.note == "1 of 8 tasks failed: bad")
+        #expect(
+            ended.note == JobReason("1 of 8 tasks failed: bad", code: .tasksFailed, tally: .init(1, of: 8)))
     }
 
     @Test func everyMessageDoubledChangesNothingMore() {
@@ -330,18 +331,20 @@ import Testing
     /// Tasks that fail at different places of one file fail for one reason.
     @Test func aReasonIsToldOnce() {
         var failures = Failures()
-        func fail(_ task: Int, _ reason: String) {
+        func fail(_ task: Int, _ text: String, in file: String? = nil) {
+            let reason = JobReason(text, code: file == nil ? .other : .unreadable, file: file)
             _ = failures.failed(
                 TaskID(task), on: node(1), .error(reason: reason), live: [node(1)], now: at(0))
         }
-        fail(1, "cannot read B04.tif at pixel 0,512: it ends before byte 1383")
-        fail(2, "cannot read B04.tif at pixel 512,0: it ends before byte 99")
+        fail(1, "cannot read B04.tif at pixel 0,512: it ends before byte 1383", in: "B04.tif")
+        fail(2, "cannot read B04.tif at pixel 512,0: it ends before byte 99", in: "B04.tif")
         let first = "cannot read B04.tif at pixel 0,512: it ends before byte 1383"
-        #expect(failures.note(ofTasks: 9) == "2 of 9 tasks failed: \(first)")
-        fail(3, "cannot read B08.tif at pixel 512,0: it ends before byte 99")
+        #expect(failures.note(ofTasks: 9).text == "2 of 9 tasks failed: \(first)")
+        fail(3, "cannot read B08.tif at pixel 512,0: it ends before byte 99", in: "B08.tif")
         for task in 4...6 { fail(task, "reason \(["a", "b", "c"][task - 4])") }
         let third = "cannot read B08.tif at pixel 512,0: it ends before byte 99; reason a"
-        #expect(failures.note(ofTasks: 9) == "6 of 9 tasks failed: \(first); \(third); and 2 other reasons")
+        #expect(
+            failures.note(ofTasks: 9).text == "6 of 9 tasks failed: \(first); \(third); and 2 other reasons")
     }
 
     @Test func aTaskWhoseProcessDiedTwiceRunsInAChildProcess() {

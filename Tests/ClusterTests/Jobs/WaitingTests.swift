@@ -29,7 +29,7 @@ import Testing
         var worker = worker(0..<2)
         worker.progressed(TaskID(0), of: job(1), to: 1, now: at(30))
         #expect(!worker.advance(now: at(149)).contains { if case .failed = $0 { true } else { false } })
-        let reason = "it made no progress for over 120 s"
+        let reason = JobReason("it made no progress for over 120 s", code: .hung)
         #expect(
             worker.advance(now: at(150)) == [
                 .stop(job(1), TaskID(0)),
@@ -197,7 +197,7 @@ import Testing
         let coordinator = try #require(machine.coordinators[job(1)])
         #expect(coordinator.failures.waiting == set(0..<1))
         #expect(
-            coordinator.failures.reason(TaskID(0))
+            coordinator.failures.reason(TaskID(0)).text
                 == "it needs 8589934592 bytes of memory, live nodes have 1073741824")
         #expect(machine.book[job(1)]?.reign.phase == .waitingForInput)
     }

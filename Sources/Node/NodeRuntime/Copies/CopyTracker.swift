@@ -1,3 +1,4 @@
+public import API
 import Cluster
 
 /// How the copy of a job's outputs in object storage stands.
@@ -10,6 +11,9 @@ public struct CopyStanding: Codable, Equatable, Sendable {
     public var address: String
     /// Why it waits, and what to do; nil when its turn will come.
     public var reason: String?
+
+    /// As clients are told.
+    public var report: CopyReport { CopyReport(state: state.rawValue, address: address, reason: reason) }
 }
 
 /// What a node knows of the copies of all jobs, and when it looks after each again. One holder of a job's

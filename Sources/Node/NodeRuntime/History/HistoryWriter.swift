@@ -60,11 +60,13 @@ struct HistoryWriter: Sendable {
         run = number
         if new.isLive {
             if new.reign.phase != old?.reign.phase { chapter.add(step(.phase, "\(new.reign.phase)")) }
-            if !new.reason.isEmpty, new.reason != old?.reason { chapter.add(step(.wait, new.reason)) }
+            if new.reason.hinders, new.reason != old?.reason { chapter.add(step(.wait).with(new.reason)) }
         } else if old?.isLive != false {
             close(at: time)
             let reason = new.reason.isEmpty ? "" : ": \(new.reason)"
-            chapter.add(step(.end, new.jobState.rawValue + reason))
+            var end = step(.end, new.jobState.rawValue + reason)
+            end.code = new.jobState.rawValue
+            chapter.add(end)
         }
         return chapter.steps.count != before
     }
@@ -96,8 +98,10 @@ struct HistoryWriter: Sendable {
         told.insert(chapter.node)
         for step in chapter.steps {
             told.formUnion([step.node, step.other].compactMap(\.self))
-            told.formUnion(HistoryWords.nodes(in: step.text ?? ""))
         }
+        // An error from below may name any node.
+        let texts = Set(chapter.steps.compactMap(\.text)).joined(separator: " ")
+        told.formUnion(names.keys.filter { chapter.names[$0] == nil && texts.contains($0) })
         for node in told where chapter.names[node] == nil {
             chapter.names[node] = names[node]
         }
@@ -204,17 +208,16 @@ struct HistoryWriter: Sendable {
             lastAttempt = attempt.number
             end(Running(task: attempt.task.index, node: attempt.node), as: .failed, at: time, &fronts)
             var step = HistoryStep(time: time, kind: .attempt, run: run, node: "\(attempt.node)")
-            (step.task, step.text) = (attempt.task.index, attempt.reason)
-            chapter.add(step)
+            step.task = attempt.task.index
+            chapter.add(step.with(attempt.reason))
         }
     }
 
     private mutating func troubled(_ sight: JobSnapshot, at time: Double) {
         func add(_ tasks: TaskSet, _ kind: HistoryStep.Kind) {
             for task in tasks.tasks.prefix(1000) {
-                chapter.add(
-                    HistoryStep(
-                        time: time, kind: kind, run: run, task: task.index, text: sight.reasons[task]))
+                let step = HistoryStep(time: time, kind: kind, run: run, task: task.index)
+                chapter.add(sight.reasons[task].map(step.with) ?? step)
             }
         }
         add(sight.waiting.subtracting(waiting), .input)

@@ -1,3 +1,5 @@
+import Cluster
+
 /// What is remembered of a job: who asked for what, and what each of its coordinators saw. Each writes a
 /// chapter of its own, so that what nodes know can be united in any order (Jobs.md, History).
 public struct JobHistory: Codable, Equatable, Sendable {
@@ -210,12 +212,21 @@ public struct HistoryStep: Codable, Equatable, Sendable {
     public var other: String?
     public var task: Int?
     public var text: String?
+    /// That of the text's `JobReason`; of an end, the state. Nil in what releases up to 0.3.0 wrote.
+    public var code: String?
     /// How often, or how many tasks.
     public var count = 1
     /// When it happened for the last time; nil: once, or nobody remembers.
     public var until: Double?
 
     var last: Double { until ?? time }
+
+    /// The step with why it happened.
+    func with(_ reason: JobReason) -> HistoryStep {
+        var step = self
+        (step.text, step.code) = (reason.text, reason.code.rawValue)
+        return step
+    }
 
     /// What has to be kept longest.
     var isTurn: Bool { [.begin, .run, .end, .failed].contains(kind) }

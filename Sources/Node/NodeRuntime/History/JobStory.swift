@@ -75,7 +75,7 @@ struct HistoryWords {
             events.append(JobStory.Event(time: request.time, kind: "request", text: text, isBad: false))
         }
         for (number, chapter) in history.chapters.enumerated() {
-            for step in Self.folded(chapter.steps) {
+            for step in Self.folded(chapter.steps.map(\.upgraded)) {
                 guard let (text, isBad) = words(step, of: chapter, isFirst: number == 0) else { continue }
                 events.append(
                     JobStory.Event(
@@ -89,28 +89,17 @@ struct HistoryWords {
 
     func name(_ node: String?) -> String { node.map { names[$0] ?? String($0.prefix(6)) } ?? "unknown" }
 
-    /// Reasons name nodes by their ids.
+    /// With the names of nodes in the place of their ids.
     private func named(_ text: String) -> String {
-        Self.nodes(in: text).reduce(text) { text, node in
-            names[node].map { text.replacing(node, with: $0) } ?? text
-        }
+        names.reduce(text) { $0.replacing($1.key, with: $1.value) }
     }
 
-    /// What may be ids of nodes.
-    static func nodes(in text: String) -> Set<String> {
-        let digits = text.utf8.split { !(0x30...0x39 ~= $0 || 0x61...0x66 ~= $0) }
-        return Set(digits.filter { $0.count == 16 }.map { String(Substring($0)) })
-    }
-
-    /// What happened more than twice is told once, with its count and its span. Reasons that differ by a
-    /// file, a node or a number are the same.
+    /// What happened more than twice is told once, with its count and its span. Reasons of one code are the
+    /// same.
     private static func folded(_ steps: [HistoryStep]) -> [HistoryStep] {
-        func gist(_ step: HistoryStep) -> [String] {
-            let reason = (step.text ?? "").split(separator: " ").filter { word in
-                !word.utf8.contains { $0 == UInt8(ascii: "/") || 0x30...0x39 ~= $0 }
-            }
-            return [step.kind.rawValue, "\(step.run)", step.node ?? "", step.other ?? ""]
-                + reason.map { String($0) }
+        func gist(_ step: HistoryStep) -> [String?] {
+            let reason = step.reasonCode == .other ? step.text : step.code
+            return [step.kind.rawValue, "\(step.run)", step.node, step.other, reason]
         }
         let gists = steps.map(gist)
         let groups = Dictionary(grouping: steps.indices) { gists[$0] }
@@ -142,11 +131,13 @@ struct HistoryWords {
             let phase = step.text ?? ""
             return ["accepted", "ended"].contains(phase) ? nil : (Self.phase(phase) + often, false)
         case .wait:
-            let cause = reason.replacing(": waiting ", with: ": ", maxReplacements: 1)
-            return ("Waiting\(often)\(cause)", true)
+            guard step.reasonCode.isWait, let text = step.text else {
+                return step.reasonCode.isProgress ? nil : ("Waiting\(often)\(reason)", true)
+            }
+            return (text.prefix(1).uppercased() + text.dropFirst() + often, true)
         case .end:
-            let text = step.text ?? ""
-            return ("The job is \(text)", text.hasPrefix("failed") || text.hasPrefix("partial"))
+            let state = step.code.flatMap(JobState.init)
+            return ("The job is \(step.text ?? "")", state == .failed || state == .partial)
         case .attempt:
             return count == 1
                 ? ("Task \(task) failed on node \(node)\(reason)", true)
@@ -183,6 +174,10 @@ struct HistoryWords {
         let words = name.reduce(into: "") { $0 += $1.isUppercase ? " " + $1.lowercased() : String($1) }
         return words.prefix(1).uppercased() + words.dropFirst()
     }
+}
+
+extension HistoryStep {
+    fileprivate var reasonCode: JobReason.Code { code.flatMap(JobReason.Code.init) ?? .other }
 }
 
 extension JobHistory.Request.Wish {

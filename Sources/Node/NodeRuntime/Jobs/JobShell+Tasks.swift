@@ -74,7 +74,7 @@ extension JobShell {
             parts.store.unpin(entry.key)
             if isDeleted(job) { parts.store.removeUnused([entry.key]) }
         case .unreadable(let errors): answer(.failed(job, plan: plan, task, FailureKind(errors)))
-        case .failed(let reason): answer(.failed(job, plan: plan, task, .error(reason: reason)))
+        case .failed(let reason): answer(.failed(job, plan: plan, task, .error(reason: JobReason(reason))))
         case .noRoom(let reason):
             parts.room.lost(reason)
             answer(.foundNoRoom(job, task))

@@ -238,14 +238,16 @@ final class JobShell: Sendable {
         /// For all else, since no such node was away: a minute.
         private(set) var forRest = Limit(.seconds(60))
 
-        /// What people are told of the wait after `error`; nil: it is over.
-        mutating func wait(after error: any Error) -> String? {
+        /// The wait after `error`; nil: it is over.
+        mutating func wait(after error: any Error) -> JobReason? {
             guard let absent = error as? SceneAbsent else {
-                return forRest.isOver ? nil : "waiting until \(forRest.end) UTC: \(error)"
+                let text = "waiting until \(forRest.end) UTC: \(error)"
+                return forRest.isOver ? nil : JobReason(text, code: .waitingToRetry)
             }
             forRest = Limit(.seconds(60))
             let name = absent.awaitedName.map { "for \($0) " } ?? ""
-            return forNodes.isOver ? nil : "waiting \(name)until \(forNodes.end) UTC: \(absent)"
+            let text = "waiting \(name)until \(forNodes.end) UTC: \(absent)"
+            return forNodes.isOver ? nil : JobReason(text, code: .waitingForNodes, nodes: absent.awaited)
         }
     }
 
@@ -302,7 +304,7 @@ final class JobShell: Sendable {
         let reports = PlanningReports()
         return PlanningWork(threads: parts.limits.threads) { [post] progress in
             guard isWanted() else { throw JobCancelled() }
-            if reports.isDue() { post(.planWaits(job, run, reason: "\(progress)")) }
+            if reports.isDue() { post(.planWaits(job, run, reason: JobReason(progress))) }
         }
     }
 

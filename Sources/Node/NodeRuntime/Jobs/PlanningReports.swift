@@ -1,7 +1,9 @@
+import Cluster
+import Scenes
 import Synchronization
 
-/// Says when a long planning tells the cluster how far it is: ever more rarely, since each report is gossiped
-/// and kept in the job's history.
+/// Says when a long planning tells the cluster how far it is: ever more rarely, since each report is
+/// gossiped.
 final class PlanningReports: Sendable {
     private static let firstPause = Duration.seconds(2)
     private static let longestPause = Duration.seconds(30)
@@ -15,5 +17,17 @@ final class PlanningReports: Sendable {
             state = (.now + pause, pause)
             return true
         }
+    }
+}
+
+extension JobReason {
+    init(_ progress: PlanningProgress) {
+        let code: Code =
+            switch progress.step {
+            case .finding: .findingScenes
+            case .opening: .openingFiles
+            case .checking: .checkingScenes
+            }
+        self.init("\(progress)", code: code, tally: Tally(progress.done, of: progress.total))
     }
 }

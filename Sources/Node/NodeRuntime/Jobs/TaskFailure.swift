@@ -10,8 +10,10 @@ extension FailureKind {
     /// - Parameter errors: one for each source, at least one.
     init(_ errors: [RasterError]) {
         let lasting = errors.filter { $0.failure?.passes != true }
-        let reasons = (lasting.isEmpty ? errors.prefix(1) : lasting[...]).map(\.description)
-        let reason = reasons.joined(separator: "; ")
+        let told = lasting.isEmpty ? errors.prefix(1) : lasting[...]
+        let reason = JobReason(
+            told.map(\.description).joined(separator: "; "), code: .unreadable,
+            file: told.first?.file)
         self = lasting.isEmpty ? .input(reason: reason) : .error(reason: reason)
     }
 }

@@ -1,3 +1,4 @@
+public import API
 import Blobs
 public import Cluster
 import Engine
@@ -136,8 +137,44 @@ extension ClusterNode: JobService {
         return answer
     }
 
+    /// Deletes a job with all that it left, in the whole cluster. Nodes that are away follow when they are
+    /// back.
+    ///
+    /// - Parameter forced: also while it runs; that cancels it.
+    /// - Throws: `RuntimeError` when it runs, or the node does not answer.
+    public func delete(_ job: JobView, forced: Bool) async throws -> DeletionReport {
+        let size = await facts.sizes(of: [job])[job.id]
+        let copy = await copies.standing(of: job)
+        let sheets = await sheets.jobs(of: [job.id])[job.id] ?? []
+        let answer = await waiters.answer(within: .seconds(10)) { number in
+            post(.delete(job.id, forced: forced, number: number))
+        }
+        switch answer {
+        case .accepted?: break
+        case .refused(let reason)?: throw RuntimeError(reason)
+        case .superseded?, nil: throw RuntimeError("node \(id) is busy; delete job \(job.id) again")
+        }
+        for gone in sheets + [job] { await shell.deletionsEnd(of: gone.id) }
+        return DeletionReport(
+            jobID: "\(job.id)", title: job.title, size: size,
+            copy: copy?.state == .waiting ? nil : copy?.report)
+    }
+
+    /// What happened to a job after an event.
+    public func events(of job: JobView, after id: LiveEventID) async throws -> LiveEvents? {
+        try await monitor.events(of: job, after: id)
+    }
+
+    /// The outputs of a finished job, wherever they are.
+    public func outputs(of job: JobView) async throws -> [JobOutput] { try await files.all(of: job) }
+
+    /// A small output of a finished job, from here or from a holder.
+    public func smallOutput(_ name: String, of job: JobView) async throws -> [UInt8]? {
+        try await files.small(name, of: job)
+    }
+
     /// The members as this node sees them, itself left out.
-    public func members() async -> [Member] { await look { $0.membership.table.rows } }
+    public func members() async -> [Member] { await loop.members() }
 }
 
 extension SubmitError {

@@ -22,4 +22,36 @@ extension ClusterNode {
 
     /// Tiles, values and series of mosaics.
     public var pixels: PixelQueries { PixelQueries(node: self) }
+
+    /// The members.
+    public var cluster: ClusterMembers {
+        ClusterMembers(loop: loop, wires: wires, answers: answers, questions: questions)
+    }
+
+    /// Has nodes leave.
+    public var drains: NodeDrains { NodeDrains(id: id, loop: loop, orders: orders) }
+
+    /// The figures for metrics.
+    public var meter: NodeMeter { NodeMeter(node: self) }
+
+    /// Progress and history of jobs.
+    public var monitor: JobMonitor { JobMonitor(id: id, loop: loop, answers: answers, questions: questions) }
+
+    /// Grids and fields of jobs.
+    public var plans: JobPlans { JobPlans(id: id, shell: shell, cache: grids, questions: questions) }
+
+    /// The sheets of mosaics.
+    public var sheets: JobSheets { JobSheets(id: id, loop: loop, plans: plans) }
+
+    /// The files of finished jobs.
+    public var files: JobOutputs { JobOutputs(id: id, shell: shell, outputs: outputs, questions: questions) }
+
+    /// Times and sizes of jobs.
+    public var facts: JobFacts {
+        JobFacts(
+            loop: loop, shell: shell, beginnings: beginnings, monitor: monitor, sheets: sheets,
+            questions: questions)
+    }
+
+    var orders: PeerOrders { PeerOrders(bulk: bulk, operations: operations) }
 }

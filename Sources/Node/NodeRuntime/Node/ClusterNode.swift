@@ -87,7 +87,7 @@ public final class ClusterNode: Sendable {
     /// Headers that are new or changed.
     let jobChanges = Listeners<JobHeader>()
     let answers: NodeAnswers
-    let grids = Mutex<[Digest: JobGrid]>([:])
+    let grids = JobPlans.Cache()
     /// Threads that wait for other nodes' answers, or for pixels.
     let asking = TransferQueue(atOnce: 8)
     /// Threads for thumbnails, which may be dropped.
@@ -330,11 +330,11 @@ public final class ClusterNode: Sendable {
             noteDrain(claim.engine?.isDraining == true)
             loop.post(.signed(wires.sign(claim)))
             // We may have given up an address that is another node's, after the last member came.
-            warnOfAddresses(loop)
+            nodeLog.warnOfAddresses(loop)
         case .persist(let fact, let ticket): disk.async { self.write(fact, ticket, loop) }
         case .publish(let change):
             knownMembers.withLock { _ = $0.insert(change.id) }
-            published(change, loop)
+            nodeLog.published(change, loop)
             bulk.memberChanged(change.id, to: change.standing)
             answers.memberChanged(change)
         case .useKeys(let keys):

@@ -127,7 +127,7 @@ final class NodeLog: Sendable {
             facts["phase"] = "\(header.reign.phase)"
             logger.debug("job continues", metadata: facts)
         } else if header.reason != old.reason, !header.reason.isEmpty {
-            logger.notice("job is waiting", metadata: facts)
+            logger.notice(header.reason.hinders ? "job is waiting" : "job continues", metadata: facts)
         }
     }
 

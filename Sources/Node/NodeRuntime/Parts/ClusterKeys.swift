@@ -1,3 +1,4 @@
+public import API
 public import Cluster
 import Foundation
 import Logging
@@ -11,19 +12,8 @@ public struct ClusterKeys: Sendable {
     let requests: AsyncMutex
     let logger: Logger
 
-    /// One key of the cluster.
-    public struct Status: Codable, Equatable, Sendable {
-        /// Its name: the first four bytes of the secret's hash, in hexadecimal.
-        public let id: String
-        /// `installed`, `narrowed` or `retired`.
-        public let stage: String
-        public let isInUse: Bool
-        /// Members that do not hold it, without those that left or were replaced.
-        public let lacking: [String]
-    }
-
     /// All keys that this node knows.
-    public func all() async -> [Status] {
+    public func all() async -> [KeyReport] {
         await loop.look { node in
             let table = node.membership.keys.table
             let replaced = node.membership.replaced
@@ -31,7 +21,7 @@ public struct ClusterKeys: Sendable {
                 $0.standing != .left && !replaced.contains($0.id)
             }
             return table.keys.map { key in
-                Status(
+                KeyReport(
                     id: "\(key.id)", stage: "\(key.stage)", isInUse: table.keyInUse == key.id,
                     lacking: members.filter { !$0.record.keys.contains(key.id) }.map { "\($0.id)" })
             }

@@ -60,7 +60,7 @@ public struct JobPreviews: Sendable {
     /// - Throws: `RequestError`, or a sentence about a scene.
     public func estimate(_ request: MosaicRequest) async throws -> JobPreview {
         try request.validate()
-        let members = await node.memberViews()
+        let members = await node.cluster.all()
         let slots = max(
             1, members.filter { $0.standing == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
         let finder = node.shell.parts.scenes

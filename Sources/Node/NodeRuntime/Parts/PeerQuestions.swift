@@ -1,3 +1,4 @@
+public import API
 public import Cluster
 import Foundation
 import Threads

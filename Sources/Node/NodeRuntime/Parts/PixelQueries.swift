@@ -65,7 +65,7 @@ public struct PixelQueries: Sendable {
         guard let bytes = try await node.questions.ask(question, of: nodes) else { return nil }
         var answer = try JSONDecoder().decode(PointAnswer.self, from: Data(bytes))
         // Who made it is the coordinator's to say; without it the rest of the answer stands.
-        if let states = try? await node.taskStates(of: job),
+        if let states = try? await node.monitor.taskStates(of: job),
             let task = answer.task, states.tasks.indices.contains(task), states.tasks[task].node >= 0
         {
             answer.node = states.nodes[states.tasks[task].node]
@@ -114,19 +114,22 @@ public struct PixelQueries: Sendable {
 
     /// The sheet at a place in degrees; nil for a mosaic without sheets, and where it has none.
     private func sheet(longitude: Double, latitude: Double, of job: JobView) async throws -> JobView? {
-        guard let places = try await node.grid(of: job)?.sheets,
+        guard let places = try await node.plans.grid(of: job)?.sheets,
             let cell = try places.sheet(longitude: longitude, latitude: latitude)
         else { return nil }
-        return try await node.sheets(of: job).first { $0.cell == cell && $0.job.outputs != nil }?.job
+        return try await node.sheets.all(of: job).first { $0.cell == cell && $0.job.outputs != nil }?.job
     }
 
     /// The sheets under a map tile; nil when the job's own pixels are fine enough for it.
     private func sheets(under tile: MapTileName, of job: JobView) async throws -> [JobView]? {
-        guard job.header.sheet == nil, let cells = try await node.grid(of: job)?.sheets?.sheets(under: tile)
+        guard job.header.sheet == nil,
+            let cells = try await node.plans.grid(of: job)?.sheets?.sheets(under: tile)
         else {
             return nil
         }
-        let found = try await node.sheets(of: job).filter { cells.contains($0.cell) && $0.job.outputs != nil }
+        let found = try await node.sheets.all(of: job).filter {
+            cells.contains($0.cell) && $0.job.outputs != nil
+        }
         return found.isEmpty ? nil : found.map(\.job)
     }
 
@@ -135,11 +138,12 @@ public struct PixelQueries: Sendable {
     private func tile(
         _ tile: MapTileName, index: Int, _ colours: MapColours?, of sheets: [JobView], in job: JobView
     ) async throws -> [UInt8]? {
-        let name = try await node.grid(of: job)?.indices.dropFirst(index).first?.name
+        let name = try await node.plans.grid(of: job)?.indices.dropFirst(index).first?.name
         var pictures: [[UInt8]] = []
         for sheet in sheets {
             // A sheet lacks the periods in which it has no scene.
-            guard let own = try await node.grid(of: sheet)?.indices.firstIndex(where: { $0.name == name })
+            guard
+                let own = try await node.plans.grid(of: sheet)?.indices.firstIndex(where: { $0.name == name })
             else {
                 continue
             }

@@ -1,3 +1,4 @@
+public import API
 import Cluster
 import Engine
 import Foundation
@@ -141,7 +142,7 @@ public struct TaskVerifier: Sendable {
     {
         let (job, plan) = (verification.job, verification.plan)
         guard checker == node.id else {
-            let answer = try await node.instruct(checker, .render(job, plan: plan, TaskID(task)))
+            let answer = try await node.orders.instruct(checker, .render(job, plan: plan, TaskID(task)))
             return try JSONDecoder().decode(Recomputations.Status.self, from: answer)
         }
         return try await onOperations {
@@ -161,7 +162,7 @@ public struct TaskVerifier: Sendable {
     private func made(_ job: JobID, by maker: NodeID) async -> TaskSet {
         if maker == node.id { return node.madeLog.tasks(of: job) }
         do {
-            let answer = try await node.instruct(maker, .made(job))
+            let answer = try await node.orders.instruct(maker, .made(job))
             return TaskSet(decoding: Array(answer), count: JobPlan.maxTasks) ?? TaskSet()
         } catch {
             node.logger.debug("node \(maker) did not return its result of job \(job): \(error)")

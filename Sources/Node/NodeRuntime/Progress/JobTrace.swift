@@ -1,3 +1,4 @@
+import API
 import Cluster
 
 /// Turns a coordinator's sights of a job into what happened between them: who began what, who finished it,
@@ -68,10 +69,11 @@ struct JobTrace: Sendable {
     func progress() -> JobProgress {
         let troubled = sight.reasons.filter { !sight.givenUp.contains($0.key) }
         let waitsFor = sight.header.isLive ? troubled.min { $0.key < $1.key }?.value : nil
-        let note = sight.header.reason.isEmpty ? waitsFor ?? "" : sight.header.reason
+        let note = sight.header.reason.isEmpty ? waitsFor ?? .none : sight.header.reason
         var progress = JobProgress(
-            state: sight.header.jobState.rawValue, phase: "\(sight.header.reign.phase)", note: note,
+            state: sight.header.jobState.rawValue, phase: "\(sight.header.reign.phase)", note: note.text,
             run: run, coordinator: "\(sight.header.term.node)")
+        progress.cause = CauseReport(note)
         progress.count = sight.count
         progress.done = sight.done.count
         progress.givenUp = sight.givenUp.count
@@ -209,7 +211,7 @@ struct JobTrace: Sendable {
                     TaskNews(
                         task: $0.index, state: state, node: nil,
                         attempts: tasks.indices.contains($0.index) ? tasks[$0.index].attempts : nil,
-                        reason: new.reasons[$0]))
+                        reason: new.reasons[$0]?.text, cause: new.reasons[$0].flatMap(CauseReport.init)))
             }
         }
         return news(new.waiting.subtracting(sight.waiting), "waiting")

@@ -1,3 +1,4 @@
+public import API
 public import Cluster
 
 /// How a job stands.
@@ -26,7 +27,9 @@ public struct JobView: Equatable, Sendable {
     /// What happens now.
     public var phase: JobPhase { header.reign.phase }
     /// Why the job stands so, or what it waits for, as a sentence; empty when all is well.
-    public var reason: String { header.reason }
+    public var reason: String { header.reason.text }
+    /// The code and the values of that.
+    public var cause: CauseReport? { CauseReport(header.reason) }
     /// From 1; each resume begins the next.
     public var run: UInt32 { header.state.run.number }
     /// The node that coordinates it.
@@ -65,5 +68,15 @@ extension JobHeader {
         case .complete: .complete
         case .partial(_, let outputs): outputs == nil ? .failed : .partial
         }
+    }
+}
+
+extension CauseReport {
+    /// Nil when all is well.
+    init?(_ reason: JobReason) {
+        guard !reason.isEmpty else { return nil }
+        self.init(
+            code: reason.code.rawValue, count: reason.tally?.count, total: reason.tally?.total,
+            nodes: reason.nodes.isEmpty ? nil : reason.nodes.map { "\($0)" }, file: reason.file)
     }
 }

@@ -1,3 +1,4 @@
+public import API
 import Cluster
 import Foundation
 
@@ -81,6 +82,8 @@ public struct JobProgress: Codable, Equatable, Sendable {
     public var note: String
     public var run: UInt32
     public var coordinator: String
+    /// The code and the values of `note`.
+    public var cause: CauseReport?
     /// Tasks of the plan.
     public var count = 0
     public var done = 0
@@ -127,6 +130,7 @@ public struct TaskNews: Codable, Equatable, Sendable {
     public var attempts: Int?
     public var seconds: Double?
     public var reason: String?
+    public var cause: CauseReport?
 }
 
 /// Tasks went from one node to another.

@@ -110,6 +110,10 @@ export function called(node) {
   return isShared ? `${name} ${short(node)}` : (name ?? short(node));
 }
 
+/** A text with what people call the known nodes in the place of their ids. */
+export const named = (text) =>
+  [...names.keys(), ...present].reduce((all, node) => all.replaceAll(node, () => called(node)), text);
+
 export function amount(value, unit) {
   if (!Number.isFinite(value) || value <= 0) return '–';
   const steps = ['', 'k', 'M', 'G', 'T'];

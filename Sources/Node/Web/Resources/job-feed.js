@@ -88,6 +88,7 @@ export class JobFeed {
       state: answer.state,
       phase: answer.phase,
       note: answer.message ?? '',
+      cause: answer.cause,
       run: answer.run,
       coordinator: answer.coordinator,
     });
@@ -115,7 +116,9 @@ export class JobFeed {
   }
 
   #change(news) {
-    this.now = { ...this.now, ...(this.#isLate(news) ? {} : news) };
+    // A cause belongs to its note.
+    const whole = 'note' in news ? { cause: undefined, ...news } : news;
+    this.now = { ...this.now, ...(this.#isLate(news) ? {} : whole) };
     this.hearer.changed(this.now);
   }
 

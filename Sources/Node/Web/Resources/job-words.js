@@ -1,5 +1,5 @@
 // How a job stands, in words.
-import { h, called } from './dom.js';
+import { h, named } from './dom.js';
 
 const states = {
   running: 'Running',
@@ -11,7 +11,7 @@ const states = {
 
 /** What a running job does, or waits for. */
 const phases = {
-  accepted: 'Storing the job on a second node',
+  accepted: 'Storing the job, then waiting for its turn',
   planning: 'Reading the headers of the scenes',
   running: 'Rendering the mosaic',
   waitingForRoom: 'Waiting for free disk space',
@@ -38,13 +38,13 @@ export function doing({ phase, count, done, running }) {
 }
 
 /**
- * What a running job does or waits for, and why. A reason that begins with the waiting says it all.
- * @param {{ phase: string, count?: number, done?: number, running?: number }} now
+ * What a running job does or waits for, and why. The reason of a wait says it all.
+ * @param {{ phase: string, count?: number, done?: number, running?: number, cause?: { code: string } }} now
  * @param {string} [reason]
  */
 export function standing(now, reason = '') {
   const why = sentence(reason);
-  return why.startsWith('Waiting') ? why : `${doing(now)}. ${why}`.trim();
+  return ['waitingForNodes', 'waitingToRetry'].includes(now.cause?.code) ? why : `${doing(now)}. ${why}`.trim();
 }
 
 /** Whether a job has made a mosaic. */
@@ -55,7 +55,7 @@ export const count = (number, noun) => `${number.toLocaleString()} ${noun}${numb
 
 /** A reason as a sentence: nodes write theirs with a small letter, without a full stop, and with ids. */
 export function sentence(text) {
-  const whole = text.trim().replace(/\b[0-9a-f]{16}\b/g, called);
+  const whole = named(text.trim());
   if (!whole) return '';
   return `${whole[0].toUpperCase()}${whole.slice(1)}${/[.!?…]$/.test(whole) ? '' : '.'}`;
 }

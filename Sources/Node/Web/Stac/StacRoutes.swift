@@ -135,7 +135,7 @@ extension WebServer {
         do {
             guard let bytes = try await node.smallOutput("mosaic.json", of: job) else { return nil }
             var item = try JSONValue(parsing: bytes)
-            if await node.hasSheets(job) {
+            if await node.sheets.exist(for: job) {
                 // Without the plan there is only the overview to offer, and that is not the data.
                 guard let grid = await gridIfAny(of: job) else { return nil }
                 let files = SheetFiles(overview: item, grid: grid.mosaicGrid)

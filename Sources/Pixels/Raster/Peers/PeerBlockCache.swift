@@ -119,7 +119,7 @@ final class PeerBlockCache: Sendable {
                 throw RasterError(
                     "cannot read \(file.path.onOneLine) of node \(file.node): it sent "
                         + "\(fetched.count) of \(wanted) bytes, because the file was truncated meanwhile; "
-                        + "start the job again")
+                        + "start the job again", file: file.path.onOneLine)
             }
             var first: [UInt8] = []
             for index in run {

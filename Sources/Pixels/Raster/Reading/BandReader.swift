@@ -352,6 +352,6 @@ final class BandReader: BlockSource {
     private func damaged(_ file: String, _ place: String) -> RasterError {
         RasterError(
             "cannot read \(file) \(place): its directory does not specify the position of a "
-                + "block; restore the file or remove it from the job", .damaged)
+                + "block; restore the file or remove it from the job", .damaged, file: file)
     }
 }

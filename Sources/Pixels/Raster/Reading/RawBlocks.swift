@@ -127,7 +127,7 @@ final class RawBlocks {
     private func failure(_ column: Int, _ row: Int, _ reason: String) -> RasterError {
         RasterError(
             "cannot read \(access.address.onOneLine) at \(pixel(column, row)): \(reason); restore the file "
-                + "or remove it from the job", .damaged)
+                + "or remove it from the job", .damaged, file: access.address.onOneLine)
     }
 
     private static func item(_ key: String, _ object: UnsafeMutableRawPointer, _ domain: String) -> String? {

@@ -13,7 +13,7 @@ extension SourceAccess {
         let remedy = ReadRemedy(access: self, failure: failure, words: words ?? "").text
         return RasterError(
             "cannot read \(address.onOneLine) at \(place): \(reason); \(remedy ?? Self.remedy(failure))",
-            failure ?? .damaged)
+            failure ?? .damaged, file: address.onOneLine)
     }
 
     private static func remedy(_ failure: ReadFailure?) -> String {

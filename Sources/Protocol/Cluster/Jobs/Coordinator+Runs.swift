@@ -5,7 +5,7 @@ extension Coordinator {
     mutating func cancel(_ run: RunID) -> (UserAnswer, [JobAction]) {
         let run = fault.is.cancelNamesNoRun ? header.state.run : run
         if let known = header.answer(to: .cancel, of: run) { return (known, []) }
-        return (.accepted, end(.cancelled, note: ""))
+        return (.accepted, end(.cancelled, note: .none))
     }
 
     /// Starts run k + 1 after run k failed, ended partial, was cancelled, or lost its outputs. What was
@@ -46,7 +46,7 @@ extension Coordinator {
         hasTurn = false
         actions += record.change {
             $0.state = RunState(run: $0.state.run.next, manifest: .running, author: $0.term)
-            $0.note = ""
+            $0.note = .none
             ($0.outputHolders, $0.holderChanges) = ([], 0)
             $0.reign.phase = .accepted
             if !keeps { ($0.reign.plan, $0.reign.fingerprint, $0.reign.sheets) = (nil, nil, nil) }

@@ -35,7 +35,7 @@ public struct Coordinator: Sendable {
     var phase: Phase
     /// When this coordinator began: jobs wait for their turn in this order.
     let since: Instant
-    /// The job may be planned; others wait in the book (Jobs.md, Turns).
+    /// The job may be planned; others wait in the book (Jobs.md, Overload).
     var hasTurn = false
     var succession = Succession()
     /// The protocol fault that is switched on: for tests only.
@@ -156,13 +156,13 @@ public struct Coordinator: Sendable {
     }
 
     /// Gives the run its manifest.
-    mutating func end(_ manifest: Manifest, note: String) -> [JobAction] {
+    mutating func end(_ manifest: Manifest, note: JobReason) -> [JobAction] {
         stop()
         return record.end(manifest, note: note)
     }
 
     /// Ends a run that does not get as far as to work.
-    private mutating func fail(_ reason: String) -> [JobAction] {
+    private mutating func fail(_ reason: JobReason) -> [JobAction] {
         end(.partial(done: 0, outputs: nil), note: reason)
     }
 
@@ -298,7 +298,7 @@ public struct Coordinator: Sendable {
         phase = .working(Work(.sharing, PlanResults(of: new, known: log), phase.inherited, record))
         let actions = record.change {
             $0.reign.plan = new.digest
-            $0.reign.reason = ""
+            $0.reign.reason = .none
         }
         return actions + [.pin(job, plan: new.digest, true)]
             + work { $0.startWhenShared(&$1, view, now: now) }
@@ -310,16 +310,16 @@ public struct Coordinator: Sendable {
         return plan.fingerprint == print && run == header.state.run
     }
 
-    /// The request cannot be planned yet: what a user sees of the wait.
-    mutating func planWaits(_ reason: String, run: RunID) -> [JobAction] {
+    /// The request is not planned yet: how far that is, or what it waits for.
+    mutating func planWaits(_ reason: JobReason, run: RunID) -> [JobAction] {
         guard case .planning = phase, run == header.state.run else { return [] }
-        return record.change { $0.reign.reason = reason.cut(toBytes: JobHeader.noteLimit) }
+        return record.change { $0.reign.reason = reason.forHeader }
     }
 
     /// The request cannot be planned. Where an earlier run could, its plan still gives what that run gave.
     mutating func planFailed(_ reason: String, run: RunID) -> [JobAction] {
         guard case .planning(var inherited, _) = phase, run == header.state.run else { return [] }
-        guard let former = inherited.formerPlan else { return fail(reason) }
+        guard let former = inherited.formerPlan else { return fail(JobReason(reason)) }
         (inherited.formerPlan, inherited.isInherited) = (nil, true)
         phase = .accepted(inherited)
         return record.change {

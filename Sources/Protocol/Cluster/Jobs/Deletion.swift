@@ -9,7 +9,7 @@ extension RunID {
 
 extension JobHeader {
     /// What older nodes show as the reason.
-    static let deletionNote = "the job was deleted"
+    static let deletionNote = JobReason("the job was deleted")
 
     /// A user deleted the job, or its time was over.
     public var isDeleted: Bool { state.run >= .deleted }

@@ -5,9 +5,15 @@
 /// Why a task gave no result.
 public enum FailureKind: Hashable, Sendable {
     /// Unreachable, 429, 5xx, the owner of the file is gone.
-    case input(reason: String)
+    case input(reason: JobReason)
     /// Any other error, a crash of its child process included.
-    case error(reason: String)
+    case error(reason: JobReason)
+
+    public var reason: JobReason {
+        switch self {
+        case .input(let reason), .error(let reason): reason
+        }
+    }
 }
 
 /// An attempt at a task that failed.
@@ -16,10 +22,10 @@ public struct FailedAttempt: Hashable, Sendable {
     public let number: Int
     public let task: TaskID
     public let node: NodeID
-    public let reason: String
+    public let reason: JobReason
 
     /// The attempt of `node` at `task`.
-    public init(number: Int, task: TaskID, node: NodeID, reason: String) {
+    public init(number: Int, task: TaskID, node: NodeID, reason: JobReason) {
         (self.number, self.task, self.node, self.reason) = (number, task, node, reason)
     }
 }
@@ -81,7 +87,7 @@ public struct Failures: Equatable, Sendable {
         var nodes: [NodeID] = []
         var crashes: [NodeID: Set<UInt64>] = [:]
         var waiting: BackOff?
-        var reason = ""
+        var reason = JobReason.none
     }
 
     private var troubles: [TaskID: Trouble] = [:]
@@ -115,21 +121,19 @@ public struct Failures: Equatable, Sendable {
     }
 
     /// Why a poison task was given up, or why its input is waited for.
-    public func reason(_ task: TaskID) -> String { troubles[task]?.reason ?? "" }
+    public func reason(_ task: TaskID) -> JobReason { troubles[task]?.reason ?? .none }
 
     /// How many of a plan's tasks were given up, and why. A file that cannot be read is told once, though
     /// each task fails at another place of it.
-    func note(ofTasks count: Int) -> String {
-        var seen: Set<[Substring]> = []
-        let reasons = poison.tasks.map { reason($0) }.filter { reason in
-            !reason.isEmpty
-                && seen.insert(reason.split(separator: " ").filter { $0.contains(where: \.isLetter) })
-                    .inserted
-        }
+    func note(ofTasks count: Int) -> JobReason {
+        var seen: Set<[String]> = []
+        let reasons = poison.tasks.map { reason($0) }.filter { !$0.isEmpty && seen.insert($0.cause).inserted }
         let others = reasons.count - 3
         let rest = others > 0 ? ["and \(others) other \(others == 1 ? "reason" : "reasons")"] : []
-        let why = (reasons.prefix(3) + rest).joined(separator: "; ")
-        return "\(poison.count) of \(count) tasks failed" + (why.isEmpty ? "" : ": " + why)
+        let why = (reasons.prefix(3).map(\.text) + rest).joined(separator: "; ")
+        return JobReason(
+            "\(poison.count) of \(count) tasks failed" + (why.isEmpty ? "" : ": " + why), code: .tasksFailed,
+            tally: JobReason.Tally(poison.count, of: count))
     }
 
     /// When an input is tried again.
@@ -168,14 +172,10 @@ public struct Failures: Equatable, Sendable {
     }
 
     private mutating func note(_ task: TaskID, _ node: NodeID, _ kind: FailureKind) {
-        let reason =
-            switch kind {
-            case .input(let reason), .error(let reason): reason
-            }
         let last = attempts.last?.number ?? 0
         attempts.append(
             FailedAttempt(
-                number: last + 1, task: task, node: node, reason: reason.cut(toBytes: Self.reasonLimit)))
+                number: last + 1, task: task, node: node, reason: kind.reason.cut(toBytes: Self.reasonLimit)))
         if attempts.count > Self.attemptLimit { attempts.removeFirst() }
     }
 

@@ -1,6 +1,6 @@
 // Each job at work has its nodes talk: claims, thefts, copies, a header that changes. Hundreds at a time
 // would slow all of them down, so a node begins a few, in the order in which they came, and the others wait
-// in the book (Jobs.md, Turns).
+// in the book (Jobs.md, Overload).
 
 extension NodeJobs {
     /// Jobs that a node has at work at a time, as long as they are enough for all slots.
@@ -46,7 +46,7 @@ extension Coordinator {
         switch phase {
         case .storing, .ended: return false
         case .accepted: return hasTurn
-        case .planning: return header.reign.reason.isEmpty
+        case .planning: return !header.reign.reason.hinders
         case .working: return nextSheetLook == nil
         }
     }

@@ -20,7 +20,7 @@ public enum JobEvent: Equatable, Sendable {
     case persisted(JobHeader, plan: JobPlan?)
     case persistFailed(JobHeader, reason: String)
     case planned(JobID, RunID, JobPlan)
-    case planWaits(JobID, RunID, reason: String)
+    case planWaits(JobID, RunID, reason: JobReason)
     case planFailed(JobID, RunID, reason: String)
     case planKnown(JobID, JobPlan, blobs: [TaskResult])
     case progressed(JobID, TaskID, to: UInt32)

@@ -19,9 +19,9 @@ public struct Reign: Hashable, Sendable {
     /// The nodes whose disks hold the whole record, besides the coordinator's: at most two.
     public var keepers: [NodeID] = []
     /// What happens now.
-    public var phase = JobPhase.accepted { didSet { if phase != oldValue { reason = "" } } }
-    /// What the phase waits for, in a sentence of at most 1024 bytes; empty when it goes on.
-    public var reason = ""
+    public var phase = JobPhase.accepted { didSet { if phase != oldValue { reason = .none } } }
+    /// What the phase waits for or how far it is, in at most 1024 bytes; empty when it just goes on.
+    public var reason = JobReason.none
     /// The plan's digest, once there is one.
     public var plan: Digest?
     /// The engine fingerprint to which the job is pinned, once planning began.
@@ -62,7 +62,7 @@ public struct JobHeader: Hashable, Sendable {
     /// How the job stands.
     public internal(set) var state: RunState
     /// Why it stands so, in a sentence of at most 1024 bytes; empty when all is well. Belongs to `state`.
-    public internal(set) var note: String
+    public internal(set) var note: JobReason
     /// Where the files of `state` are (`RunFiles`), sorted; at most four.
     public internal(set) var outputHolders: [NodeID]
     /// Counts how often a node left that list: the list with the higher count replaces the other.
@@ -79,7 +79,7 @@ public struct JobHeader: Hashable, Sendable {
 
     /// A header as it was stored or received.
     public init(
-        id: JobID, title: String, request: Digest, reign: Reign, state: RunState, note: String = "",
+        id: JobID, title: String, request: Digest, reign: Reign, state: RunState, note: JobReason = .none,
         outputHolders: [NodeID] = [], holderChanges: UInt32 = 0, sheet: SheetOrigin? = nil
     ) {
         self.sheet = sheet
@@ -97,7 +97,7 @@ public struct JobHeader: Hashable, Sendable {
     public var term: Term { reign.term }
 
     /// Why the job stands as it does, or what it waits for; empty when all is well.
-    public var reason: String { note.isEmpty ? reign.reason : note }
+    public var reason: JobReason { note.isEmpty ? reign.reason : note }
 
     /// Work on the job goes on: it runs, or a partial of a lower term was heard of while a higher term still
     /// runs.
@@ -122,7 +122,7 @@ public struct JobHeader: Hashable, Sendable {
     /// Bytes on the wire, counted generously: fixed fields, texts and lists with their lengths.
     public var encodedSize: Int {
         let long = title.utf8.count > Self.shortTitleLimit ? 4 + Self.shortTitleLimit : 0
-        let texts = 3 * 4 + long + title.utf8.count + note.utf8.count + reign.reason.utf8.count
+        let texts = 3 * 4 + long + title.utf8.count + note.encodedSize + reign.reason.encodedSize
         let nodes = 2 * 2 + 8 * (reign.keepers.count + outputHolders.count)
         let sheets = (sheet == nil ? 2 : 66) + (reign.sheets == nil ? 0 : 10)
         return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
@@ -131,8 +131,9 @@ public struct JobHeader: Hashable, Sendable {
     /// Nil, or why a peer's header is refused (S11).
     public var flaw: String? {
         if title.utf8.count > Self.titleLimit { return "job title over 800 bytes" }
-        if note.utf8.count > Self.noteLimit { return "job note over 1024 bytes" }
-        if reign.reason.utf8.count > Self.noteLimit { return "reason of a job's phase over 1024 bytes" }
+        if note.text.utf8.count > Self.noteLimit { return "job note over 1024 bytes" }
+        if reign.reason.text.utf8.count > Self.noteLimit { return "reason of a job's phase over 1024 bytes" }
+        if note.file != nil || reign.reason.file != nil { return "a file in the reason of a job" }
         if reign.keepers.count > 2 { return "more than two keepers" }
         if outputHolders.count > Self.holderLimit { return "more than four output holders" }
         if !reign.term.isPlausible || !state.author.isPlausible { return "an invalid term" }
@@ -162,6 +163,7 @@ public struct JobHeader: Hashable, Sendable {
             result.sheet = other.sheet
         } else if !reign.isNewer(than: other.reign) {
             result.reign.sheets = reign.sheets ?? other.reign.sheets
+            result.reign.reason = .fuller(reign.reason, other.reign.reason)
         }
         if request == other.request { result.sheet = SheetOrigin.fuller(sheet, other.sheet) }
         if state < other.state {
@@ -174,7 +176,7 @@ public struct JobHeader: Hashable, Sendable {
             } else if holderChanges < other.holderChanges {
                 (result.outputHolders, result.holderChanges) = (other.outputHolders, other.holderChanges)
             }
-            result.note = max(note, other.note)
+            result.note = .fuller(note, other.note)
         }
         return result
     }

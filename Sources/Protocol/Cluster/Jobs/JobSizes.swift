@@ -26,7 +26,7 @@ extension JobMessage.Body {
         case .order(.grant(let grant)): 34 + 15 + grant.tasks.encodedSize + grant.isolated.encodedSize
         case .talk(.nothing): 9
         case .report(.finished): 34 + 38 + 22
-        case .report(.failed(_, _, let kind)): 34 + 10 + kind.reason.utf8.count
+        case .report(.failed(_, _, let kind)): 34 + 10 + kind.reason.encodedSize
         case .order(.holdingsSeen): 8
         case .order(.damaged): 38
         case .order(.keepOutputs), .report(.outputsKept): 32
@@ -36,15 +36,6 @@ extension JobMessage.Body {
         case .talk(.request): 16
         case .talk(.answer(.refused(let reason), _)): 16 + reason.utf8.count
         case .talk(.answer): 16
-        }
-    }
-}
-
-extension FailureKind {
-    /// The sentence.
-    var reason: String {
-        switch self {
-        case .input(let reason), .error(let reason): reason
         }
     }
 }

@@ -31,14 +31,14 @@ public struct JobSnapshot: Sendable {
     /// Tasks given up.
     public let givenUp: TaskSet
     /// Why, of those that are waited for, tried again or given up.
-    public let reasons: [TaskID: String]
+    public let reasons: [TaskID: JobReason]
     /// By node.
     public let shares: [Share]
 
     /// A sight with these contents.
     public init(
         header: JobHeader, count: Int, done: TaskSet = TaskSet(), fresh: [TaskID: NodeID] = [:],
-        waiting: TaskSet = TaskSet(), givenUp: TaskSet = TaskSet(), reasons: [TaskID: String] = [:],
+        waiting: TaskSet = TaskSet(), givenUp: TaskSet = TaskSet(), reasons: [TaskID: JobReason] = [:],
         shares: [Share] = [], took: [TaskID: Span] = [:], attempts: [FailedAttempt] = []
     ) {
         (self.took, self.attempts) = (took, attempts)

@@ -91,11 +91,11 @@ struct KeptRecord: Sendable {
 
     /// Gives the run its manifest; blobs may go. If a lower term published a higher one meanwhile, that one
     /// stays, under our name.
-    mutating func end(_ manifest: Manifest, note: String, holders: [NodeID] = []) -> [JobAction] {
+    mutating func end(_ manifest: Manifest, note: JobReason, holders: [NodeID] = []) -> [JobAction] {
         let mine = RunState(run: header.state.run, manifest: manifest, author: header.term)
         let actions = change {
             if mine > $0.state {
-                ($0.state, $0.note) = (mine, note.cut(toBytes: JobHeader.noteLimit))
+                ($0.state, $0.note) = (mine, note.forHeader)
                 ($0.outputHolders, $0.holderChanges) = (holders, 0)
             } else {
                 $0.state = RunState(run: mine.run, manifest: $0.state.manifest, author: $0.term)

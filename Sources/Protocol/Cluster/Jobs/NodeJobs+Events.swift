@@ -227,7 +227,7 @@ extension NodeJobs {
     }
 
     /// The request cannot be planned yet, and is tried again: everybody can see this sentence meanwhile.
-    public mutating func planWaits(_ id: JobID, run: RunID, reason: String, now: Instant) -> [JobAction] {
+    public mutating func planWaits(_ id: JobID, run: RunID, reason: JobReason, now: Instant) -> [JobAction] {
         coordinate(id, now) { coordinator, _ in coordinator.planWaits(reason, run: run) }
     }
 

@@ -109,11 +109,13 @@ struct SheetDealer: Sendable {
 }
 
 extension SheetDealer.Verdict {
-    /// What is wrong with the sheets, in a sentence; nil when all are whole.
-    var note: String? {
+    /// What is wrong with the sheets; nil when all are whole.
+    var note: JobReason? {
         guard let first = faulty.first else { return nil }
         let failed = faulty.allSatisfy { $0.state.manifest.outputs == nil }
-        return "\(faulty.count) of \(tally.count) sheets \(failed ? "failed" : "have gaps"); the first: "
-            + first.reason
+        return JobReason(
+            "\(faulty.count) of \(tally.count) sheets \(failed ? "failed" : "have gaps"); the first: "
+                + first.reason.text, code: .sheetsFailed,
+            tally: JobReason.Tally(faulty.count, of: tally.count))
     }
 }

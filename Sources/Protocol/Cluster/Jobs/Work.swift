@@ -28,7 +28,7 @@ struct Work: Sendable {
     /// Hands out the sheets, until all have ended.
     private(set) var dealer: SheetDealer?
     /// What is wrong with the sheets, in a sentence.
-    private var sheetNote: String?
+    private var sheetNote: JobReason?
     /// Another coordinator, or an earlier run, had the job before: nodes may be at work.
     private let isInherited: Bool
 
@@ -104,7 +104,12 @@ struct Work: Sendable {
         let actions = record.change {
             ($0.reign.phase, $0.reign.sheets) = (.running, tally)
             // Older nodes read the numbers from this sentence.
-            $0.reign.reason = isOver ? "" : "\(tally.ended) of \(tally.count) sheets are complete"
+            $0.reign.reason =
+                isOver
+                ? .none
+                : JobReason(
+                    "\(tally.ended) of \(tally.count) sheets are complete", code: .makingSheets,
+                    tally: JobReason.Tally(tally.ended, of: tally.count))
         }
         if let note, !plan.allowsHoles || isOver && !verdict.hasOutputs {
             return actions + fail(note, &record)
@@ -217,7 +222,8 @@ struct Work: Sendable {
         case .outside: return [.drop(node, reason: "a result of task \(task) of \(plan.count)")]
         case .conflict(let kept):
             let reason = "\(task) gave two digests, \(kept) and \(result.digest), the second on \(node)"
-            return [.conflict(record.header.id, task, kept, result.digest)] + fail(reason, &record)
+            return [.conflict(record.header.id, task, kept, result.digest)]
+                + fail(JobReason(reason, code: .conflict, nodes: [node]), &record)
         case .new, .known: break
         }
         if view.isSameStart(node, start) {
@@ -246,7 +252,8 @@ struct Work: Sendable {
         let (new, conflicts) = results.unite(told)
         if let first = conflicts.first, let kept = results.done[first.task] {
             let reason = "\(first.task) gave two digests, \(kept) and \(first.digest), in the log of \(node)"
-            return [.conflict(record.header.id, first.task, kept, first.digest)] + fail(reason, &record)
+            return [.conflict(record.header.id, first.task, kept, first.digest)]
+                + fail(JobReason(reason, code: .conflict, nodes: [node]), &record)
         }
         guard !new.isEmpty else { return [] }
         let tasks = TaskSet(new.map(\.task))
@@ -346,8 +353,8 @@ struct Work: Sendable {
                     : .partial(done: plan.count - missing.count, outputs: outputs)
                 stage = .over
                 actions += record.end(
-                    manifest, note: isWhole ? "" : sheetNote ?? poisonNote, holders: [record.me])
-            case .giveUp(let reason): actions += fail(reason, &record)
+                    manifest, note: isWhole ? .none : sheetNote ?? poisonNote, holders: [record.me])
+            case .giveUp(let reason): actions += fail(JobReason(reason), &record)
             }
         }
         return actions
@@ -368,10 +375,10 @@ struct Work: Sendable {
         return publish(publication.failed(reason: reason, now: now), &record)
     }
 
-    private var poisonNote: String { scheduler.failures.note(ofTasks: plan.count) }
+    private var poisonNote: JobReason { scheduler.failures.note(ofTasks: plan.count) }
 
     /// Ends the run without outputs, loudly.
-    private mutating func fail(_ reason: String, _ record: inout KeptRecord) -> [JobAction] {
+    private mutating func fail(_ reason: JobReason, _ record: inout KeptRecord) -> [JobAction] {
         guard stage != .over else { return [] }
         stage = .over
         return record.end(.partial(done: results.done.done.count, outputs: nil), note: reason)

@@ -124,7 +124,8 @@ struct Scheduler: Sendable {
         }
         for task in claims.free.tasks where plan.tasks[task.index].memory > most {
             let reason = "it needs \(plan.tasks[task.index].memory) bytes of memory, live nodes have \(most)"
-            _ = failures.failed(task, on: record.me, .input(reason: reason), live: able, now: now)
+            _ = failures.failed(
+                task, on: record.me, .input(reason: JobReason(reason, code: .noMemory)), live: able, now: now)
             claims.close(TaskSet([task]))
         }
     }

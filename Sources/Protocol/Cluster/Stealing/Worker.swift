@@ -12,7 +12,7 @@ public struct Worker: Sendable {
         /// Stop this task if it still runs.
         case stop(JobID, TaskID)
         /// Tell the coordinator that this task failed here.
-        case failed(JobID, TaskID, plan: Digest, reason: String)
+        case failed(JobID, TaskID, plan: Digest, reason: JobReason)
         /// Send the coordinator of this job a heartbeat now.
         case beat(JobID)
         /// Get the plan's content.
@@ -162,7 +162,8 @@ public struct Worker: Sendable {
             guard let share = shares[job], let due = share.hangs, due <= now else { continue }
             for task in share.hanging(now: now) {
                 shares[job]?.lose(task)
-                let reason = "it made no progress for over \(Int(Share.hangsAfter.seconds)) s"
+                let reason = JobReason(
+                    "it made no progress for over \(Int(Share.hangsAfter.seconds)) s", code: .hung)
                 actions += [.stop(job, task), .failed(job, task, plan: share.digest, reason: reason)]
             }
             actions += fill(now) + beat(job, now)

@@ -97,7 +97,9 @@ extension World {
                     .finished(plan: plan, wrong, took: .seconds(-1), start: chance.next(), holdSequence: .max)
                 )
             case 10:
-                .report(.failed(plan: plan, far, .error(reason: String(repeating: "no ", count: 10_000))))
+                .report(
+                    .failed(
+                        plan: plan, far, .error(reason: JobReason(String(repeating: "no ", count: 10_000)))))
             case 11: .report(.holdings(plan: plan, beyond, start: chance.next(), sequence: .max))
             case 12: .order(.hold(plan: plan, tooMany))
             case 13: .order(.damaged(plan: plan, far))

@@ -91,10 +91,10 @@ nonisolated struct ProtoFrame: Sendable {
     set {says = .job(newValue)}
   }
 
-  var book: ProtoBookMessage {
+  var book: ProtoJobTableMessage {
     get {
       if case .book(let v)? = says {return v}
-      return ProtoBookMessage()
+      return ProtoJobTableMessage()
     }
     set {says = .book(newValue)}
   }
@@ -113,7 +113,7 @@ nonisolated struct ProtoFrame: Sendable {
     /// My keys, after two key digests differed.
     case keys(ProtoKeyTable)
     case job(ProtoJobMessage)
-    case book(ProtoBookMessage)
+    case book(ProtoJobTableMessage)
 
   }
 
@@ -213,7 +213,7 @@ nonisolated extension ProtoFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         }
       }()
       case 7: try {
-        var v: ProtoBookMessage?
+        var v: ProtoJobTableMessage?
         var hadOneofValue = false
         if let current = self.says {
           hadOneofValue = true

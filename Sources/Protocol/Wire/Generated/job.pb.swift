@@ -338,11 +338,46 @@ nonisolated struct ProtoJobHeader: @unchecked Sendable {
     set {_uniqueStorage()._isNoSheet = newValue}
   }
 
+  /// Of `note`.
+  var cause: ProtoCause {
+    get {_storage._cause ?? ProtoCause()}
+    set {_uniqueStorage()._cause = newValue}
+  }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {_storage._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {_uniqueStorage()._cause = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The code and the values of a sentence that says why. Releases up to 0.3.0 drop it.
+nonisolated struct ProtoCause: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Jobs.md has them. With one that the receiver does not know, the sentence alone counts.
+  var code: String = String()
+
+  /// So many of so many are done, or have failed.
+  var count: UInt32 = 0
+
+  var total: UInt32 = 0
+
+  /// At most four.
+  var nodes: [UInt64] = []
+
+  /// The address of a file that a task cannot read; at most 1024 bytes.
+  var file: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct ProtoSheetOrigin: Sendable {
@@ -427,6 +462,16 @@ nonisolated struct ProtoReign: Sendable {
 
   var sheetsEnded: UInt32 = 0
 
+  /// Of `reason`.
+  var cause: ProtoCause {
+    get {_cause ?? ProtoCause()}
+    set {_cause = newValue}
+  }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {self._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {self._cause = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -434,6 +479,7 @@ nonisolated struct ProtoReign: Sendable {
   fileprivate var _term: ProtoTerm? = nil
   fileprivate var _plan: Data? = nil
   fileprivate var _fingerprint: Data? = nil
+  fileprivate var _cause: ProtoCause? = nil
 }
 
 /// How a job stands: its run and that run's manifest. This order alone decides the state.
@@ -478,12 +524,12 @@ nonisolated struct ProtoRunState: Sendable {
 }
 
 /// How two nodes make their books of headers equal.
-nonisolated struct ProtoBookMessage: Sendable {
+nonisolated struct ProtoJobTableMessage: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var says: ProtoBookMessage.OneOf_Says? = nil
+  var says: ProtoJobTableMessage.OneOf_Says? = nil
 
   var root: ProtoBookRoot {
     get {
@@ -1422,9 +1468,20 @@ nonisolated struct ProtoFailed: Sendable {
   /// At most 1024 bytes.
   var reason: String = String()
 
+  var cause: ProtoCause {
+    get {_cause ?? ProtoCause()}
+    set {_cause = newValue}
+  }
+  /// Returns true if `cause` has been explicitly set.
+  var hasCause: Bool {self._cause != nil}
+  /// Clears the value of `cause`. Subsequent reads from it will return its default value.
+  mutating func clearCause() {self._cause = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _cause: ProtoCause? = nil
 }
 
 nonisolated struct ProtoUserRequest: Sendable {
@@ -1558,7 +1615,7 @@ nonisolated extension ProtoTerm: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".JobHeader"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}title\0\u{1}request\0\u{1}reign\0\u{1}state\0\u{1}note\0\u{3}output_holders\0\u{3}holder_changes\0\u{3}full_title\0\u{1}sheet\0\u{3}is_no_sheet\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}title\0\u{1}request\0\u{1}reign\0\u{1}state\0\u{1}note\0\u{3}output_holders\0\u{3}holder_changes\0\u{3}full_title\0\u{1}sheet\0\u{3}is_no_sheet\0\u{1}cause\0")
 
   fileprivate class _StorageClass {
     var _id: Data = Data()
@@ -1572,6 +1629,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _fullTitle: String = String()
     var _sheet: ProtoSheetOrigin? = nil
     var _isNoSheet: Bool = false
+    var _cause: ProtoCause? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1593,6 +1651,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _fullTitle = source._fullTitle
       _sheet = source._sheet
       _isNoSheet = source._isNoSheet
+      _cause = source._cause
     }
   }
 
@@ -1622,6 +1681,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 9: try { try decoder.decodeSingularStringField(value: &_storage._fullTitle) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._sheet) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._isNoSheet) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._cause) }()
         default: break
         }
       }
@@ -1667,6 +1727,9 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
       if _storage._isNoSheet != false {
         try visitor.visitSingularBoolField(value: _storage._isNoSheet, fieldNumber: 11)
       }
+      try { if let v = _storage._cause {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1687,10 +1750,61 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._fullTitle != rhs_storage._fullTitle {return false}
         if _storage._sheet != rhs_storage._sheet {return false}
         if _storage._isNoSheet != rhs_storage._isNoSheet {return false}
+        if _storage._cause != rhs_storage._cause {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoCause: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Cause"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}count\0\u{1}total\0\u{1}nodes\0\u{1}file\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.code) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.total) }()
+      case 4: try { try decoder.decodeRepeatedFixed64Field(value: &self.nodes) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.file) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.code.isEmpty {
+      try visitor.visitSingularStringField(value: self.code, fieldNumber: 1)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 2)
+    }
+    if self.total != 0 {
+      try visitor.visitSingularUInt32Field(value: self.total, fieldNumber: 3)
+    }
+    if !self.nodes.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.nodes, fieldNumber: 4)
+    }
+    if !self.file.isEmpty {
+      try visitor.visitSingularStringField(value: self.file, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoCause, rhs: ProtoCause) -> Bool {
+    if lhs.code != rhs.code {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.total != rhs.total {return false}
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.file != rhs.file {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1747,7 +1861,7 @@ nonisolated extension ProtoSheetOrigin: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Reign"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}revision\0\u{1}keepers\0\u{1}phase\0\u{1}plan\0\u{1}fingerprint\0\u{1}reason\0\u{3}sheet_count\0\u{3}sheets_ended\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}revision\0\u{1}keepers\0\u{1}phase\0\u{1}plan\0\u{1}fingerprint\0\u{1}reason\0\u{3}sheet_count\0\u{3}sheets_ended\0\u{1}cause\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1764,6 +1878,7 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 7: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self.sheetCount) }()
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.sheetsEnded) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._cause) }()
       default: break
       }
     }
@@ -1801,6 +1916,9 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.sheetsEnded != 0 {
       try visitor.visitSingularUInt32Field(value: self.sheetsEnded, fieldNumber: 9)
     }
+    try { if let v = self._cause {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1814,6 +1932,7 @@ nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.reason != rhs.reason {return false}
     if lhs.sheetCount != rhs.sheetCount {return false}
     if lhs.sheetsEnded != rhs.sheetsEnded {return false}
+    if lhs._cause != rhs._cause {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1873,8 +1992,8 @@ nonisolated extension ProtoRunState: SwiftProtobuf.Message, SwiftProtobuf._Messa
   }
 }
 
-nonisolated extension ProtoBookMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  static let protoMessageName: String = _protobuf_package + ".BookMessage"
+nonisolated extension ProtoJobTableMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".JobTableMessage"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}root\0\u{1}buckets\0\u{1}headers\0\u{1}want\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -1967,7 +2086,7 @@ nonisolated extension ProtoBookMessage: SwiftProtobuf.Message, SwiftProtobuf._Me
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: ProtoBookMessage, rhs: ProtoBookMessage) -> Bool {
+  static func ==(lhs: ProtoJobTableMessage, rhs: ProtoJobTableMessage) -> Bool {
     if lhs.says != rhs.says {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -3509,7 +3628,7 @@ nonisolated extension ProtoFinished: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoFailed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Failed"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plan\0\u{1}task\0\u{1}kind\0\u{1}reason\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plan\0\u{1}task\0\u{1}kind\0\u{1}reason\0\u{1}cause\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3521,12 +3640,17 @@ nonisolated extension ProtoFailed: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.task) }()
       case 3: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._cause) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.plan.isEmpty {
       try visitor.visitSingularBytesField(value: self.plan, fieldNumber: 1)
     }
@@ -3539,6 +3663,9 @@ nonisolated extension ProtoFailed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.reason.isEmpty {
       try visitor.visitSingularStringField(value: self.reason, fieldNumber: 4)
     }
+    try { if let v = self._cause {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3547,6 +3674,7 @@ nonisolated extension ProtoFailed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.task != rhs.task {return false}
     if lhs.kind != rhs.kind {return false}
     if lhs.reason != rhs.reason {return false}
+    if lhs._cause != rhs._cause {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,3 +1,4 @@
+import API
 import Foundation
 import Testing
 import Transport
@@ -7,7 +8,7 @@ import Transport
 @testable import Web
 
 /// What people read about members.
-@Suite(.serialized) struct MemberAnswerTests {
+@Suite(.serialized) struct MemberReportTests {
     private func member(_ id: UInt64, _ name: String, _ standing: Standing = .alive) -> Member {
         let version = Version(epoch: 1, incarnation: 0)
         let claim = AliveClaim(
@@ -18,8 +19,8 @@ import Transport
         return Member(record: record, standing: standing, version: version, now: .zero)
     }
 
-    private func answer(_ member: Member, isDenied: Bool = false) -> MemberAnswer {
-        MemberAnswer(MemberView(member, isDenied: isDenied, at: .zero + .seconds(12)))
+    private func answer(_ member: Member, isDenied: Bool = false) -> MemberReport {
+        MemberReport(MemberView(member, isDenied: isDenied, at: .zero + .seconds(12)))
     }
 
     @Test func eachEndHasItsWords() {
@@ -33,7 +34,7 @@ import Transport
         #expect(answer(dead).why == "shut down")
         #expect(answer(member(1, "vm1", .left)).why == "removed from the cluster")
         #expect(answer(member(1, "vm1", .left), isDenied: true).why == "banned from the cluster")
-        #expect([119, 150, 8000, 200_000].map(MemberAnswer.duration) == ["119 s", "2 min", "2 h", "2 days"])
+        #expect([119, 150, 8000, 200_000].map(MemberReport.duration) == ["119 s", "2 min", "2 h", "2 days"])
     }
 
     @Test func theDeadHaveNeitherRoomNorSlots() {
@@ -46,12 +47,12 @@ import Transport
         let members = [member(1, "vm10"), member(2, ""), member(3, "vm2"), member(4, "VM1")].map {
             answer($0)
         }
-        let list = MemberList(
-            node: "x", members: members,
+        let list = MembersReport(
+            node: "x", unordered: members,
             warnings: [ClusterWarning(SuspectedPartition(silent: 2, expected: 4))])
         #expect(list.members.map(\.name) == ["VM1", "vm2", "vm10", nil])
-        #expect(list.warnings.count == 1)
-        #expect(list.warnings[0].contains("2 of 4 nodes"))
+        #expect(list.warnings?.count == 1)
+        #expect(list.warnings?[0].contains("2 of 4 nodes") == true)
     }
 
     @Test(.timeLimit(.minutes(1))) func aLoneNodeIsReadyAndSaysThatItIsAlone() async throws {
@@ -63,9 +64,10 @@ import Transport
         let ready = String(decoding: try await station.ask("/readyz").body, as: UTF8.self)
         #expect(ready.hasPrefix("ready\n"))
         #expect(ready.contains("found no other node at \(seed)"))
-        let members = try JSONDecoder().decode(MemberList.self, from: try await station.ask("/members").body)
-        #expect(members.warnings.count == 1)
-        #expect(ready.contains(try #require(members.warnings.first)))
+        let members = try JSONDecoder().decode(
+            MembersReport.self, from: try await station.ask("/members").body)
+        #expect(members.warnings?.count == 1)
+        #expect(ready.contains(try #require(members.warnings?.first)))
         try await station.stop()
     }
 

@@ -9,4 +9,14 @@ public struct VerifiedTask: Codable, Equatable, Sendable {
     public let isEqual: Bool?
     /// Why it could not.
     public let reason: String?
+
+    package init(
+        task: Int, maker: String? = nil, checker: String? = nil, isEqual: Bool? = nil, reason: String? = nil
+    ) {
+        self.task = task
+        self.maker = maker
+        self.checker = checker
+        self.isEqual = isEqual
+        self.reason = reason
+    }
 }

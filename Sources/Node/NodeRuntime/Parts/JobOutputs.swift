@@ -4,13 +4,17 @@ import Engine
 import Foundation
 import Wire
 
-// The files of finished jobs. A node without a copy passes on what a holder has, and keeps nothing of it.
+/// The files of finished jobs. A node without a copy passes on what a holder has, and keeps nothing of it.
+public struct JobOutputs: Sendable {
+    let id: NodeID
+    let shell: JobShell
+    let outputs: OutputStore
+    let questions: PeerQuestions
 
-extension ClusterNode {
     /// The outputs of a finished job, wherever they are.
-    public func outputs(of job: JobView) async throws -> [JobOutput] {
+    func all(of job: JobView) async throws -> [JobOutput] {
         guard let digest = job.outputs else { throw RuntimeError(job.lackOfOutputs) }
-        let here = localOutputs(of: job)
+        let here = local(of: job)
         guard here.isEmpty else { return here }
         let holders = job.holders.filter { $0 != id }
         let manifest = try await questions.blocking { [shell] in try shell.manifest(digest, from: holders) }
@@ -23,7 +27,7 @@ extension ClusterNode {
     }
 
     /// The outputs that are on this node's disk.
-    func localOutputs(of job: JobView) -> [JobOutput] {
+    func local(of job: JobView) -> [JobOutput] {
         let manifest = job.outputs.flatMap { outputs.manifest($0.hash) }
         return (manifest?.files ?? []).map { file in
             let path = ContentHash(hexadecimal: file.digest).map { outputs.path(of: $0) }
@@ -52,7 +56,7 @@ extension ClusterNode {
     }
 
     /// A small output of a finished job, from here or from a holder.
-    public func smallOutput(_ name: String, of job: JobView) async throws -> [UInt8]? {
+    func small(_ name: String, of job: JobView) async throws -> [UInt8]? {
         guard let digest = job.outputs else { return nil }
         let holders = job.holders.filter { $0 != id }
         return try await questions.blocking { [shell, outputs] in

@@ -1,13 +1,14 @@
 public import Cluster
 import Foundation
-import Logging
-import Synchronization
 import Wire
 
-// What operators say about leaving, and what they are told. When a node goes, the protocol decides
-// (Members.md, Leaving).
+/// What operators say about leaving, and what they are told. When a node goes, the protocol decides
+/// (Members.md, Leaving).
+public struct NodeDrains: Sendable {
+    let id: NodeID
+    let loop: NodeLoop
+    let orders: PeerOrders
 
-extension ClusterNode {
     /// What came of an operator's wish that a node leave.
     public enum Removal: String, Sendable {
         /// It hands everything on, and leaves then.
@@ -16,19 +17,16 @@ extension ClusterNode {
         case removed
     }
 
-    /// Returns when this node's process is to end.
-    public func departure() async -> Departure { await waiters.departure() }
-
     /// Has a node leave the cluster: this one, another, or a dead one.
     ///
     /// - Parameter forced: also when finished mosaics are on that node alone, or nobody is there to take its
     ///   jobs.
     /// - Throws: `RuntimeError` or `BulkFailure`: it cannot be reached, or should not leave, and why.
     @discardableResult
-    public func drain(_ node: NodeID, forced: Bool) async throws -> Removal {
-        if await look({ $0.membership.isRemovable(node) }) {
-            post(.remove(node))
-            await look { _ in }
+    public func begin(_ node: NodeID, forced: Bool) async throws -> Removal {
+        if await loop.look({ $0.membership.isRemovable(node) }) {
+            loop.post(.remove(node))
+            await loop.look { _ in }
             return .removed
         }
         try await order(.begin(forced: forced), to: node)
@@ -38,11 +36,11 @@ extension ClusterNode {
     /// Has a node that is being drained stay. Nothing happens to another one.
     ///
     /// - Throws: `RuntimeError` or `BulkFailure`: it cannot be reached, or has left.
-    public func cancelDrain(of node: NodeID) async throws { try await order(.cancel, to: node) }
+    public func cancel(of node: NodeID) async throws { try await order(.cancel, to: node) }
 
     private func order(_ order: DrainOrder, to node: NodeID) async throws {
         if node == id { return try await obey(order) }
-        guard let member = await members().first(where: { $0.id == node }) else {
+        guard let member = await loop.members().first(where: { $0.id == node }) else {
             throw RuntimeError("no node is called \(node); list the nodes with arbutus members")
         }
         guard member.standing.isPresent else {
@@ -52,7 +50,7 @@ extension ClusterNode {
             throw RuntimeError("node \(node) is too old to call a drain off; restart it instead")
         }
         do {
-            _ = try await instruct(node, .drain(order))
+            _ = try await orders.instruct(node, .drain(order))
         } catch BulkFailure.refused(_, let reason) {
             throw RuntimeError(reason)
         }
@@ -60,9 +58,11 @@ extension ClusterNode {
 
     /// Hands an order to this node's protocol.
     func obey(_ order: DrainOrder) async throws {
-        post(.drain(order))
+        loop.post(.job(.drain(order)))
         // A look comes after the inputs before it.
-        let (isDraining, duties) = await look { ($0.isDraining, $0.jobs?.duties(now: MonotonicClock().now)) }
+        let (isDraining, duties) = await loop.look {
+            ($0.isDraining, $0.jobs?.duties(now: MonotonicClock().now))
+        }
         if order == .cancel, isDraining {
             throw RuntimeError("node \(id) has handed everything on and is leaving; start it again")
         }
@@ -70,15 +70,6 @@ extension ClusterNode {
             let reason = duties?.obstacle(on: id) ?? "node \(id) is stopping"
             throw RuntimeError("\(reason) (or force the removal)")
         }
-    }
-
-    /// The protocol signs what this node is now.
-    func noteDrain(_ isDraining: Bool) {
-        guard isLeaving.withLock({ exchange(&$0, with: isDraining) }) != isDraining else { return }
-        logger.notice(
-            isDraining
-                ? "draining: accepting no new work, moving duties and results to other nodes"
-                : "the drain was called off; taking work again")
     }
 }
 

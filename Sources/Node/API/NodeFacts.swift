@@ -1,7 +1,3 @@
-import Cluster
-import Foundation
-import Mosaic
-
 /// What a node says of itself to people: load, memory, work. Nothing is decided by it.
 public struct NodeFacts: Codable, Equatable, Sendable {
     /// Tasks that went from a victim to a thief.
@@ -9,6 +5,12 @@ public struct NodeFacts: Codable, Equatable, Sendable {
         public let victim: String
         public let thief: String
         public let count: Int
+
+        package init(victim: String, thief: String, count: Int) {
+            self.victim = victim
+            self.thief = thief
+            self.count = count
+        }
     }
 
     public let node: String
@@ -46,19 +48,31 @@ public struct NodeFacts: Codable, Equatable, Sendable {
     public var drain: String?
     /// In the jobs that it coordinated.
     public let steals: [Steals]
-}
 
-extension NodeFacts {
-    /// Averages over one minute; 0 where the system does not tell.
-    static var machineLoad: Double {
-        var loads = [0.0]
-        return getloadavg(&loads, 1) == 1 ? (loads[0] * 100).rounded() / 100 : 0
-    }
-
-    /// Resident bytes of this process (proc(5), statm); 0 where the system does not tell.
-    static var residentBytes: Int {
-        guard let bytes = FileManager.default.contents(atPath: "/proc/self/statm") else { return 0 }
-        let fields = String(decoding: bytes, as: UTF8.self).split(separator: " ")
-        return fields.count > 1 ? (Int(fields[1]) ?? 0) * Int(sysconf(Int32(_SC_PAGESIZE))) : 0
+    package init(
+        node: String, name: String? = nil, version: String, load: Double, cores: Int, memory: Int,
+        memoryLimit: Int, slots: Int, running: Int, queued: Int, coordinates: Int, uptime: Double,
+        web: String? = nil, pages: String? = nil, share: Bool? = nil, shareState: ShareState? = nil,
+        room: NodeRoom? = nil, drain: String? = nil, steals: [Steals]
+    ) {
+        self.node = node
+        self.name = name
+        self.version = version
+        self.load = load
+        self.cores = cores
+        self.memory = memory
+        self.memoryLimit = memoryLimit
+        self.slots = slots
+        self.running = running
+        self.queued = queued
+        self.coordinates = coordinates
+        self.uptime = uptime
+        self.web = web
+        self.pages = pages
+        self.share = share
+        self.shareState = shareState
+        self.room = room
+        self.drain = drain
+        self.steals = steals
     }
 }

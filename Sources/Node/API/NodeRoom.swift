@@ -1,8 +1,3 @@
-import Blobs
-import Cluster
-import Foundation
-import Synchronization
-
 /// What takes the room on a node's disks, in bytes.
 public struct NodeRoom: Codable, Equatable, Sendable {
     /// A job's mosaics on this node.
@@ -10,6 +5,12 @@ public struct NodeRoom: Codable, Equatable, Sendable {
         public let job: String
         public var title: String
         public let bytes: Int
+
+        package init(job: String, title: String, bytes: Int) {
+            self.job = job
+            self.title = title
+            self.bytes = bytes
+        }
     }
 
     /// Free where the mosaics lie.
@@ -25,4 +26,16 @@ public struct NodeRoom: Codable, Equatable, Sendable {
     public let entries: Int
     /// Records of jobs and members.
     public let journal: Int
+
+    package init(
+        free: Int, mosaics: Int, largest: [Job], tasks: Int, tasksLimit: Int, entries: Int, journal: Int
+    ) {
+        self.free = free
+        self.mosaics = mosaics
+        self.largest = largest
+        self.tasks = tasks
+        self.tasksLimit = tasksLimit
+        self.entries = entries
+        self.journal = journal
+    }
 }

@@ -1,14 +1,20 @@
 public import Cluster
 import Foundation
 
-// When jobs began and ended, and how large they are: what no header says.
+/// When jobs began and ended, and how large they are: what no header says.
+public struct JobFacts: Sendable {
+    let loop: NodeLoop
+    let shell: JobShell
+    let beginnings: JobBeginnings
+    let monitor: JobMonitor
+    let sheets: JobSheets
+    let questions: PeerQuestions
 
-extension ClusterNode {
     /// When jobs began and ended.
     public func times(of jobs: [JobView]) async -> [JobID: JobTimes] {
         let (now, clock) = (Date().timeIntervalSince1970, MonotonicClock().now)
         let ids = jobs.map(\.id)
-        let ages = await look { node in
+        let ages = await loop.look { node in
             ids.map { id in node.jobs?.book.age(ofEnded: id, now: clock).map(\.seconds) }
         }
         var known: [JobID: JobTimes] = [:]
@@ -25,12 +31,11 @@ extension ClusterNode {
     private func learnBeginnings(of jobs: [JobView]) {
         let unknown = beginnings.toLearn(jobs)
         guard !unknown.isEmpty else { return }
-        Task { [weak self] in
+        Task {
             for job in unknown {
-                let answer = await Result.of { try await self?.history(of: job, fromAll: false) }
-                guard case .success(let history?) = answer else { continue }
+                guard let history = try? await monitor.history(of: job, fromAll: false) else { continue }
                 let story = JobStory(history, of: job, now: Date().timeIntervalSince1970)
-                self?.beginnings.learned(job, created: story.begin, started: story.timeline?.begin)
+                beginnings.learned(job, created: story.begin, started: story.timeline?.begin)
             }
         }
     }
@@ -38,7 +43,7 @@ extension ClusterNode {
     /// Bytes of the jobs' outputs. What no holder says within a second is left out, and known the next time.
     public func sizes(of jobs: [JobView]) async -> [JobID: Int] {
         let known = shell.sizes
-        let sheets = await sheetJobs(of: Set(jobs.map(\.id)))
+        let sheets = await sheets.jobs(of: Set(jobs.map(\.id)))
         let questions = known.questions(about: jobs + sheets.values.joined())
         if !questions.isEmpty {
             let timeout = Task { try await Task.sleep(for: .seconds(1)) }

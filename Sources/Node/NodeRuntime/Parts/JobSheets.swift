@@ -5,8 +5,6 @@ import Mosaic
 import Raster
 import Wire
 
-// Mosaics that are cut into sheets: for people they are one job (Jobs.md, Sheets).
-
 /// A sheet of a mosaic, and the job that makes it.
 public struct SheetView: Sendable {
     /// Cancelled, where a node of release 0.3.0 has deleted the sheet.
@@ -16,14 +14,19 @@ public struct SheetView: Sendable {
     public let row: Int
 }
 
-extension ClusterNode {
+/// Mosaics that are cut into sheets: for people they are one job (Jobs.md, Sheets).
+public struct JobSheets: Sendable {
+    let id: NodeID
+    let loop: NodeLoop
+    let plans: JobPlans
+
     /// The jobs that make the sheets of a job's mosaic, row by row; none for other jobs.
     ///
     /// - Throws: `RuntimeError` when the mosaic is finished and this node does not know all of them, or
     ///   cannot get its plan.
-    public func sheets(of job: JobView) async throws -> [SheetView] {
+    public func all(of job: JobView) async throws -> [SheetView] {
         let id = job.id
-        let known = await look { node in
+        let known = await loop.look { node in
             node.jobs.map { (all: $0.book.sheets(of: id, includingDeleted: true), view: $0.view) }
         }
         guard let (all, view) = known else { return [] }
@@ -52,15 +55,15 @@ extension ClusterNode {
     }
 
     /// Whether a job's own outputs are the overview of a mosaic in sheets.
-    public func hasSheets(_ job: JobView) async -> Bool {
+    public func exist(for job: JobView) async -> Bool {
         guard job.header.reign.sheets == nil else { return true }
-        return await look { [id = job.id] in $0.jobs?.book.sheets(of: id).isEmpty == false }
+        return await loop.look { [id = job.id] in $0.jobs?.book.sheets(of: id).isEmpty == false }
     }
 
     /// How a job's plan is cut; nil for a mosaic in one piece, and for one that release 0.3.0 cut, whose
     /// sheets are found without the plan.
     private func cut(of job: JobView, isLegacy: Bool) async throws -> SheetCut? {
-        switch await Result.of({ try await self.grid(of: job) }) {
+        switch await Result.of({ try await plans.grid(of: job) }) {
         case .success(let grid): return grid?.sheets?.cut
         case .failure(let error):
             guard isLegacy, job.header.reign.sheets == nil else { throw error }
@@ -69,35 +72,14 @@ extension ClusterNode {
     }
 
     /// All jobs with sheets of these mosaics, also those that wait to be replaced.
-    func sheetJobs(of wholes: Set<JobID>) async -> [JobID: [JobView]] {
-        await look { node in
+    func jobs(of wholes: Set<JobID>) async -> [JobID: [JobView]] {
+        await loop.look { node in
             guard let jobs = node.jobs else { return [:] }
             return wholes.reduce(into: [:]) { sheets, whole in
                 let found = jobs.book.sheets(of: whole).map { JobView($0.seen(in: jobs.view)) }
                 if !found.isEmpty { sheets[whole] = found }
             }
         }
-    }
-
-    // MARK: Room
-
-    /// The most bytes that are free on a node's disk; others are asked only if this one has too few. Blocks.
-    func maxRoom(enough: Int) -> Int {
-        let own = freeBytes
-        guard own < enough else { return own }
-        let others = Result {
-            try Self.wait { [self] in
-                var most = 0
-                for node in loop.liveMembers() {
-                    if let answer = try? await questions.facts(of: node) {
-                        most = max(most, answer.facts.room?.free ?? 0)
-                    }
-                }
-                return most
-            }
-        }
-        guard case .success(let most) = others else { return own }
-        return max(own, most)
     }
 }
 

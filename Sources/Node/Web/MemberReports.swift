@@ -1,44 +1,15 @@
+import API
 import Cluster
 import Foundation
 import NodeRuntime
 
-/// A member as the answering node sees it, with what the member says of itself.
-struct MemberAnswer: Codable, Equatable {
-    let node: String
-    /// What its operator calls it; nil while nobody has told.
-    let name: String?
-    /// `alive`, `suspect`, `dead` or `left`.
-    let state: String
-    /// Why, in a few words.
-    let why: String
-    /// How long it has been in this state, in seconds.
-    let since: Double
-    /// It is dead, and said itself that it shuts down; nil for others.
-    let hasShutDown: Bool?
-    let address: String
-    let epoch: UInt32
-    let incarnation: UInt32
-    /// Tasks at a time, while it may take some.
-    let slots: Int?
-    /// Whether it takes new work; nil when it is gone.
-    let hasRoom: Bool?
-    /// It is being drained; nil for others.
-    let isDraining: Bool?
-    /// It is a guest; nil for others.
-    let isGuest: Bool?
-    /// It is the node that answers.
-    let isSelf: Bool
-    /// Seconds from a question to its answer.
-    let roundTrip: Double?
-    /// What it said last; nil when it has not been heard.
-    let facts: NodeFacts?
-
+extension MemberReport {
+    /// A member as this node sees it, with what the member says of itself.
     init(_ view: MemberView, facts: NodeFacts? = nil, roundTrip: Double? = nil) {
-        (node, state, isSelf) = ("\(view.id)", "\(view.standing)", view.isSelf)
-        name = [view.name, facts?.name ?? ""].first { !$0.isEmpty }
-        since = view.seconds.rounded()
-        address = view.address.text
-        (epoch, incarnation) = (view.version.epoch, view.version.incarnation)
+        self.init(
+            node: "\(view.id)", name: [view.name, facts?.name ?? ""].first { !$0.isEmpty },
+            state: "\(view.standing)", address: view.address.text, epoch: Int(view.version.epoch),
+            incarnation: Int(view.version.incarnation), since: view.seconds.rounded(), isSelf: view.isSelf)
         let engine = view.standing.isPresent ? view.engine : nil
         (slots, hasRoom) = (engine?.slots, engine?.takesWork)
         isDraining = engine?.isDraining == true ? true : nil
@@ -77,20 +48,11 @@ struct MemberAnswer: Codable, Equatable {
     }
 }
 
-/// The membership as the answering node sees it.
-struct MemberList: Codable, Equatable {
-    /// The node that answers.
-    let node: String
-    /// By name.
-    let members: [MemberAnswer]
-    /// What is wrong with the cluster as a whole: a sentence or two each.
-    let warnings: [String]
-
-    init(node: String, members: [MemberAnswer], warnings: [ClusterWarning]) {
-        self.node = node
-        self.members = members.sorted {
+extension MembersReport {
+    init(node: String, unordered: [MemberReport], warnings: [ClusterWarning]) {
+        let members = unordered.sorted {
             NodeOrder(name: $0.name, id: $0.node) < NodeOrder(name: $1.name, id: $1.node)
         }
-        self.warnings = warnings.map(\.text)
+        self.init(node: node, members: members, warnings: warnings.map(\.text))
     }
 }

@@ -1,5 +1,3 @@
-import Cluster
-
 /// How the team's database looks from the cluster.
 public struct ShareState: Codable, Equatable, Sendable {
     /// Whether somebody can use it.
