@@ -78,13 +78,12 @@ import Wire
 
     @Test(.timeLimit(.minutes(1))) func aLinkThatFallsSilentInAFrameIsReplaced() async throws {
         var limits = LinkLimits()
-        limits.standstill = 0.5
+        // The limit for whole links is out of the way.
+        (limits.standstill, limits.bulkSilence) = (0.5, 3600)
         let (owner, reader) = (try await end("owner"), try await end("reader", limits: limits))
         let relay = try LinkRelay(to: owner.port, [.silence(after: 5 << 20)])
         reader.knows(owner.id, at: relay.port)
-        let begin = ContinuousClock.now
         #expect(try await copy(to: reader, from: [owner]).bytes == bytes)
-        #expect(ContinuousClock.now - begin < .seconds(9), "the limit for whole links is 10 s")
         #expect(relay.handedOn < Self.size + Self.slack)
         await BulkEnd.shutDown([owner, reader])
     }

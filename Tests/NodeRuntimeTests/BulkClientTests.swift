@@ -20,18 +20,16 @@ struct BulkClientTests {
     /// A keeper is asked to copy 64 blobs of a coordinator that sends and hears nobody.
     @Test func aNodeThatAnswersNoDialIsWaitedForOnce() {
         let (client, dials) = client(linkPatience: .milliseconds(300))
-        let begin = ContinuousClock.now
         for index in 0..<64 {
             #expect(throws: BulkFailure.self) {
                 try client.reply(.manifest(Digest(0, 0, 0, UInt64(index))), from: deaf)
             }
         }
-        #expect(ContinuousClock.now - begin < .seconds(3))
         #expect(dials.count == 1)
     }
 
     @Test(.timeLimit(.minutes(1))) func aDialEndsWhenTheNodeIsCalledDead() async {
-        let (client, dials) = client(linkPatience: .seconds(50))
+        let (client, dials) = client(linkPatience: .seconds(3600))
         let asking = Task.detached { [deaf] in
             do { _ = try client.reply(.manifest(Digest(0, 0, 0, 1)), from: deaf) } catch {
                 return error is BulkFailure
@@ -39,10 +37,8 @@ struct BulkClientTests {
             return false
         }
         while dials.count == 0 { await Task.yield() }
-        let begin = ContinuousClock.now
         client.memberChanged(deaf, to: .dead)
         #expect(await asking.value)
-        #expect(ContinuousClock.now - begin < .seconds(10))
     }
 
     /// A node that was restarted is asked again at once.

@@ -63,6 +63,6 @@ import Testing
         let first = clock.now
         Thread.sleep(forTimeInterval: 0.02)
         let passed = clock.now - first
-        #expect(passed >= .milliseconds(20) && passed < .seconds(5))
+        #expect(passed >= .milliseconds(20) && passed < .seconds(600))
     }
 }

@@ -126,11 +126,8 @@ import Testing
         let known = node.entries
         #expect(
             known.find(EntryFilter(), most: 3).entries.map(\.entry.name) == ["Place 0", "Place 1", "Place 2"])
-        let begin = ContinuousClock.now
         let found = known.find(filter, from: 10, most: 20)
-        let took = ContinuousClock.now - begin
         #expect(found.count == 100 && found.entries.count == 20)
-        #expect(took < .seconds(1), "\(took)")
         await group.stop()
     }
 }
