@@ -53,7 +53,7 @@ struct FieldExplanation: Codable {
         let area = pixels.reduce(0) { $0 + $1.share }
         var lines = [
             "field \(Terminal.printable(field)), \(from)\(to == from ? "" : " to \(to)"): \(pixels.count) "
-                + "pixels, \(Self.shown(area)) of them inside"
+                + "pixel\(pixels.count == 1 ? "" : "s"), \(Self.shown(area)) of them inside"
         ]
         guard !pixels.isEmpty else { return lines[0] + "; it lies outside all scenes, or has no polygon" }
         lines.append(sources)

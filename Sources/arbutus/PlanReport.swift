@@ -106,7 +106,8 @@ struct PlanReport: Codable {
         let files = scenes.flatMap { $0.bands.values.map(\.file.address) }
         table.add(
             "time",
-            (low == high ? "about \(low)" : "about \(low) to \(high)")
+            (estimate.secondsHigh < 1
+                ? "less than a second" : low == high ? "about \(low)" : "about \(low) to \(high)")
                 + (files.allSatisfy(PeerAddress.isOnDisk) ? "" : ", longer if servers are slow"))
         return table.text
     }

@@ -93,7 +93,7 @@ struct NodeSettings: Equatable {
 
     /// Every key and what it takes.
     static let known = ShareExtension.known.merging(OutputSettings.known) { $1 }.merging([
-        "node.name": "a name of up to 64 letters, digits, dots and dashes",
+        "node.name": "a name of up to 64 letters, digits, dots, dashes and underscores",
         "node.data": "the path of a folder",
         "node.guest": "true (the node only renders, and may vanish at any time) or false",
         "node.leave_when_idle": "a time such as 90s, 5m or 2h",
