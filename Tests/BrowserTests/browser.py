@@ -110,7 +110,7 @@ def compare_pixel(page, node, job, work):
     expect(chosen).to_contain_text(f"{shown:.4f}", timeout=60000)
 
 
-def find_job(page, node, job):
+def find_job(page, node, job, shots):
     """The list of jobs: a search by title leads to the job."""
     page.goto(f"http://127.0.0.1:{node.web}/#/jobs")
     page.get_by_label("Search jobs").fill("nothing of that name")
@@ -119,6 +119,7 @@ def find_job(page, node, job):
     row = page.locator(".joblist a")
     expect(row).to_have_count(1)
     expect(row.locator(".date")).to_contain_text(str(datetime.date.today().year))
+    shoot(page, shots, "jobs")
     row.click()
     page.wait_for_url(f"**/#/job/{job}")
 
@@ -262,7 +263,7 @@ def play(page, nodes, scenes, work):
     expect(page.locator(".chip").first).to_have_text("Complete", timeout=20000)
     page.wait_for_timeout(1500)
     shoot(page, shots, "job-complete")
-    find_job(page, home, job)
+    find_job(page, home, job, shots)
     look_aside(page)
     hurry(page, job)
     download(page, work)
