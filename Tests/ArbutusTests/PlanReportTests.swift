@@ -66,7 +66,7 @@ import Testing
         #expect(lines[1] == "extent     500000,5189760 to 510240,5200000")
         #expect(lines[4] == "tasks      4 of at most 512 × 512 pixels, 1 finished in earlier runs")
         #expect(lines[5] == "to read    at most 3.30 MB")
-        #expect(lines[7].hasPrefix("time       about 0.0 s to "))
+        #expect(lines[7] == "time       less than a second")
         #expect(
             lines[9]
                 == "S2A_33TWM  sentinel2 L2A 33TWM 05.09  2023-08-15T09:57:57Z  0.2 %  EPSG:32633     10  "

@@ -1,3 +1,4 @@
+import API
 import Cluster
 import Testing
 
@@ -143,10 +144,13 @@ import Testing
             sight(
                 waiting: TaskSet(1, 2), givenUp: TaskSet(3, 4),
                 reasons: [TaskID(1): "no such file", TaskID(3): "three attempts failed"]), at: 1)
+        let other = CauseReport(code: "other")
         #expect(
             short(news) == [
-                .task(TaskNews(task: 1, state: "waiting", attempts: 0, reason: "no such file")),
-                .task(TaskNews(task: 3, state: "failed", attempts: 0, reason: "three attempts failed")),
+                .task(TaskNews(task: 1, state: "waiting", attempts: 0, reason: "no such file", cause: other)),
+                .task(
+                    TaskNews(
+                        task: 3, state: "failed", attempts: 0, reason: "three attempts failed", cause: other)),
             ])
         #expect(trace.progress().note == "no such file")
         // It is tried again: the job still waits for it.

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any
 from ._errors import ArbutusError
 from ._local import answer as program_answer
 from ._mosaic import Mosaic
-from ._progress import Progress
 from ._options import Names, Options
+from ._progress import Progress
 from ._request import Scenes, dumps, fields
 from ._shapes import packed
 

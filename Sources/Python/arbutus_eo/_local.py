@@ -18,8 +18,8 @@ from typing import TYPE_CHECKING, Any
 from ._errors import ArbutusError
 from ._grids import empty_raster
 from ._mosaic import Mosaic
-from ._progress import Progress
 from ._options import Names, Options
+from ._progress import Progress
 from ._request import Scenes, dumps, fields
 
 if TYPE_CHECKING:

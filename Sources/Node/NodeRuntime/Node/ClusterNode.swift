@@ -87,7 +87,7 @@ public final class ClusterNode: Sendable {
     /// Headers that are new or changed.
     let jobChanges = Listeners<JobHeader>()
     let answers: NodeAnswers
-    let grids = JobPlans.Cache()
+    let grids = GridCache()
     /// Threads that wait for other nodes' answers, or for pixels.
     let asking = TransferQueue(atOnce: 8)
     /// Threads for thumbnails, which may be dropped.

@@ -6,12 +6,9 @@ import Synchronization
 
 /// What people see of a job's plan, from this node or from one that has it.
 public struct JobPlans: Sendable {
-    /// The grids that were last asked for, by their plans.
-    final class Cache: Sendable { let grids = Mutex<[Digest: JobGrid]>([:]) }
-
     let id: NodeID
     let shell: JobShell
-    let cache: Cache
+    let cache: GridCache
     let questions: PeerQuestions
 
     /// Where the tasks of a job lie; nil while it has no plan.

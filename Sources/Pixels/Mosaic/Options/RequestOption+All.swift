@@ -41,7 +41,7 @@ extension RequestOption {
                 """),
     ]
 
-    /// Commands read these together: `--datetime` may belong to named scenes, or to a search.
+    /// Commands read these together: `datetime` may belong to named scenes, or to a search.
     private static let scenes: [Self] = [
         Self(
             "scenes", always: \.scenes,

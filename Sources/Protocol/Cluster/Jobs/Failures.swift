@@ -9,6 +9,7 @@ public enum FailureKind: Hashable, Sendable {
     /// Any other error, a crash of its child process included.
     case error(reason: JobReason)
 
+    /// Of either kind.
     public var reason: JobReason {
         switch self {
         case .input(let reason), .error(let reason): reason
