@@ -221,16 +221,17 @@ import Testing
         process.standardOutput = FileHandle.nullDevice
         process.standardError = FileHandle.nullDevice
         let hold = trial.folder + "/hold"
-        try Data("3".utf8).write(to: URL(filePath: hold))
+        // Results go into the store four at a time.
+        try Data("4".utf8).write(to: URL(filePath: hold))
         process.environment = ProcessInfo.processInfo.environment.merging(["ARBUTUS_HOLD": hold]) { $1 }
         let store = try trial.store()
         try process.run()
-        while process.isRunning, store.usage().blobs < 3 { usleep(1000) }
+        while process.isRunning, store.usage().blobs < 4 { usleep(1000) }
         kill(process.processIdentifier, SIGKILL)
         process.waitUntilExit()
         #expect(process.terminationReason == .uncaughtSignal)
         let kept = store.usage().blobs
-        #expect(kept == 3)
+        #expect(kept == 4)
         let names = try trial.names()
         #expect(names.allSatisfy { $0.hasPrefix(".") }, "no output appears before all are ready: \(names)")
 

@@ -143,14 +143,14 @@ import Testing
         let news = trace.see(
             sight(
                 waiting: TaskSet(1, 2), givenUp: TaskSet(3, 4),
-                reasons: [TaskID(1): "no such file", TaskID(3): "three attempts failed"]), at: 1)
+                reasons: [TaskID(1): "no such file", TaskID(3): "three failed"]), at: 1)
         let other = CauseReport(code: "other")
         #expect(
             short(news) == [
                 .task(TaskNews(task: 1, state: "waiting", attempts: 0, reason: "no such file", cause: other)),
                 .task(
                     TaskNews(
-                        task: 3, state: "failed", attempts: 0, reason: "three attempts failed", cause: other)),
+                        task: 3, state: "failed", attempts: 0, reason: "three failed", cause: other)),
             ])
         #expect(trace.progress().note == "no such file")
         // It is tried again: the job still waits for it.
