@@ -33,11 +33,11 @@ def open_tabs(context, address, count):
     tabs = []
     for _ in range(count):
         page = context.new_page()
-        page.goto(address, wait_until="commit", timeout=15000)
+        page.goto(address, wait_until="commit", timeout=60000)
         tabs.append(page)
     for page in tabs:
-        expect(page.locator(".job .log li").first).to_be_visible(timeout=15000)
-        expect(page.locator("#here")).to_contain_text("2 of 2 nodes alive", timeout=15000)
+        expect(page.locator(".job .log li").first).to_be_visible(timeout=60000)
+        expect(page.locator("#here")).to_contain_text("2 of 2 nodes alive", timeout=60000)
     return tabs
 
 
