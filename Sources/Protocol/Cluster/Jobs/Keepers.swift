@@ -185,15 +185,14 @@ public struct Keepers: Equatable, Sendable {
     /// Those that could keep the record, are not keepers and have not just refused it.
     private func candidates(_ view: PeerView, _ print: Digest?) -> [Peer] {
         view.ranked(for: job).filter { peer in
-            !confirmed.contains { $0.id == peer.id } && refused[peer.id] == nil && peer.takesRoles
-                && (print == nil || peer.fingerprint == print)
+            !confirmed.contains { $0.id == peer.id } && refused[peer.id] == nil && peer.canKeep(for: print)
         }
     }
 
     private func isFit(_ keeper: Keeper, _ view: PeerView, _ print: Digest?, _ now: Instant) -> Bool {
         if fault.is.keepersNeverReplaced { return true }
-        guard view.mayAnswer(keeper.id), let peer = view[keeper.id], peer.takesRoles else { return false }
-        return now - keeper.heard < Self.silence && (print == nil || peer.fingerprint == print)
+        guard view.mayAnswer(keeper.id), let peer = view[keeper.id] else { return false }
+        return now - keeper.heard < Self.silence && peer.canKeep(for: print)
     }
 
     private mutating func setDeadline(candidates: [Peer], fit: [Keeper], _ now: Instant) {

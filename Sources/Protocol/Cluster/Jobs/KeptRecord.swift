@@ -18,6 +18,8 @@ struct KeptRecord: Sendable {
     /// After a take-over the request may be missing here, until a keeper gives it: a worker has none.
     private var lacksContent: Bool
     private var hasFetched = false
+    /// How often it was asked of nodes that cannot be keepers.
+    private var outsideFetches = 0
     /// When a header that the disk did not take is written again.
     private(set) var storeAgain: Instant?
 
@@ -164,13 +166,25 @@ struct KeptRecord: Sendable {
             now: now)
         let actions = take(steps)
         guard lacksContent, keepers.ids.contains(peer) else { return actions }
-        (lacksContent, hasFetched) = (false, true)
-        return actions + [.persist(header, contentFrom: peer)]
+        return actions + [fetchContent(from: peer)]
     }
 
-    /// A candidate or keeper refuses the record.
+    /// A candidate or keeper refuses the record. Perhaps neither it nor this node has the request: the last
+    /// copy may be on a node that cannot be a keeper, so one of those is asked at each refusal.
     mutating func notKept(by peer: NodeID, _ view: PeerView, now: Instant) -> [JobAction] {
-        take(keepers.refused(by: peer, view, needing: header.reign.fingerprint, now: now))
+        let engine = header.reign.fingerprint
+        let actions = take(keepers.refused(by: peer, view, needing: engine, now: now))
+        guard lacksContent else { return actions }
+        let outsiders = view.ranked(for: header.id).filter { !$0.canKeep(for: engine) }
+        guard !outsiders.isEmpty else { return actions }
+        let source = outsiders[outsideFetches % outsiders.count].id
+        outsideFetches += 1
+        return actions + [fetchContent(from: source)]
+    }
+
+    private mutating func fetchContent(from peer: NodeID) -> JobAction {
+        (lacksContent, hasFetched) = (false, true)
+        return .persist(header, contentFrom: peer)
     }
 
     /// Finds keepers and, each second, gives them a sign of life and whatever of the record they miss.

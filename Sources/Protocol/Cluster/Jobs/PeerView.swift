@@ -30,6 +30,9 @@ public struct Peer: Hashable, Sendable {
     /// Whether it may be made a coordinator, a keeper or a holder.
     public var takesRoles: Bool { hasRoom && !onlyRenders }
 
+    /// Whether it may keep the record of a job that is pinned to this engine; nil: to none yet.
+    func canKeep(for engine: Digest?) -> Bool { takesRoles && (engine == nil || fingerprint == engine) }
+
     /// Whether what it holds is to be copied to other nodes.
     var isTransient: Bool { isDraining || onlyRenders }
 
