@@ -47,7 +47,7 @@ final class Checks {
     var disturbedIdentities: Set<Int> = []
     /// Decisions about the key in use, each once.
     var usesSeen: [KeyTable.Use] = []
-    /// Whom the first that retired a key knew then, itself among them.
+    /// The members that the first to retire a key knew then: itself, and none that had left or was removed.
     var knownAtRetirement: [KeyID: Set<NodeID>] = [:]
     /// Where the process of an identity runs, if it does and is counted on; nil otherwise.
     var runningAt: [Int?] = []

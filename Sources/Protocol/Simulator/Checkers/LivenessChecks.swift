@@ -36,8 +36,9 @@ extension Checks {
     }
 
     /// A copy that slept while its twin took part in a key rotation, nodes that nobody with the new key met
-    /// before the rotation, or one that was forgotten with a disk that was rolled back, hold only keys that
-    /// are retired, or that admit members alone; or that they made up since. No protocol can let them in.
+    /// before the rotation, one that was removed, or forgotten with a disk that was rolled back, hold only
+    /// keys that are retired, or that admit members alone; or that they made up since. No protocol can let
+    /// them in.
     private func isLockedOut(_ machine: Machine, _ all: [Machine]) -> Bool {
         let held = machine.node.membership.keys.table.held
         let others = all.filter { other in

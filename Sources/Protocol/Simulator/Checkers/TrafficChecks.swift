@@ -94,7 +94,8 @@ extension Checks {
         guard options.checks else { return }
         for key in keys.keys where key.stage == .retired && knownAtRetirement[key.id] == nil {
             let table = machine.node.membership.table
-            knownAtRetirement[key.id] = Set(table.rows.map(\.id) + [machine.identity.id])
+            let members = table.rows.filter { $0.standing != .left }.map(\.id)
+            knownAtRetirement[key.id] = Set(members + [machine.identity.id])
         }
         // The first time that a decision is seen: whose disk was rolled back hears of its own from others.
         let isNew = !usesSeen.contains(keys.use)
