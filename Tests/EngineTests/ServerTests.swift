@@ -76,13 +76,15 @@ import Testing
     @Test func aStopDoesNotWaitForASilentServer() throws {
         let trial = try trial()
         let (isPlanned, isAsked, answer) = (StopSignal(), StopSignal(), DispatchSemaphore(value: 0))
+        let asked = Mutex<[String]>([])
         let server = try FileServer(trial.folder) { request in
-            if isPlanned.isSet, request.range != nil, !isAsked.set() { answer.wait() }
+            guard isPlanned.isSet, let range = request.range else { return .good }
+            asked.withLock { $0.append("\(request.target) \(range)") }
+            if !isAsked.set() { answer.wait() }
             return .good
         }
         defer { answer.signal() }
         trial.request.scenes = [server.address + "/a/item.json"]
-        let began = ContinuousClock.now
         let complaint = sentence {
             try trial.run(stop: {
                 guard !isPlanned.set() else { return isAsked.isSet }
@@ -91,7 +93,8 @@ import Testing
             })
         }
         #expect(complaint == "\(JobCancelled())")
-        #expect(ContinuousClock.now - began < .seconds(20))
+        let ranges = asked.withLock { $0 }
+        #expect(ranges.count { $0 == ranges.first } == 1, "the run ends before GDAL asks again")
         #expect(try trial.names() == [])
     }
 

@@ -11,8 +11,8 @@ import Testing
 
     init() throws { folder = try TemporaryFolder() }
 
-    private func read(_ name: String = "") -> ListedPath {
-        ListingReader().read(name.isEmpty ? folder.path : "\(folder.path)/\(name)")
+    private func read(_ name: String = "", at now: Double = Date().timeIntervalSince1970) -> ListedPath {
+        ListingReader { now }.read(name.isEmpty ? folder.path : "\(folder.path)/\(name)")
     }
 
     @Test func aProductTellsWhatASearchAsksFor() throws {
@@ -101,12 +101,12 @@ import Testing
         #expect(!ListingReader.isCurrent(place, at: "\(folder.path)/\(TinySafe.name)"))
     }
 
-    @Test func aPlaceIsReadAgainWhenItChanges() async throws {
+    @Test func aPlaceIsReadAgainWhenItChanges() throws {
         let path = try folder.place("a/B04.tif")
+        let before = Date().timeIntervalSince1970
         try TinyRaster.band(10).write(path)
-        #expect(read("a").stamp == 0, "what changed just now may change again")
-        try await Task.sleep(for: .seconds(4.1))
-        let place = read("a")
+        #expect(read("a", at: before).stamp == 0, "what changed just now may change again")
+        let place = read("a", at: Date().timeIntervalSince1970 + 4)
         #expect(place.stamp != 0 && ListingReader.isCurrent(place, at: "\(folder.path)/a"))
         try TinyRaster.band(10).write(try folder.place("a/B08.tif"))
         #expect(!ListingReader.isCurrent(place, at: "\(folder.path)/a"))

@@ -10,7 +10,7 @@ import Wire
 
 /// Bytes that nobody honest sends: every decoder ends with a value or with a named error, whatever comes.
 ///
-/// `ARBUTUS_FUZZ_SECONDS` sets how long the mutations run (2 s without it); the seed is printed on failure.
+/// `ARBUTUS_FUZZ_SECONDS` lets the mutations go on for so long; the seed is printed on failure.
 @Suite struct HostileBytesTests {
     private typealias Decoder = @Sendable ([UInt8]) throws -> Void
 
@@ -37,7 +37,7 @@ import Wire
     }
 
     private static var seconds: Double {
-        ProcessInfo.processInfo.environment["ARBUTUS_FUZZ_SECONDS"].flatMap(Double.init) ?? 2
+        ProcessInfo.processInfo.environment["ARBUTUS_FUZZ_SECONDS"].flatMap(Double.init) ?? 0
     }
 
     private func mutate(_ bytes: [UInt8], _ samples: inout Samples) -> [UInt8] {
@@ -63,7 +63,7 @@ import Wire
         let end = clock.now + .seconds(Self.seconds)
         var seed = ProcessInfo.processInfo.environment["ARBUTUS_FUZZ_SEED"].flatMap(UInt64.init) ?? 0
         var (read, refused) = (0, 0)
-        while clock.now < end {
+        while read + refused < 10_000 || clock.now < end {
             seed += 1
             var samples = Samples(seed: seed, areExtreme: seed % 2 == 0)
             for bytes in Self.honest(&samples) where bytes.count < 20_000 {

@@ -6,6 +6,7 @@ import Raster
 /// reader is used by one thread.
 public final class ListingReader {
     private var transforms: [CRS: CoordinateTransform] = [:]
+    private let clock: () -> Double
 
     /// Folders with more JSON files hold no band folder's item, and reading all of them takes long.
     private static let maxItems = 1000
@@ -15,7 +16,9 @@ public final class ListingReader {
     private static let besideImages = ["AUX_DATA", "QI_DATA"]
 
     /// A reader that knows nothing yet.
-    public init() {}
+    ///
+    /// - Parameter clock: seconds since 1970, which tell how long ago a file changed.
+    public init(clock: @escaping () -> Double) { self.clock = clock }
 
     /// Whether a place is as it was when it was read.
     public static func isCurrent(_ place: ListedPath, at path: String) -> Bool {
@@ -34,7 +37,7 @@ public final class ListingReader {
         } catch {
             place.problem = "\(error)"
         }
-        place.stamp = PathStamp.settled(path, place.witnesses, isReadable: place.problem == nil)
+        place.stamp = PathStamp.settled(path, place.witnesses, isReadable: place.problem == nil, now: clock())
         return place
     }
 

@@ -16,10 +16,9 @@ enum PathStamp {
     /// The same; 0 when one of them changed just now.
     ///
     /// - Parameter isReadable: whether all is well with them.
-    static func settled(_ path: String, _ names: [String], isReadable: Bool) -> UInt64 {
+    static func settled(_ path: String, _ names: [String], isReadable: Bool, now: Double) -> UInt64 {
         let (stamp, changed) = combined(path, names)
-        let age = Date().timeIntervalSince1970 - changed
-        return age < (isReadable ? restless : incomplete) ? 0 : stamp
+        return now - changed < (isReadable ? restless : incomplete) ? 0 : stamp
     }
 
     private static func combined(_ path: String, _ names: [String]) -> (stamp: UInt64, changed: Double) {

@@ -48,9 +48,9 @@ final class ClusterScenes: Sendable {
     }
 
     /// What all nodes that answer have. May wait for the network.
-    func all() -> NodesScenes {
+    func all(now: ContinuousClock.Instant = .now) -> NodesScenes {
         let others = members().filter { $0 != own }.sorted()
-        refresh(others)
+        refresh(others, now: now)
         let copies = state.withLock { state in
             state.copies = state.copies.filter { others.contains($0.key) }
             return state.copies
@@ -76,8 +76,7 @@ final class ClusterScenes: Sendable {
 
     // MARK: Other nodes
 
-    private func refresh(_ others: [NodeID]) {
-        let now = ContinuousClock.now
+    private func refresh(_ others: [NodeID], now: ContinuousClock.Instant) {
         let copies = state.withLock { $0.copies }
         let due = others.filter { copies[$0].map { now - $0.asked > Self.memory } ?? true }
         guard !due.isEmpty else { return }

@@ -12,7 +12,7 @@ final class SceneWalk {
     private let passedOver: Set<String>
     private let shelf: SceneIndex
     private let mark: ReadingMark
-    private let reader = ListingReader()
+    private let reader: ListingReader
     /// Read, and not yet on the shelf.
     private var fresh: Set<String> = []
     private var gone: [String] = []
@@ -25,8 +25,13 @@ final class SceneWalk {
     /// - Parameters:
     ///   - roots: absolute paths.
     ///   - data: the node's data folder, which keeps what was read.
+    ///   - clock: seconds since 1970.
     /// - Throws: a sentence when nothing can be kept there.
-    init(roots: [String], data: String, passingOver folders: [String]) throws {
+    init(
+        roots: [String], data: String, passingOver folders: [String],
+        clock: @escaping () -> Double = { Date().timeIntervalSince1970 }
+    ) throws {
+        reader = ListingReader(clock: clock)
         let plain = Set(roots.filter { $0.hasPrefix("/") }.map(Self.plain))
         self.roots = plain.filter { root in
             !plain.contains { $0 != root && root.hasPrefix($0 == "/" ? "/" : $0 + "/") }
