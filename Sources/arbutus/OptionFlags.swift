@@ -16,7 +16,7 @@ enum OutputsGroup: FlagGroup { static let group = RequestOption.Group.outputs }
 /// The flags of a group of `RequestOption`s. ArgumentParser finds a type's flags in its mirror and decodes
 /// them by their labels, so these need no property each.
 struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
-    private static var options: [RequestOption] { RequestOption.all.filter { $0.flag?.group == Group.group } }
+    private static var options: [RequestOption] { RequestOption.byGroup[Group.group] ?? [] }
 
     /// By key: one text for each time that a flag was given.
     private(set) var given: [String: [String]] = [:]
@@ -47,10 +47,15 @@ struct OptionFlags<Group: FlagGroup>: ParsableArguments, CustomReflectable {
 }
 
 extension RequestOption {
+    // ArgumentParser asks for the flags many times during one start.
+    fileprivate static let byGroup = Dictionary(grouping: all) { $0.flag?.group }
+    private static let wordedHelp = Dictionary(
+        uniqueKeysWithValues: all.map { ($0.key, OptionWords.worded($0.help)) })
+
     /// What a property for its flag would be.
     fileprivate var declaration: Any {
         let name = NameSpecification.customLong(flagName)
-        let help = ArgumentHelp(OptionWords.worded(help), valueName: flag?.valueName)
+        let help = ArgumentHelp(Self.wordedHelp[key] ?? help, valueName: flag?.valueName)
         let completion: CompletionKind? = flag?.completion.map {
             switch $0 {
             case .files(let extensions): .file(extensions: extensions)

@@ -14,7 +14,7 @@ enum OptionWords {
     /// A text with flags in the place of its marks.
     static func worded(_ text: String) -> String {
         guard text.utf8.contains(UInt8(ascii: "`")) else { return text }
-        return text.replacing(/`([a-z_]+)(?:=([^`]*))?`/) { match in
+        return text.replacing(compiled(/`([a-z_]+)(?:=([^`]*))?`/)) { match in
             // Some messages quote other words so.
             guard let flag = flags[String(match.1)] else { return String(match.0) }
             switch match.2 {

@@ -30,7 +30,11 @@ struct TinyBand {
     init(columns: Int, rows: Int, value: (_ x: Int, _ y: Int) -> Double) {
         self.columns = columns
         self.rows = rows
-        samples = (0..<columns * rows).map { value($0 % columns, $0 / columns) }
+        samples = [Double](repeating: 0, count: columns * rows)
+        samples.withUnsafeMutableBufferPointer { all in
+            guard let first = all.baseAddress else { return }
+            countUp(to: all.count) { first[$0] = value($0 % columns, $0 / columns) }
+        }
     }
 
     /// The same kind of band with other samples.

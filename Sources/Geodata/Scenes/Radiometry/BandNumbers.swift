@@ -1,3 +1,4 @@
+import CKernels
 import Mosaic
 import Raster
 
@@ -10,12 +11,12 @@ struct BandNumbers: Equatable {
 
     /// - Parameter nodata: the file's own value for no data.
     init(_ sample: BandSample, nodata: Double?, isInteger: Bool) {
-        let found = sample.values.filter { $0.isFinite && $0 != 0 && $0 != nodata }
-        let isNamed = nodata.map(sample.values.contains) ?? false
-        let positive = found.filter { $0 > 0 && !Self.isTop($0) }.sorted()
+        let (found, others, isNamed) = Self.split(sample.values, nodata: nodata ?? .nan)
+        var (positive, scratch) = (found, found)
+        arb_sort_positive(&positive, &scratch, found.count)
         let isCounted = isInteger || positive.quantile(0.5) ?? 0 > SceneNumbers.maxPercent
-        let impossible = found.filter {
-            Self.isTop($0) || $0 < Self.least || $0 == -999 || !isCounted && $0 < 0 && $0 == $0.rounded()
+        let impossible = others.filter {
+            Self.isTop($0) || $0 < Self.least || $0 == -999 || !isCounted && $0 == $0.rounded()
         }
         let counts = Dictionary(grouping: impossible) { $0 }.mapValues(\.count)
         // What the file names and has says it all; 65535 of whole numbers is no data anyway.
@@ -23,6 +24,30 @@ struct BandNumbers: Equatable {
             isNamed
             ? nil : counts.filter { $0.key != 65_535 }.max { ($0.value, $0.key) < ($1.value, $1.key) }?.key
         values = positive
+    }
+
+    /// The numbers that may be reflectance, the negative and the highest ones, and whether `nodata` occurs.
+    private static func split(_ values: [Double], nodata: Double)
+        -> (positive: [Double], others: [Double], hasNodata: Bool)
+    {
+        var (others, hasNodata) = ([Double](), false)
+        let positive = [Double](unsafeUninitializedCapacity: values.count) { room, kept in
+            values.withUnsafeBufferPointer { values in
+                guard let source = values.baseAddress, let target = room.baseAddress else { return }
+                countUp(to: values.count) { place in
+                    let value = source[place]
+                    if value == nodata {
+                        hasNodata = true
+                    } else if value > 0, !isTop(value) {
+                        target[kept] = value
+                        kept += 1
+                    } else if value != 0, value.isFinite {
+                        others.append(value)
+                    }
+                }
+            }
+        }
+        return (positive, others, hasNodata)
     }
 
     /// No reflectance is lower, counted in ten-thousandths: it is −0.2.

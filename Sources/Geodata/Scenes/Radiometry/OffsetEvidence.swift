@@ -37,18 +37,20 @@ struct OffsetEvidence {
         var (share, lowShare) = (0.0, 0.0)
         for (name, least) in Self.visible {
             guard let sample = bands[name] else { continue }
-            let found = sample.values.indices.filter { Self.number(sample.values[$0]) != nil }
-            let low = found.count { place in
-                guard let value = Self.number(sample.values[place]), value < least else { return false }
+            var (found, all, low) = (0, 0, 0)
+            countUp(to: sample.values.count) { place in
+                guard let value = Self.number(sample.values[place]) else { return }
+                found += 1
+                guard value < least else { return }
+                all += 1
                 // Clear water and deep shadow may truly lie below zero; their infrared is close to it.
                 let witness = infrared?.value(at: place, of: sample) ?? 0
-                return !Self.nearZero.contains(witness > 0 ? witness : value)
+                if !Self.nearZero.contains(witness > 0 ? witness : value) { low += 1 }
             }
-            valid = max(valid, found.count)
-            guard found.count >= Self.fewest else { continue }
-            let all = found.count { Self.number(sample.values[$0]) ?? least < least }
-            share = max(share, Double(low) / Double(found.count))
-            lowShare = max(lowShare, Double(all) / Double(found.count))
+            valid = max(valid, found)
+            guard found >= Self.fewest else { continue }
+            share = max(share, Double(low) / Double(found))
+            lowShare = max(lowShare, Double(all) / Double(found))
         }
         asksInfrared = infrared == nil && lowShare > Self.limit
         finding =
@@ -62,11 +64,13 @@ struct OffsetEvidence {
         let samples = visible.keys.compactMap { bands[$0] }
         guard samples.count == visible.count, let infrared, let first = samples.first else { return false }
         var (valid, low, dark) = (0, 0, 0)
-        for place in first.values.indices {
-            let numbers = samples.compactMap { number($0.value(at: place, of: first)) }
-            guard numbers.count == samples.count, let other = number(infrared.value(at: place, of: first)),
-                let highest = numbers.max(), let lowest = numbers.min()
-            else { continue }
+        let (second, third) = (samples[1], samples[2])
+        countUp(to: first.values.count) { place in
+            guard let a = number(first.values[place]), let b = number(second.value(at: place, of: first)),
+                let c = number(third.value(at: place, of: first)),
+                let other = number(infrared.value(at: place, of: first))
+            else { return }
+            let (highest, lowest) = (max(max(a, b), c), min(min(a, b), c))
             valid += 1
             if lowest < 1000 { low += 1 }
             if highest < 1600, other < 1300 || other > 1.6 * highest { dark += 1 }

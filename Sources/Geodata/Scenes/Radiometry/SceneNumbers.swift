@@ -34,7 +34,13 @@ struct SceneNumbers: Equatable {
         (self.typical, self.lowest, self.highest) = (typical, lowest, highest)
         // Digital numbers of a lake are as small as per cent of land. Those are whole, and lakes are darkest
         // in infrared.
-        let isWhole = values.values.joined().allSatisfy { $0 == $0.rounded() }
+        var isWhole = true
+        for numbers in values.values {
+            numbers.withUnsafeBufferPointer { numbers in
+                guard let first = numbers.baseAddress else { return }
+                countUp(to: numbers.count) { isWhole = isWhole && first[$0] == first[$0].rounded() }
+            }
+        }
         let infrared = ["nir", "nir08"].compactMap { values[$0]?.quantile(0.5) }.max() ?? 0
         let visible =
             OffsetEvidence.visible.keys.compactMap { values[$0]?.quantile(0.5) }.max() ?? .infinity

@@ -4,6 +4,7 @@
 #include "encoding.h"
 #include "fields.h"
 #include "hashing.h"
+#include "hidden.h"
 #include "inflate.h"
 #include "jpeg2000.h"
 #include "kernels.h"
@@ -11,4 +12,5 @@
 #include "pixels.h"
 #include "reasons.h"
 #include "reducers.h"
+#include "sorting.h"
 #include "system_calls.h"

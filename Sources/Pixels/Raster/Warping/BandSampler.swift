@@ -234,7 +234,7 @@ final class BandSampler {
         else { return target.update(repeating: .nan, count: count) }
         let (window, pixels) = (source.window, source.pixels)
         if method == .nearest {
-            for index in 0..<count {
+            countUp(to: count) { index in
                 let x = Self.nearest(xs[index], of: band.grid.columns) - window.x
                 let y = Self.nearest(ys[index], of: band.grid.rows) - window.y
                 let inside = x >= 0 && y >= 0 && x < window.width && y < window.height
@@ -260,10 +260,10 @@ final class BandSampler {
                 Int32(held.width), Int32(held.height), x, y, target + first, length)
         }
         guard fillsCorners else { return }
-        for index in 0..<count where target[index].isNaN {
-            guard let column = Self.edgeSample(xs[index], of: band.grid.columns),
+        countUp(to: count) { index in
+            guard target[index].isNaN, let column = Self.edgeSample(xs[index], of: band.grid.columns),
                 let row = Self.edgeSample(ys[index], of: band.grid.rows)
-            else { continue }
+            else { return }
             target[index] = pixels[(row - window.y) * window.width + column - window.x]
         }
     }
@@ -317,10 +317,10 @@ final class BandSampler {
             guard !held.isEmpty else { return }
             let pixels = scratch.octets(.classes, atLeast: held.count)
             try reader.readClasses(band, held, into: pixels, stride: held.width)
-            for index in 0..<window.count {
+            countUp(to: window.count) { index in
                 let x = Self.nearestClass(xs[index], of: band.grid.columns) - held.x
                 let y = Self.nearestClass(ys[index], of: band.grid.rows) - held.y
-                guard x >= 0, y >= 0, x < held.width, y < held.height else { continue }
+                guard x >= 0, y >= 0, x < held.width, y < held.height else { return }
                 target[index] = pixels[y * held.width + x]
             }
         }
@@ -373,7 +373,8 @@ final class BandSampler {
     /// the coordinate is out of reach or not finite.
     private static func nearest(_ place: Double, of count: Int, reach: Double = edge) -> Int {
         guard lies(place, on: count, reach: reach) else { return place < 0 ? -1 : count }
-        return max(0, min(Int(place), count - 1))
+        let sample = Int(place) < count ? Int(place) : count - 1
+        return sample < 0 ? 0 : sample
     }
 
     /// The class at a coordinate. Where bands do not end with a whole sample of the classification, it may

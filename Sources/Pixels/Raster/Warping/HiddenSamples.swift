@@ -1,3 +1,4 @@
+import CKernels
 import Foundation
 import Mosaic
 
@@ -29,9 +30,10 @@ final class HiddenSamples {
     static func grown(
         _ classes: UnsafePointer<UInt8>, _ window: PixelWindow, _ table: [UInt8], by radius: Double
     ) -> [UInt8] {
-        var hidden = (0..<window.count).map { classes[$0] == 0 ? 0 : table[Int(classes[$0])] }
+        var hidden = [UInt8](repeating: 0, count: window.count)
+        arb_hidden_classes(classes, table, &hidden, window.count)
         DistanceTransform.grow(&hidden, width: window.width, height: window.height, radius: radius)
-        for place in hidden.indices where classes[place] == 0 { hidden[place] |= table[0] }
+        arb_hidden_edge(classes, table[0], &hidden, window.count)
         return hidden
     }
 
@@ -77,15 +79,12 @@ final class HiddenSamples {
         ).intersection(own.window)
         let classes = scratch.octets(.classes, atLeast: held.count)
         try reader.readClasses(classification, held, into: classes, stride: held.width)
-        guard (0..<held.count).contains(where: { table[Int(classes[$0])] != 0 }) else { return }
+        guard arb_hidden_any(classes, table, held.count) else { return }
         met = true
         let hidden = Self.grown(classes, held, table, by: reach)
         for (row, classRow) in rows.enumerated() {
             let line = (classRow - held.y) * held.width - held.x
-            let samples = pixels + row * stride
-            for (column, classColumn) in columns.enumerated() where hidden[line + classColumn] != 0 {
-                samples[column] = .nan
-            }
+            arb_hidden_blank(pixels + row * stride, hidden, line, columns, columns.count)
         }
     }
 
