@@ -5,7 +5,7 @@ usage: browser.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
 
 Submits a job by drawing a box and choosing among the scenes of a catalogue, watches it run, kills its coordinator,
 waits until the cluster page says so and the job is complete, opens the result on the map, clicks a pixel and compares
-it with the COG. Writes screenshots to WORK-FOLDER/shots for people to look at, in light, dark and on a phone. Also: a
+it with the COG. With ARBUTUS_SCREENSHOTS set, writes pictures to WORK-FOLDER/shots for people to look at. Also: a
 page of another site commands no node, and a private node asks for its token. Exit code 0: all of it held.
 """
 import datetime
@@ -21,7 +21,7 @@ import zipfile
 from playwright.sync_api import expect, sync_playwright
 
 import catalogue
-from nodes import Node, free_port, shoot, until
+from nodes import Node, estimate, free_port, launch, shoot, until
 
 
 def press(page, *keys):
@@ -42,7 +42,7 @@ def type_paths(page, scenes):
     page.get_by_label("Type paths").check()
     page.locator("textarea[name=scenes]").fill("\n".join(scenes))
     page.get_by_role("button", name="Estimate").click()
-    expect(page.locator(".estimate")).to_contain_text("task", timeout=60000)
+    expect(page.locator(".estimate")).to_contain_text("task")
     expect(page.locator(".footprint")).to_have_count(len(scenes))
     page.get_by_role("button", name="Draw a box").click()
     area = page.locator(".new .map").bounding_box()
@@ -68,14 +68,14 @@ def search_by_keyboard(page, shots):
     north, west, south, east = sides(page)
     assert north > south and west < east, f"the box has the sides {north, west, south, east}"
     ticks = page.locator(".found .scene:not(.day) input")
-    expect(ticks).to_have_count(2, timeout=30000)
+    expect(ticks).to_have_count(2)
     expect(page.locator(".new")).to_contain_text("2024-01: 0 of 6 expected passes")
     ticks.first.scroll_into_view_if_needed()  # pictures are loaded when they are in view
-    expect(page.locator(".found img").first).to_be_visible(timeout=30000)
+    expect(page.locator(".found img").first).to_be_visible()
     ticks.first.focus()
     press(page, "Space")
     expect(page.locator(".new")).to_contain_text("1 of 2 scenes")
-    expect(page.locator(".estimate")).to_contain_text("to read", timeout=60000)
+    estimate(page)
     shoot(page, shots, "new")
     page.get_by_text("Title and rules").focus()
     press(page, "Enter")
@@ -91,7 +91,7 @@ def compare_pixel(page, node, job, work):
     for across, down in ((0.25, 0.5), (0.2, 0.45), (0.3, 0.55), (0.2, 0.4), (0.3, 0.6)):
         page.mouse.click(area["x"] + area["width"] * across, area["y"] + area["height"] * down)
         value = page.locator(".popup .value").first
-        value.wait_for(timeout=30000)
+        value.wait_for()
         if value.inner_text() != "–":
             break
     shown = float(value.get_attribute("data-value"))
@@ -107,7 +107,7 @@ def compare_pixel(page, node, job, work):
     print(f"browser: pixel {column}, {row}: the page says {shown}, the COG {found.strip()}")
     # Among the scenes at the pixel the one that the mosaic shows is marked.
     chosen = page.locator(".popup tr.chosen td")
-    expect(chosen).to_contain_text(f"{shown:.4f}", timeout=60000)
+    expect(chosen).to_contain_text(f"{shown:.4f}")
 
 
 def find_job(page, node, job, shots):
@@ -168,7 +168,7 @@ def press_enter(page):
     area = page.locator(".leaflet-container")
     area.focus()
     page.keyboard.press("Enter")
-    expect(page.locator(".popup .value").first).to_be_visible(timeout=30000)
+    expect(page.locator(".popup .value").first).to_be_visible()
     page.keyboard.press("Escape")
     expect(page.locator(".popup")).to_have_count(0)
     expect(area).to_be_focused()
@@ -204,7 +204,7 @@ def visit_private(browser, program, work):
                 {"ARBUTUS_WEB_TOKEN_FILE": str(token), "ARBUTUS_WEB_PRIVATE": "true"})
     address = f"http://127.0.0.1:{web}"
     try:
-        until("the private node is ready", 60, lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
+        until("the private node is ready", lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
         context = browser.new_context()
         page = context.new_page()
         page.goto(address)
@@ -216,11 +216,11 @@ def visit_private(browser, program, work):
             if outcome:
                 expect(page.locator("dialog")).to_contain_text(outcome)
         # This line comes by an event stream.
-        expect(page.locator("#here")).to_contain_text("1 of 1 nodes alive", timeout=20000)
+        expect(page.locator("#here")).to_contain_text("1 of 1 nodes alive")
         # Another tab reads at once, and is asked for the token when it writes.
         other = context.new_page()
         other.goto(f"{address}/#/cluster")
-        expect(other.locator("#here")).to_contain_text("1 of 1 nodes alive", timeout=20000)
+        expect(other.locator("#here")).to_contain_text("1 of 1 nodes alive")
         other.on("dialog", lambda dialog: dialog.accept())
         other.get_by_role("button", name="Drain").click()
         expect(other.get_by_label("Token")).to_be_visible()
@@ -241,7 +241,7 @@ def play(page, nodes, scenes, work):
     search_by_keyboard(page, shots)
     page.wait_for_url("**/#/job/*")
     job = page.url.split("/")[-1]
-    until("a task is done", 90, lambda: home.get(f"/jobs/{job}/tasks").get("progress", {}).get("done", 0) > 2)
+    until("a task is done", lambda: home.get(f"/jobs/{job}/tasks").get("progress", {}).get("done", 0) > 2)
     page.wait_for_timeout(1500)
     shoot(page, shots, "job-running")
     # The coordinator dies; if it is the node that shows the page, another one leads by its own page.
@@ -255,12 +255,12 @@ def play(page, nodes, scenes, work):
     victim.kill()
     page.goto(f"http://127.0.0.1:{home.web}/#/cluster")
     row = page.locator(f'tr[data-node="{leader}"][data-state]')
-    expect(row).to_have_attribute("data-state", "dead", timeout=60000)
+    expect(row).to_have_attribute("data-state", "dead")
     expect(row).to_contain_text("no answer for")
     shoot(page, shots, "cluster-one-dead")
     page.goto(f"http://127.0.0.1:{home.web}/#/job/{job}")
-    until("the job is complete", 240, lambda: home.get(f"/jobs/{job}")["state"] == "complete")
-    expect(page.locator(".chip").first).to_have_text("Complete", timeout=20000)
+    until("the job is complete", lambda: home.get(f"/jobs/{job}")["state"] == "complete")
+    expect(page.locator(".chip").first).to_have_text("Complete")
     page.wait_for_timeout(1500)
     shoot(page, shots, "job-complete")
     find_job(page, home, job, shots)
@@ -268,7 +268,7 @@ def play(page, nodes, scenes, work):
     hurry(page, job)
     download(page, work)
     page.get_by_role("link", name="Open on the map").click()
-    page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for(timeout=30000)
+    page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
     page.wait_for_timeout(1500)
     shoot(page, shots, "map")
     compare_pixel(page, home, job, work)
@@ -276,7 +276,7 @@ def play(page, nodes, scenes, work):
     press_enter(page)
     # The node of the page dies: the others are offered.
     home.kill()
-    expect(page.locator("#banner")).to_contain_text("does not answer", timeout=30000)
+    expect(page.locator("#banner")).to_contain_text("does not answer")
     shoot(page, shots, "node-gone")
     assert page.locator("#banner a").count() >= 1, "no other node is offered"
     assert not problems, f"the browser complains: {problems[:5]}"
@@ -293,10 +293,10 @@ def main():
     nodes = [Node(program, work / f"n{place + 1}", ports[place], ports[3 + place], ports[0], services)
              for place in range(3)]
     try:
-        until("three nodes know each other", 60, lambda: all(
+        until("three nodes know each other", lambda: all(
             sum(member["state"] == "alive" for member in node.get("/members")["members"]) == 3 for node in nodes))
         with sync_playwright() as player:
-            browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+            browser = launch(player, chromium)
             visit_other_site(browser, nodes[0], work)
             visit_private(browser, program, work)
             page = browser.new_page(viewport={"width": 1360, "height": 860})

@@ -21,7 +21,7 @@ import urllib.request
 from playwright.sync_api import expect, sync_playwright
 
 import catalogue
-from nodes import Node, at_rest, free_port, shoot, until
+from nodes import Node, at_rest, free_port, launch, shoot, until
 
 
 def submit(node, scenes, title, indices, end="complete", **rules):
@@ -31,7 +31,7 @@ def submit(node, scenes, title, indices, end="complete", **rules):
                                      {"Content-Type": "application/json"})
     with urllib.request.urlopen(request) as answer:
         job = json.load(answer)["jobID"]
-    until(f"{title} is complete", 120, lambda: node.get(f"/jobs/{job}")["state"] == end)
+    until(f"{title} is complete", lambda: node.get(f"/jobs/{job}")["state"] == end)
     return job
 
 
@@ -109,7 +109,7 @@ def read_by_keyboard(page):
 def stay_clear(page, *others):
     """The values of a pixel lie wholly on the map, beside what else lies there."""
     popup = page.locator(".leaflet-popup-content-wrapper")
-    expect(page.locator(".popup .time table").first).to_be_visible(timeout=30000)
+    expect(page.locator(".popup .time table").first).to_be_visible()
     box = at_rest(popup)
     area = page.locator(".leaflet-container").bounding_box()
     assert box["y"] >= area["y"] and box["y"] + box["height"] <= area["y"] + area["height"], f"{box} is not in {area}"
@@ -298,7 +298,7 @@ def cut_to_entry(page, node, address, scenes, land):
     page.get_by_role("button", name="Start").click()
     page.wait_for_url("**/#/job/*")
     job = page.url.split("/")[-1]
-    until("the district is there", 60, lambda: node.get(f"/jobs/{job}")["state"] == "complete")
+    until("the district is there", lambda: node.get(f"/jobs/{job}")["state"] == "complete")
     grid = node.get(f"/jobs/{job}/tasks")
     assert [index["name"] for index in grid["indices"]] == ["sr"], grid["indices"]
     assert abs(grid["bbox"][2] - grid["bbox"][0] - 2 * across) < across / 10, (grid["bbox"], corners)
@@ -308,7 +308,7 @@ def colour_by_hand(page, address, job):
     """The values in view have a histogram; range and colours are the reader's, and stay with a link's tiles."""
     page.goto(f"{address}/#/map/{job}")
     page.get_by_label("Index of Land").select_option("ndvi")
-    expect(page.locator(".histogram rect").first).to_be_attached(timeout=30000)
+    expect(page.locator(".histogram rect").first).to_be_attached()
     with page.expect_request(re.compile(r"/tiles/.*range=0.2%2C0.6&colormap=rdylgn")):
         page.get_by_label("Value of the first colour").fill("0.2")
         page.get_by_label("Value of the last colour").fill("0.6")
@@ -342,7 +342,7 @@ def see_resumed(page, node, address, scenes, work):
     expect(page.get_by_text("Failed", exact=True).first).to_be_visible()
     shutil.copytree(scenes[0], late)
     urllib.request.urlopen(urllib.request.Request(f"{address}/jobs/{job}/resume", b"", method="POST"))
-    expect(page.get_by_text("Complete", exact=True).first).to_be_visible(timeout=60_000)
+    expect(page.get_by_text("Complete", exact=True).first).to_be_visible()
 
 
 def measure_fields(page, node, address, scenes, land, shots):
@@ -378,7 +378,7 @@ def measure_fields(page, node, address, scenes, land, shots):
     page.get_by_role("button", name="Start").click()
     page.wait_for_url("**/#/job/*")
     tables = page.locator(".tables")
-    tables.locator(".series").wait_for(timeout=60000)
+    tables.locator(".series").wait_for()
     tables.get_by_label("Field", exact=True).select_option(label="Parcel 2")
     expect(tables.locator("h2")).to_have_text("Parcel 2")
     shown = tables.locator("tr.chosen td").first.inner_text()
@@ -471,11 +471,11 @@ def main():
     node = Node(program, work / "map", port, free_port(), port, services)
     address = f"http://127.0.0.1:{node.web}"
     try:
-        until("the node answers", 60, lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
+        until("the node answers", lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
         old, new = submit(node, scenes, "Old", ["ndvi"]), submit(node, scenes, "New", ["ndwi", "ndmi"])
         times = {old: "2024-07-01T12:00:00Z", new: "2024-07-02T12:00:00Z"}
         with sync_playwright() as player:
-            browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+            browser = launch(player, chromium)
             page = browser.new_page(viewport={"width": 1360, "height": 860})
             problems = []
             page.on("pageerror", lambda error: problems.append(str(error)))

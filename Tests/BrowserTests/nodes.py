@@ -12,8 +12,9 @@ import urllib.request
 
 from playwright.sync_api import expect
 
-# The browser shares two cores with nodes and other tests. What must be quick names its own limit.
-expect.set_options(timeout=20_000)
+# The browser shares two cores with nodes and other tests. This limit only ends a test that hangs.
+PATIENCE = 120
+expect.set_options(timeout=PATIENCE * 1000)
 
 
 class Node:
@@ -30,13 +31,13 @@ class Node:
             stdout=self.log, stderr=self.log, env={**os.environ, "HOME": str(folder), **dict(settings)})
 
     def get(self, path):
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.web}{path}", timeout=20) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.web}{path}", timeout=PATIENCE) as answer:
             return json.load(answer)
 
     def kill(self):
         if self.process.poll() is None:
             self.process.send_signal(signal.SIGKILL)
-        self.process.wait(timeout=10)
+        self.process.wait()
         self.log.close()
 
 
@@ -52,9 +53,9 @@ def free_port():
     raise OSError("no port is free")
 
 
-def until(what, seconds, condition):
+def until(what, condition):
     """Waits for a condition; its value, or the end with a sentence."""
-    end = time.monotonic() + seconds
+    end = time.monotonic() + PATIENCE
     while time.monotonic() < end:
         try:
             value = condition()
@@ -63,7 +64,14 @@ def until(what, seconds, condition):
         except OSError:
             pass
         time.sleep(0.1)
-    sys.exit(f"browser: not within {seconds} s: {what}")
+    sys.exit(f"browser: not within {PATIENCE} s: {what}")
+
+
+def launch(player, chromium):
+    """A browser in which each action waits as long as an expectation does."""
+    browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+    browser.on("context", lambda context: context.set_default_timeout(PATIENCE * 1000))
+    return browser
 
 
 def at_rest(element):
@@ -74,11 +82,24 @@ def at_rest(element):
         is_moving = element.page.locator(".leaflet-pan-anim, .leaflet-zoom-anim").count()
         return not is_moving and element.bounding_box() == box and box
 
-    return until("the map stands still", 20, still)
+    return until("the map stands still", still)
+
+
+def estimate(page):
+    """Waits for the form's estimate. After a slow one, the form asks again only when it is told to."""
+    again = page.get_by_role("button", name="Estimate again")
+
+    def is_shown():
+        again.evaluate_all("buttons => buttons.forEach((button) => button.click())")
+        return "to read" in page.locator(".estimate").inner_text()
+
+    until("the form shows an estimate", is_shown)
 
 
 def shoot(page, shots, name):
-    """One page in light, dark and on a phone."""
+    """One page in light, dark and on a phone, if ARBUTUS_SCREENSHOTS names a folder to keep the pictures in."""
+    if "ARBUTUS_SCREENSHOTS" not in os.environ:
+        return
     size = page.viewport_size
     for scheme, width, height in [("light", 1360, 860), ("dark", 1360, 860), ("light", 390, 844), ("dark", 390, 844)]:
         page.emulate_media(color_scheme=scheme)

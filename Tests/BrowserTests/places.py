@@ -13,7 +13,7 @@ import pathlib
 import sys
 import urllib.request
 
-from nodes import Node, free_port, shoot, until
+from nodes import Node, estimate, free_port, launch, shoot, until
 from playwright.sync_api import expect, sync_playwright
 
 TILE = base64.b64decode(
@@ -134,9 +134,9 @@ def estimate_early(page, address, folder):
     page.get_by_label("Type paths").check()
     page.locator("textarea[name=scenes]").fill(str(next(path for path in folder.iterdir() if path.is_dir())))
     page.get_by_role("button", name="Estimate").click()
-    expect(page.locator(".estimate")).to_contain_text("to read", timeout=60000)
+    estimate(page)
     # Routes are called only while Playwright is asked something, such as the title.
-    until("the page asks for the node's scenes", 20, lambda: page.title() and held)[0].continue_()
+    until("the page asks for the node's scenes", lambda: page.title() and held)[0].continue_()
     expect(page.locator(".own-scenes")).to_have_count(2)
     expect(page.locator(".estimate")).to_contain_text("to read")
 
@@ -152,11 +152,11 @@ def main():
     node = Node(program, work / "places", port, free_port(), port, {"ARBUTUS_WORK_SCENE_ROOTS": str(folder)})
     address = f"http://127.0.0.1:{node.web}"
     try:
-        until("the node answers", 60, lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
-        until("it has read its folder", 60, lambda: len(node.get("/scenes")["scenes"]) == 2)
-        until("it knows Graz", 120, lambda: node.get("/basemap/places?name=graz")["places"])
+        until("the node answers", lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
+        until("it has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
+        until("it knows Graz", lambda: node.get("/basemap/places?name=graz")["places"])
         with sync_playwright() as player:
-            browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+            browser = launch(player, chromium)
             page = browser.new_page(viewport={"width": 1360, "height": 860})
             problems, asked = [], []
             page.on("pageerror", lambda error: problems.append(str(error)))

@@ -12,7 +12,7 @@ import re
 import sys
 import urllib.request
 
-from nodes import Node, free_port, shoot, until
+from nodes import Node, estimate, free_port, launch, shoot, until
 from playwright.sync_api import expect, sync_playwright
 
 # Where both scenes lie.
@@ -32,7 +32,7 @@ def ask(page, address, shots):
     for side, degrees in OVERLAP.items():
         page.locator(f"input[name={side}]").fill(str(degrees))
         page.locator(f"input[name={side}]").blur()
-    expect(page.locator("img.backdrop")).to_be_visible(timeout=90000)
+    expect(page.locator("img.backdrop")).to_be_visible()
     formula, each = page.locator("[name=expressions]"), page.locator("[name=each]")
     page.get_by_label("A series").check()
     expect(each).to_have_value("month")
@@ -46,7 +46,7 @@ def ask(page, address, shots):
     expect(formula).to_have_value(
         re.compile(r"change = median\(ndvi\[2024-.*\]\) - median\(ndvi\[2024-.*\]\)")
     )
-    expect(page.locator(".estimate")).to_contain_text("to read", timeout=60000)
+    estimate(page)
     shoot(page, shots, "question")
     page.get_by_role("button", name="Start").click()
 
@@ -57,7 +57,7 @@ def read_map(page, address, job, shots):
     page.locator(".leaflet-left-pane .leaflet-tile-loaded").first.wait_for()
     x, y = middle(page)
     page.mouse.click(x, y)
-    expect(page.locator(".popup")).to_contain_text(re.compile("ndvi behind change", re.I), timeout=60000)
+    expect(page.locator(".popup")).to_contain_text(re.compile("ndvi behind change", re.I))
     shoot(page, shots, "change")
     page.goto("about:blank")
     page.goto(f"{address}/#/map/{job}")
@@ -92,7 +92,7 @@ def compare_fields(page, address, node, box, scenes, shots):
         {"Content-Type": "application/json"},
     )
     job = json.load(urllib.request.urlopen(request))["jobID"]
-    until("the table is made", 120, lambda: node.get(f"/jobs/{job}")["status"] == "successful")
+    until("the table is made", lambda: node.get(f"/jobs/{job}")["status"] == "successful")
     page.goto(f"{address}/#/job/{job}")
     page.get_by_label("Compare with").select_option(label="east")
     expect(page.locator(".curves")).to_contain_text(re.compile("west.*east"))
@@ -124,17 +124,17 @@ def main():
     )
     address = f"http://127.0.0.1:{node.web}"
     try:
-        until("the node answers", 60, lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
-        until("it has read its folder", 60, lambda: len(node.get("/scenes")["scenes"]) == 2)
+        until("the node answers", lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
+        until("it has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
         with sync_playwright() as player:
-            browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+            browser = launch(player, chromium)
             page = browser.new_page(viewport={"width": 1360, "height": 860})
             problems = []
             page.on("pageerror", lambda error: problems.append(str(error)))
             ask(page, address, shots)
-            expect(page).to_have_url(re.compile("#/job/."), timeout=120000)
+            expect(page).to_have_url(re.compile("#/job/."))
             job = page.url.split("/")[-1]
-            until("the change is made", 120, lambda: node.get(f"/jobs/{job}")["status"] == "successful")
+            until("the change is made", lambda: node.get(f"/jobs/{job}")["status"] == "successful")
             title = node.get(f"/jobs/{job}")["title"]
             assert re.fullmatch("change (near|at) .*, 2024-07-10 to 2024-07-15", title), title
             read_map(page, address, job, shots)

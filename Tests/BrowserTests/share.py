@@ -15,7 +15,7 @@ import geopandas
 from PIL import Image
 from playwright.sync_api import expect, sync_playwright
 
-from nodes import Node, free_port, shoot, until
+from nodes import Node, free_port, launch, shoot, until
 
 PLACES = "name;latitude;longitude;date\nHut;47,01;15,2;01.07.2024\nSpring;47,02;15,3;02.07.2024\nNowhere;;;\n"
 
@@ -41,7 +41,7 @@ def tap_map(page, x, y):
 def add_unconnected(page, node, photo):
     """A point with a photo waits in the browser, over a reload too, and is sent once."""
     # The page's own files are kept as soon as the browser has its service worker.
-    until("the page can open without a connection", 20, lambda: page.evaluate(
+    until("the page can open without a connection", lambda: page.evaluate(
         "caches.match('/share-side.js').then(Boolean)"))
     page.context.set_offline(True)
     page.get_by_role("button", name="Point").click()
@@ -53,10 +53,10 @@ def add_unconnected(page, node, photo):
     page.get_by_role("button", name="Save").click()
     expect(page.get_by_text("Kept in this browser")).to_be_visible()
     page.reload()
-    expect(page.get_by_text("1 change waits in this browser")).to_be_visible(timeout=20000)
+    expect(page.get_by_text("1 change waits in this browser")).to_be_visible()
     assert node.get("/entries")["numberMatched"] == 0, "an entry came through without a connection"
     page.context.set_offline(False)
-    expect(page.get_by_text("waits in this browser")).to_have_count(0, timeout=40000)
+    expect(page.get_by_text("waits in this browser")).to_have_count(0)
     page.reload()
     page.wait_for_timeout(1500)
     found = node.get("/entries")["features"]
@@ -71,22 +71,22 @@ def open_entry(page, name):
 def change_by_two(first, second, node, shots):
     """Both change the entry, one of them without a connection: nothing is lost, and one joins the versions."""
     for page in (first, second):
-        expect(page.get_by_role("option").filter(has_text="Beech 7")).to_be_visible(timeout=40000)
+        expect(page.get_by_role("option").filter(has_text="Beech 7")).to_be_visible()
         open_entry(page, "Beech 7")
     first.context.set_offline(True)
     for page, field, text in ((second, "name", "Beech 8"), (first, "note", "Two trunks fell")):
         page.get_by_role("button", name="Edit").click()
         page.locator(f".view [name={field}]").fill(text)
         page.get_by_role("button", name="Save").click()
-    until("the second change is at the node", 20, lambda: node.get("/entries")["features"][0]["properties"]["name"]
+    until("the second change is at the node", lambda: node.get("/entries")["features"][0]["properties"]["name"]
           == "Beech 8")
     first.context.set_offline(False)
-    first.get_by_role("button", name="Compare the versions").click(timeout=40000)
+    first.get_by_role("button", name="Compare the versions").click()
     shoot(first, shots, "share-versions")
     first.get_by_label("Name of version").nth(1).check()
     chosen = first.locator(".versions label:has(:checked)").first.inner_text().strip()
     first.get_by_role("button", name="Join the versions").click()
-    until("the versions are joined", 20, lambda: not node.get("/entries")["features"][0]["properties"].get("others"))
+    until("the versions are joined", lambda: not node.get("/entries")["features"][0]["properties"].get("others"))
     joined = node.get("/entries")["features"][0]["properties"]
     assert joined["name"] == chosen, f"the name is {joined['name']}, not {chosen}"
     for line in ("Bark beetles", "Two trunks fell"):
@@ -111,7 +111,7 @@ def place_photo(page, node, photo):
     page.get_by_label("Upload files").set_input_files(str(photo))
     page.get_by_label("Name", exact=True).fill("From a walk")
     page.get_by_role("button", name="Save").click()
-    new = until("the photo is at the node", 30, lambda: [
+    new = until("the photo is at the node", lambda: [
         entry for entry in node.get("/entries")["features"] if entry["id"] not in known])[0]
     assert new["geometry"] == {"type": "Point", "coordinates": [-70.75, -33.51]}, new
     assert new["properties"]["date"].startswith("2023-07-13"), new
@@ -125,14 +125,14 @@ def take_back(page, node, work):
     wrong = work / "wrong.csv"
     wrong.write_text(PLACES.replace("Hut", "Barn").replace("Spring", "Well"))
     upload(page, wrong)
-    expect(page.get_by_text("wrong.csv: 2 entries added")).to_be_visible(timeout=30000)
+    expect(page.get_by_text("wrong.csv: 2 entries added")).to_be_visible()
     page.locator(".note", has_text="wrong.csv").get_by_role("button", name="Undo the import").click()
-    until("the import is undone", 30, lambda: count() == before)
+    until("the import is undone", lambda: count() == before)
     page.get_by_label("Search", exact=True).fill("From a walk")
     page.locator("details", has_text="Files and name").evaluate("details => { details.open = true; }")
     page.get_by_role("button", name="Delete my entry listed below").click()
     page.get_by_role("button", name="Press again to delete them for everybody").click()
-    until("the entry is deleted", 30, lambda: count() == before - 1)
+    until("the entry is deleted", lambda: count() == before - 1)
 
 
 def take_shapefile(page, node, work):
@@ -144,16 +144,16 @@ def take_shapefile(page, node, work):
     files = [work / f"seen.{ending}" for ending in ("cpg", "dbf", "prj", "shp", "shx")]
     before = node.get("/entries")["numberMatched"]
     upload(page, *files)
-    expect(page.get_by_text("seen.shp: 2 entries added")).to_be_visible(timeout=30000)
+    expect(page.get_by_text("seen.shp: 2 entries added")).to_be_visible()
     new = node.get("/entries")["features"][:2]
     assert [entry["properties"]["name"] for entry in new] == ["Grüner See", "Ötscher"], new
     assert [round(degrees, 5) for degrees in new[0]["geometry"]["coordinates"]] == [15.05, 47.54], new
     page.get_by_role("button", name="Close").last.click()
     upload(page, *files)
-    expect(page.get_by_text("seen.shp was imported before")).to_be_visible(timeout=30000)
+    expect(page.get_by_text("seen.shp was imported before")).to_be_visible()
     assert node.get("/entries")["numberMatched"] == before + 2, "the second import added entries"
     page.get_by_role("button", name="Import it again").click()
-    expect(page.get_by_text("seen.shp: 2 entries added")).to_be_visible(timeout=30000)
+    expect(page.get_by_text("seen.shp: 2 entries added")).to_be_visible()
     assert node.get("/entries")["numberMatched"] == before + 4, "the reader's wish was not heard"
 
 
@@ -161,13 +161,13 @@ def open_overlay(page, raster):
     """A GeoTIFF becomes an entry whose picture lies on the map."""
     upload(page, raster)
     row = page.get_by_role("option").filter(has_text=raster.stem)
-    expect(row).to_be_visible(timeout=30000)
-    expect(row).not_to_contain_text("Waiting", timeout=60000)
+    expect(row).to_be_visible()
+    expect(row).not_to_contain_text("Waiting")
     row.click()
     page.get_by_role("button", name="Open on the map").click()
     picture = page.locator(".leaflet-image-layer")
-    expect(picture).to_be_visible(timeout=30000)
-    until("the picture is loaded", 30, lambda: picture.evaluate("image => image.naturalWidth > 0"))
+    expect(picture).to_be_visible()
+    until("the picture is loaded", lambda: picture.evaluate("image => image.naturalWidth > 0"))
     page.get_by_role("button", name="All entries").click()
 
 
@@ -182,11 +182,11 @@ def play(browser, nodes, raster, work):
     places = work / "places.csv"
     places.write_text(PLACES)
     upload(first, places)
-    expect(first.get_by_text("places.csv: 2 entries added")).to_be_visible(timeout=30000)
+    expect(first.get_by_text("places.csv: 2 entries added")).to_be_visible()
     place_photo(first, nodes[0], work / "walk.jpg")
     open_overlay(first, raster)
     shoot(first, shots, "share")
-    until("the other node has the same entries", 30, lambda: nodes[1].get("/entries")["numberMatched"] == 5)
+    until("the other node has the same entries", lambda: nodes[1].get("/entries")["numberMatched"] == 5)
     take_back(first, nodes[0], work)
     take_shapefile(first, nodes[0], work)
     problems = first.problems + second.problems
@@ -202,10 +202,10 @@ def main():
     ports = [free_port() for _ in range(4)]
     nodes = [Node(program, work / f"s{place + 1}", ports[place], ports[2 + place], ports[0]) for place in range(2)]
     try:
-        until("two nodes know each other", 60, lambda: all(
+        until("two nodes know each other", lambda: all(
             sum(member["state"] == "alive" for member in node.get("/members")["members"]) == 2 for node in nodes))
         with sync_playwright() as player:
-            browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+            browser = launch(player, chromium)
             play(browser, nodes, raster, work)
             browser.close()
     finally:

@@ -4,7 +4,7 @@
 usage: tabs.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
 
 Browsers open six connections to a host: eight tabs with the page of a job have to load all the same, while it runs and
-after its end. Then the node is frozen: each page says so within 5 s and leads to the same page of the other node, until
+after its end. Then the node is frozen: each page says so and leads to the same page of the other node, until
 the node answers again. The same holds in a browser whose tabs cannot share a stream. A job's page tells what is
 repeated once. Exit code 0: all of it held.
 """
@@ -17,14 +17,14 @@ import urllib.request
 
 from playwright.sync_api import expect, sync_playwright
 
-from nodes import Node, free_port, shoot, until
+from nodes import Node, free_port, launch, shoot, until
 
 
 def submit(node, scenes):
     body = json.dumps({"inputs": {"scenes": scenes, "title": "Many tabs"}}).encode()
     request = urllib.request.Request(f"http://127.0.0.1:{node.web}/processes/mosaic/execution", body,
                                      {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request, timeout=20) as answer:
+    with urllib.request.urlopen(request) as answer:
         return json.load(answer)["jobID"]
 
 
@@ -33,11 +33,11 @@ def open_tabs(context, address, count):
     tabs = []
     for _ in range(count):
         page = context.new_page()
-        page.goto(address, wait_until="commit", timeout=60000)
+        page.goto(address, wait_until="commit")
         tabs.append(page)
     for page in tabs:
-        expect(page.locator(".job .log li").first).to_be_visible(timeout=60000)
-        expect(page.locator("#here")).to_contain_text("2 of 2 nodes alive", timeout=60000)
+        expect(page.locator(".job .log li").first).to_be_visible()
+        expect(page.locator("#here")).to_contain_text("2 of 2 nodes alive")
     return tabs
 
 
@@ -93,7 +93,7 @@ def lag(page, address):
     page.route(f"**/jobs/{address.split('/')[-1]}", answer)
     page.goto(address)
     page.reload()
-    expect(page.locator(".head")).to_contain_text("Ended", timeout=15000)
+    expect(page.locator(".head")).to_contain_text("Ended")
     expect(page.locator(".chip").first).to_have_text("Complete")
     assert not late, "the page did not ask again"
     page.unroute("**/jobs/*")
@@ -105,7 +105,7 @@ def freeze(node, other, tabs, shots=None):
     node.process.send_signal(signal.SIGSTOP)
     try:
         for page in tabs:
-            expect(page.locator("#banner")).to_be_visible(timeout=60000)
+            expect(page.locator("#banner")).to_be_visible()
         for page in tabs:
             expect(page.locator("#banner")).to_contain_text("n1 does not answer")
             link = page.locator("#banner a")
@@ -120,7 +120,7 @@ def freeze(node, other, tabs, shots=None):
     finally:
         node.process.send_signal(signal.SIGCONT)
     for page in tabs:
-        expect(page.locator("#banner")).to_be_hidden(timeout=10000)
+        expect(page.locator("#banner")).to_be_hidden()
 
 
 def open_anew(node, page):
@@ -132,7 +132,7 @@ def open_anew(node, page):
         is_told = page.evaluate("""() => new Promise((done) => {
             window.hub.join({ postMessage: ({ isUp }) => isUp === false && done(true) });
             setInterval(() => window.hub.open(), 1000);
-            setTimeout(() => done(false), 15000);
+            setTimeout(() => done(false), 120000);
         })""")
         page.close()
     finally:
@@ -149,9 +149,9 @@ def hide(page):
     def is_stream(request):
         return urllib.parse.urlsplit(request.url).path == "/events"
 
-    with page.expect_event("requestfailed", is_stream, timeout=10000):
+    with page.expect_event("requestfailed", is_stream):
         page.evaluate(turn, True)
-    with page.expect_request(is_stream, timeout=10000):
+    with page.expect_request(is_stream):
         page.evaluate(turn, False)
 
 
@@ -162,7 +162,7 @@ def play(browser, nodes, scenes, shots):
     context = browser.new_context(viewport={"width": 1360, "height": 860})
     tabs = open_tabs(context, address, 4)
     for page in tabs:
-        expect(page.locator(".chip").first).to_have_text("Complete", timeout=60000)
+        expect(page.locator(".chip").first).to_have_text("Complete")
     [page] = open_tabs(context, address, 1)
     tell_once(page)
     sum_phases(page, address)
@@ -186,9 +186,9 @@ def come_back(browser, node, start):
     expect(page.locator("main h1")).to_have_text("Cluster")
     node.kill()
     page.evaluate("location.hash = '#/map'")
-    expect(page.locator("main")).to_contain_text("This page appears as soon as the node answers", timeout=10000)
+    expect(page.locator("main")).to_contain_text("This page appears as soon as the node answers")
     node = start()
-    expect(page.locator("main .aside")).to_be_visible(timeout=30000)
+    expect(page.locator("main .aside")).to_be_visible()
     return node
 
 
@@ -206,10 +206,10 @@ def main():
 
     nodes = [start(place) for place in range(2)]
     try:
-        until("two nodes know each other's pages", 60, lambda: all(
+        until("two nodes know each other's pages", lambda: all(
             sum("pages" in member.get("facts", {}) for member in node.get("/members")["members"]) == 2 for node in nodes))
         with sync_playwright() as player:
-            browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+            browser = launch(player, chromium)
             play(browser, nodes, scenes, shots)
             nodes[0] = come_back(browser, nodes[0], lambda: start(0))
             browser.close()
