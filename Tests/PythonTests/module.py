@@ -54,6 +54,16 @@ def parcels():
     return frame.to_crs(3035)
 
 
+def assert_same_table(found, wanted):
+    """The tables of the same fields, whose borders went through different coordinate systems.
+
+    Quantiles are exact to a thousandth, and the least change of a weight can move them by as much.
+    """
+    pandas.testing.assert_frame_equal(found, wanted, atol=1e-3)
+    exact = wanted.columns.drop(["p10", "p25", "p50", "p75", "p90"])
+    pandas.testing.assert_frame_equal(found[exact], wanted[exact], atol=1e-4)
+
+
 def pixels(path):
     with rasterio.open(path) as file:
         return file.read(1)
@@ -348,7 +358,7 @@ class OnACluster(unittest.TestCase):
         parcels().drop(columns="sown").to_crs(4326).to_file(WORK / "own.geojson")
         for given in (parcels(), WORK / "own.geojson"):
             job = self.lab.submit(SCENES, fields=given, field_id="name", each="date")
-            pandas.testing.assert_frame_equal(job.wait().table(), expected, atol=1e-4)
+            assert_same_table(job.wait().table(), expected)
         (WORK / "cut.geojson").write_text('{"type": "Feature')
         with self.assertRaisesRegex(ab.ArbutusError, "cut.geojson: line 1 is not valid JSON"):
             self.lab.submit(SCENES, fields=WORK / "cut.geojson").wait()
@@ -356,7 +366,7 @@ class OnACluster(unittest.TestCase):
         with self.assertRaisesRegex(ab.ArbutusError, "made no table"):
             year.table()
         known = list(expected.columns[:15])
-        pandas.testing.assert_frame_equal(year.table(parcels())[known], expected[known], atol=1e-4)
+        assert_same_table(year.table(parcels())[known], expected[known])
 
     def test_the_nodes_explain_mistakes(self):
         with self.assertRaisesRegex(ab.ArbutusError, "unknown index"):
