@@ -4,8 +4,15 @@ import PackageDescription
 // The program can do without the data share: ARBUTUS_SHARE=no leaves it and the tests out.
 let hasShare = Context.environment["ARBUTUS_SHARE"] != "no"
 
-// Tests draw whole scenes and simulate clusters for days: many minutes without it.
+// ARBUTUS_TESTS=RasterTests,EngineTests builds these test targets alone.
+let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").map(String.init)
+
+// These small modules draw whole scenes and maps, or read all sources: many minutes without it.
 let optimized: [SwiftSetting] = [.unsafeFlags(["-O"], .when(configuration: .debug))]
+
+// The simulator's tests run clusters for days, so they need an optimised protocol. That takes five times as
+// long to compile, and so they have a build of their own: `scripts/build --simulator-tests`.
+let simulated = chosenTests == ["SimulatorTests"] ? optimized : []
 
 let package = Package(
     name: "arbutus",
@@ -31,8 +38,8 @@ let package = Package(
         .target(name: "CKernels", cSettings: [.unsafeFlags(["-O3", "-ffp-contract=off"])]),
         .target(name: "Mosaic", dependencies: ["CKernels"]),
         .target(name: "Threads"),
-        .target(name: "Cluster", swiftSettings: optimized),
-        .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: optimized),
+        .target(name: "Cluster", swiftSettings: simulated),
+        .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulated),
         .target(name: "Raster", dependencies: ["Mosaic", "Threads", "CGDAL", "CISAL", "CKernels"]),
         .target(name: "Journals", dependencies: [.product(name: "GRDB", package: "GRDB.swift")]),
         .target(name: "Sodium", dependencies: ["CSodium"]),
@@ -53,10 +60,12 @@ let package = Package(
         .target(name: "Vectors", dependencies: ["Features", "Mosaic", "Raster", "CGDAL"]),
         .target(name: "Archives", dependencies: ["Raster", "CGDAL"]),
         .target(name: "ObjectStorage", dependencies: ["Raster", "CGDAL"]),
-        .target(name: "Gazetteer", dependencies: ["Mosaic", "Raster", "CGDAL"]),
+        .target(name: "Gazetteer", dependencies: ["Mosaic", "Raster", "CGDAL"], swiftSettings: optimized),
         .target(
             name: "Scenes",
-            dependencies: ["Mosaic", "Raster", "Vectors", "Archives", "Cipher", "Threads", "Yams"],
+            dependencies: [
+                "Mosaic", "Raster", "Vectors", "Archives", "Cipher", "Threads", "CKernels", "Yams",
+            ],
             exclude: ["Profiles"], plugins: ["EmbedProfiles"]),
         .plugin(name: "EmbedProfiles", capability: .buildTool()),
         .target(
@@ -117,12 +126,14 @@ let package = Package(
             ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
             exclude: [hasShare ? "Shareless" : "Share"]),
         .target(name: "Fuzzing", path: "Tests/Fuzzing"),
+        .target(name: "TestSupport", path: "Tests/TestSupport"),
         .target(name: "RealData", path: "Tests/RealData"),
         .testTarget(name: "ThreadsTests", dependencies: ["Threads"]),
         .testTarget(name: "MosaicTests", dependencies: ["Mosaic", "Fuzzing"]),
         .testTarget(name: "ClusterTests", dependencies: ["Cluster"]),
-        .testTarget(name: "SimulatorTests", dependencies: ["Cluster", "Simulator"]),
-        .testTarget(name: "StyleTests"),
+        .testTarget(
+            name: "SimulatorTests", dependencies: ["Cluster", "Simulator"], exclude: ["kept-runs.txt"]),
+        .testTarget(name: "StyleTests", swiftSettings: optimized),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP"]),
         .testTarget(
             name: "RasterTests",
@@ -231,8 +242,20 @@ for target in package.targets where [.regular, .executable, .test].contains(targ
         ]
 }
 
-// scripts/check and scripts/test turn warnings into errors; a user's build with a newer compiler stays
-// possible.
+// Neither pixels nor sealed bytes pass through these in bulk, and code that is optimised for size compiles
+// faster.
+let compact = [
+    "arbutus", "API", "Client", "Cluster", "DataShare", "Entries", "HTTP", "Journals", "NodeRuntime",
+    "Services",
+    "ShareNode", "ShareWeb", "Simulator", "Web", "Wire",
+]
+for target in package.targets where compact.contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-Osize"], .when(configuration: .release)))
+}
+
+for target in package.targets where target.type == .test { target.dependencies.append("TestSupport") }
+
+// scripts/build turns warnings into errors with the compiler and the systems that we test.
 if Context.environment["ARBUTUS_WARNINGS"] == "error" {
     for target in package.targets where [.regular, .executable, .test].contains(target.type) {
         target.swiftSettings = (target.swiftSettings ?? []) + [.treatAllWarnings(as: .error)]
@@ -245,9 +268,6 @@ if !hasShare {
     package.targets.removeAll { $0.type == .test || share.contains($0.name) }
 }
 
-// A change to one module wants its own tests: ARBUTUS_TESTS=RasterTests,EngineTests builds these test targets
-// alone.
-if let chosen = Context.environment["ARBUTUS_TESTS"] {
-    let names = chosen.split(separator: ",").map(String.init)
-    package.targets.removeAll { $0.type == .test && !names.contains($0.name) }
+package.targets.removeAll { target in
+    target.type == .test && !(chosenTests?.contains(target.name) ?? (target.name != "SimulatorTests"))
 }

@@ -1,11 +1,12 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// The web UI in Chromium without a window, against real nodes: scripts in Python do and check it all.
-@Suite(.serialized) struct BrowserTests {
+@Suite(.tags(.system), .serialized) struct BrowserTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().path
-    private static let python = root + "/.build-python/bin/python"
+    private static let python = PythonEnvironment.python(with: "playwright")
     private static let chromium = "/usr/bin/chromium"
     private static let program =
         URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent().path + "/arbutus"
@@ -17,11 +18,7 @@ import Testing
         guard files.isExecutableFile(atPath: chromium) else {
             return "there is no \(chromium): run scripts/setup --test"
         }
-        let found = Result { try run(python, ["-c", "import playwright"]) }
-        guard case .success((0, _)) = found else {
-            return "\(python) has no playwright: run scripts/setup --test"
-        }
-        return nil
+        return python == nil ? "no Python has playwright: run scripts/setup --test" : nil
     }
 
     private static func run(_ program: String, _ words: [String]) throws -> (code: Int32, output: String) {
@@ -40,13 +37,17 @@ import Testing
     /// Runs a script with the scenes of `arbutus sample`.
     private static func play(_ name: String, size: Int) throws {
         let given = ProcessInfo.processInfo.environment["ARBUTUS_SCREENSHOTS"]
-        let work = given ?? NSTemporaryDirectory() + "arbutus-browser-" + UUID().uuidString
+        let work =
+            given.map { "\($0)/\(name.prefix { $0 != "." })" } ?? NSTemporaryDirectory() + "arbutus-browser-"
+            + UUID().uuidString
+        // The nodes of an earlier run have left their jobs there.
+        try? FileManager.default.removeItem(atPath: work)
         let scenes = work + "/scenes"
         let sample = try run(
             program, ["sample", "--out", scenes, "--size", "\(size)", "--granules", "2", "--force"])
         #expect(sample.code == 0, "\(sample.output)")
         let script = root + "/Tests/BrowserTests/" + name
-        let outcome = try run(python, ["-B", script, program, scenes, work, chromium])
+        let outcome = try run(#require(python), ["-B", script, program, scenes, work, chromium])
         #expect(outcome.code == 0, "\(outcome.output.suffix(3000))")
         if given == nil { try FileManager.default.removeItem(atPath: work) }
     }

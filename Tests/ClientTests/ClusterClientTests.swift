@@ -2,12 +2,13 @@ import API
 import Engine
 import Foundation
 import NodeRuntime
+import TestSupport
 import Testing
 
 @testable import Client
 
 /// The client against real nodes with their HTTP API.
-@Suite(.serialized) struct ClusterClientTests {
+@Suite(.tags(.sockets), .serialized) struct ClusterClientTests {
     private let nowhere = String(repeating: "0", count: 32)
 
     @Test(.timeLimit(.minutes(1))) func refusalsAreSentences() async throws {

@@ -2,6 +2,7 @@ import ArgumentParser
 import Engine
 import Foundation
 import NodeRuntime
+import TestSupport
 import Testing
 
 @testable import API
@@ -9,7 +10,7 @@ import Testing
 @testable import arbutus
 
 /// `arbutus rm`: what it asks of a node, and what it says.
-@Suite(.serialized) struct DeletionTests {
+@Suite(.tags(.sockets), .serialized) struct DeletionTests {
     @Test(.timeLimit(.minutes(3))) func jobsAreDeletedInEachState() async throws {
         let stations = try await Stations()
         let asking = client([try stations.all[0].url])

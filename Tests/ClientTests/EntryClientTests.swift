@@ -1,11 +1,12 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Client
 @testable import arbutus
 
 /// Entries by way of the commands' client, at a real node.
-@Suite(.serialized, .timeLimit(.minutes(1))) struct EntryClientTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct EntryClientTests {
     @Test func filesGoInAndOut() async throws {
         let stations = try await Stations()
         let client = client([try stations.all[0].url])

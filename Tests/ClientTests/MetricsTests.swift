@@ -1,6 +1,7 @@
 import Foundation
 import Logging
 import NodeRuntime
+import TestSupport
 import Testing
 
 @testable import Client
@@ -8,7 +9,7 @@ import Testing
 @testable import arbutus
 
 /// What watches over nodes read: metrics and log lines.
-@Suite(.serialized) struct MetricsTests {
+@Suite(.tags(.sockets), .serialized) struct MetricsTests {
     @Test func theTextIsPrometheus() {
         var page = PrometheusText()
         page.add("a_total", .counter, "Help.", 3)

@@ -2,13 +2,14 @@ import API
 import Cluster
 import Foundation
 import NodeRuntime
+import TestSupport
 import Testing
 
 @testable import Client
 @testable import arbutus
 
 /// Keys and leaving, asked of real nodes over HTTP.
-@Suite(.serialized) struct OperationTests {
+@Suite(.tags(.sockets), .serialized) struct OperationTests {
     @Test(.timeLimit(.minutes(2))) func aKeyIsRotatedWithoutAStop() async throws {
         let stations = try await Stations(2, token: "secret word")
         let asking = client([try stations.all[0].url, try stations.all[1].url], token: "secret word")

@@ -1,13 +1,14 @@
 import API
 import Foundation
 import NodeRuntime
+import TestSupport
 import Testing
 
 @testable import Client
 @testable import arbutus
 
 /// A mosaic in sheets, as commands and other programs get it from real nodes.
-@Suite(.serialized, .timeLimit(.minutes(4))) struct SheetTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(4))) struct SheetTests {
     /// Runs a command of the program, which blocks its thread.
     private func arbutus(_ words: [String]) async -> Int32 {
         await withCheckedContinuation { continuation in

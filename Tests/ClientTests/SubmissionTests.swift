@@ -1,9 +1,10 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Client
 
-@Suite struct SubmissionTests {
+@Suite(.tags(.sockets)) struct SubmissionTests {
     /// A busy cluster had the job, and the client gave up: the next one that the user submitted was a second
     /// job.
     @Test(.timeLimit(.minutes(1))) func whatIsNotConfirmedIsSubmittedAgainUnderItsID() async throws {

@@ -1,10 +1,11 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import DataShare
 
 /// Addresses are libpq's; what is wrong with a connection is said in words that help.
-@Suite struct ConnectionTests {
+@Suite(.tags(.sockets)) struct ConnectionTests {
     @Test(arguments: [
         "postgresql://ann@db.example.org:5433/team?sslmode=require", "postgres://a,b/team",
         "host=db dbname=team password='x y'", "service=team", "team",
@@ -27,7 +28,7 @@ import Testing
         #expect(sentence.contains("take the login ann without the server's name"))
     }
 
-    @Test(.enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+    @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
     func saysWhatIsWrong() throws {
         let database = try PostgresServer.shared.get().database()
         func complaint(_ text: String) -> String {
@@ -52,7 +53,7 @@ import Testing
         #expect(complaint("\(secretive) passfile=/dev/null").contains(".pgpass"))
     }
 
-    @Test(.enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+    @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
     func valuesNeverBecomeStatements() throws {
         let session = try PostgresServer.shared.get().database().session()
         let odd = "'; DROP TABLE x; -- \\ \" $1 ü"
@@ -61,7 +62,7 @@ import Testing
         #expect(row.flag("empty"))
     }
 
-    @Test(.enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+    @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
     func aRefusedStatementLeavesTheConnection() throws {
         let session = try PostgresServer.shared.get().database().session()
         let error = #expect(throws: DatabaseError.self) {
@@ -71,7 +72,7 @@ import Testing
         #expect(try session.run("SELECT 1 AS one")[0]["one"] == "1")
     }
 
-    @Test(.enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+    @Test(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
     func aStatementThatTakesTooLongEndsTheConnection() throws {
         let session = try PostgresServer.shared.get().database().session()
         let error = #expect(throws: DatabaseError.self) {

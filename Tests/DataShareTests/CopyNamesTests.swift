@@ -1,9 +1,11 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import DataShare
 
-@Suite(.enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct CopyNamesTests {
+@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+struct CopyNamesTests {
     private let queue = RequestQueue(node: "1", name: "vm1")
 
     /// The answer to row 7 of `overlays`, which names files on a node.

@@ -1,6 +1,7 @@
 import Entries
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import DataShare
@@ -83,7 +84,8 @@ private final class Cluster: EntryDesk {
     }
 }
 
-@Suite(.enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct EntryExchangeTests {
+@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+struct EntryExchangeTests {
     private struct Share {
         let session: PostgresSession
         let threads: [DatabaseThread]

@@ -1,12 +1,13 @@
 import Foundation
 import FoundationNetworking
+import TestSupport
 import Testing
 
 @testable import DataShare
 
 /// Real nodes, a real database and a catalogue over sample scenes: from a row to a picture in a browser.
 @Suite(
-    .enabled(if: PostgresServer.programs != nil, PostgresServer.reason),
+    .tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason),
     .enabled(if: Command.isBuilt, "the arbutus executable does not lie beside the tests"),
     .timeLimit(.minutes(5)))
 struct NodeTests {

@@ -12,9 +12,10 @@ final class PostgresServer: Sendable {
     /// Debian keeps each version's programs in a folder of its own.
     static let programs: String? = {
         let root = "/usr/lib/postgresql"
-        let versions =
-            FileManager.default.subpaths(atPath: root)?.filter { $0.hasSuffix("/bin/initdb") } ?? []
-        return versions.sorted().last.map { "\(root)/\($0.dropLast("/initdb".count))" }
+        let versions = (try? FileManager.default.contentsOfDirectory(atPath: root)) ?? []
+        return versions.sorted().map { "\(root)/\($0)/bin" }.last {
+            FileManager.default.isExecutableFile(atPath: $0 + "/initdb")
+        }
     }()
     static let reason: Comment = "PostgreSQL's server is not installed (scripts/setup --test)"
 

@@ -1,10 +1,12 @@
 import Foundation
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import DataShare
 
-@Suite(.enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct QueueTests {
+@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct QueueTests
+{
     private let one = RequestQueue(node: "1", name: "vm1")
     private let two = RequestQueue(node: "2", name: "vm2")
 

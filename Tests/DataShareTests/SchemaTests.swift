@@ -1,9 +1,11 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import DataShare
 
-@Suite(.enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct SchemaTests {
+@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct SchemaTests
+{
     @Test func manyNodesMakeTheTablesOnce() async throws {
         let database = try PostgresServer.shared.get().database()
         try await withThrowingTaskGroup(of: Void.self) { group in

@@ -3,6 +3,7 @@ import Foundation
 import Logging
 import Mosaic
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import DataShare
@@ -62,7 +63,8 @@ private final class StandIn: JobService {
         """#.utf8)
 }
 
-@Suite(.enabled(if: PostgresServer.programs != nil, PostgresServer.reason)) struct ServiceTests {
+@Suite(.tags(.system), .enabled(if: PostgresServer.programs != nil, PostgresServer.reason))
+struct ServiceTests {
     private func service(_ address: PostgresAddress, _ desk: StandIn, node: String = "1") -> Task<Void, Never>
     {
         let rules = RequestRules(catalogues: ["earthdaily"], largestArea: 1e6)

@@ -1,8 +1,9 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Processes as batch systems start and end them.
-@Suite(.enabled(if: Program.isBuilt, Program.reason), .serialized, .timeLimit(.minutes(5)))
+@Suite(.tags(.system), .enabled(if: Program.isBuilt, Program.reason), .serialized, .timeLimit(.minutes(5)))
 final class BatchTests {
     private let folder = NSTemporaryDirectory() + "arbutus-batch-" + UUID().uuidString
     private var processes: [Process] = []
@@ -76,7 +77,7 @@ final class BatchTests {
         }
     }
 
-    @Test func aJobOutlivesATimeLimitAndItsFirstProcess() async throws {
+    @Test(.tags(.nightly)) func aJobOutlivesATimeLimitAndItsFirstProcess() async throws {
         _ = try NoiseScene.write(folder + "/noise", columns: 3000, rows: 2000)
         // Indices without a common band, which `run` alone renders one after the other.
         let request = ["noise", "--expression", "a=red*2", "--expression", "b=nir*2"]

@@ -1,9 +1,10 @@
 import Foundation
 import Fuzzing
+import TestSupport
 import Testing
 
 /// Disks that fail under a node: full, or with a journal that was torn.
-@Suite(.enabled(if: Program.isBuilt, Program.reason), .serialized)
+@Suite(.tags(.system), .enabled(if: Program.isBuilt, Program.reason), .serialized)
 struct DiskTests {
     enum Damage: CaseIterable { case cutInHalf, zeroedPages, noise, empty }
 

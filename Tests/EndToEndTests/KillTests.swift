@@ -1,9 +1,10 @@
 import Foundation
 import Fuzzing
+import TestSupport
 import Testing
 
 /// Nodes as processes that are killed, stopped and started again.
-@Suite(.enabled(if: Program.isBuilt, Program.reason), .serialized)
+@Suite(.tags(.system), .enabled(if: Program.isBuilt, Program.reason), .serialized)
 struct KillTests {
     @Test(.timeLimit(.minutes(5))) func aJobSurvivesItsCoordinatorAndTheNodeKnowsItWhenItComesBack()
         async throws
@@ -61,7 +62,8 @@ struct KillTests {
     }
 
     /// Any role at any moment: a kill each five seconds, jobs one after the other.
-    @Test(.timeLimit(.minutes(600))) func noAcknowledgedJobIsLostToRandomKills() async throws {
+    @Test(.tags(.nightly), .timeLimit(.minutes(600))) func noAcknowledgedJobIsLostToRandomKills() async throws
+    {
         let cluster = try LocalCluster(Program.killNodes)
         try await cluster.startAll()
         let end = ContinuousClock.now + .seconds(Program.killMinutes * 60)

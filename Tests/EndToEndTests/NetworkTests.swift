@@ -1,9 +1,10 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Real nodes on a network that loses packets or falls apart.
 @Suite(
-    .enabled(if: Program.isBuilt, Program.reason),
+    .tags(.system), .enabled(if: Program.isBuilt, Program.reason),
     .enabled(if: TestNetwork.isPossible, Comment(rawValue: TestNetwork.reason)), .serialized)
 struct NetworkTests {
     /// Gossip loses a fifth of its datagrams; of the streams' packets a twentieth, for TCP itself crawls
@@ -22,7 +23,7 @@ struct NetworkTests {
     }
 
     /// Every fifth packet of all kinds: what one link does not bring to its end, the next one does.
-    @Test(.timeLimit(.minutes(5))) func copiesGoOnThoughAFifthIsLost() async throws {
+    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func copiesGoOnThoughAFifthIsLost() async throws {
         let network = try TestNetwork(3)
         let cluster = try LocalCluster(on: network, owner: 0, edge: 600)
         try await cluster.startAll()
@@ -32,7 +33,7 @@ struct NetworkTests {
     }
 
     /// Node 2 hears nobody while all hear it; it is suspected and comes back when it hears again.
-    @Test(.timeLimit(.minutes(5))) func aOneWayCutStopsNoJob() async throws {
+    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func aOneWayCutStopsNoJob() async throws {
         let network = try TestNetwork(3)
         let cluster = try LocalCluster(on: network)
         try await cluster.startAll()
@@ -44,7 +45,7 @@ struct NetworkTests {
     }
 
     /// Two and two; both sides know the job, one result comes out, and all see all after it heals.
-    @Test(.timeLimit(.minutes(6))) func aPartitionInTheMiddleOfAJobMerges() async throws {
+    @Test(.tags(.nightly), .timeLimit(.minutes(6))) func aPartitionInTheMiddleOfAJobMerges() async throws {
         let network = try TestNetwork(4)
         let cluster = try LocalCluster(on: network)
         try cluster.hold(after: 1)
@@ -61,7 +62,13 @@ struct NetworkTests {
             }
         }
         try cluster.release()
-        try await Task.sleep(for: .seconds(15))
+        try await cluster.eventually("each side has given the other up", within: 120) {
+            for node in cluster.nodes {
+                let dead = await cluster.standings(at: node).values.filter { $0 == "dead" }
+                if dead.count != 2 { return false }
+            }
+            return true
+        }
         for index in 0..<4 { try network.heal(at: index) }
         try await allSeeAll(cluster)
         try await cluster.expectSuccess(8, job, within: 180)
@@ -74,7 +81,7 @@ struct NetworkTests {
     }
 
     /// The owner of the scene sends what it can and says so; the others do not, and the job ends.
-    @Test(.timeLimit(.minutes(5))) func aFullWayOutIsTold() async throws {
+    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func aFullWayOutIsTold() async throws {
         let network = try TestNetwork(3)
         let cluster = try LocalCluster(on: network, owner: 0)
         try network.limit(at: 0, megabits: 20)

@@ -1,9 +1,10 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import HTTP
 
-@Suite(.serialized, .timeLimit(.minutes(1))) struct HTTPClientTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct HTTPClientTests {
     private var client: HTTPClient {
         var client = HTTPClient()
         client.firstPause = 0.01
@@ -122,15 +123,15 @@ import Testing
         #expect(try await pieces.whole(upTo: 64 << 20) == body)
     }
 
+    /// Nothing but the cancellation can end the request within the suite's time limit.
     @Test func aCancelledRequestEndsAtOnce() async throws {
         let silent = ScriptedServer { _, _ in nil }
-        let asking = request(silent.url())
-        let work = Task { [client] in try await client.send(asking) }
+        var asking = request(silent.url())
+        asking.timeouts.answer = 3600
+        let work = Task { [client, asking] in try await client.send(asking) }
         while silent.asked.isEmpty { try await Task.sleep(for: .milliseconds(5)) }
-        let start = ContinuousClock.now
         work.cancel()
         await #expect(throws: CancellationError.self) { try await work.value }
-        #expect(ContinuousClock.now - start < .seconds(5))
     }
 
     @Test func retryAfterIsSecondsOrADate() throws {

@@ -1,10 +1,11 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import HTTP
 
 /// Addresses that a server named may lead to public servers alone.
-@Suite(.timeLimit(.minutes(1))) struct PublicAddressTests {
+@Suite(.tags(.sockets), .timeLimit(.minutes(1))) struct PublicAddressTests {
     @Test(arguments: [
         "127.0.0.1", "127.1", "0x7f000001", "10.1.2.3", "172.31.0.1", "192.168.1.5", "169.254.1.1",
         "100.64.0.1", "0.0.0.0", "224.0.0.1", "255.255.255.255", "[::1]", "[::]", "[fe80::1]", "[fd00::1]",

@@ -4,6 +4,7 @@ import Foundation
 import Journals
 import Logging
 import Synchronization
+import TestSupport
 import Testing
 import Transport
 import Wire
@@ -11,7 +12,7 @@ import Wire
 @testable import NodeRuntime
 
 /// A copy goes on where its link broke: over real sockets, through a relay that cuts them.
-@Suite(.serialized) final class BrokenLinkTests {
+@Suite(.tags(.sockets), .serialized) final class BrokenLinkTests {
     private let folder = NSTemporaryDirectory() + "arbutus-links-" + UUID().uuidString
     private let bytes: [UInt8]
     private let digest: ContentHash

@@ -1,12 +1,13 @@
 import Cluster
 import Foundation
+import TestSupport
 import Testing
 import Wire
 
 @testable import NodeRuntime
 
 /// Who waits for bytes of many nodes must not wait behind the one that does not answer.
-struct BulkClientTests {
+@Suite(.tags(.sockets)) struct BulkClientTests {
     private let deaf = NodeID(short: 2)
 
     private func client(linkPatience: Duration) -> (BulkClient, dials: Counter) {

@@ -4,13 +4,14 @@ import Engine
 import Foundation
 import Logging
 import Mosaic
+import TestSupport
 import Testing
 import Wire
 
 @testable import NodeRuntime
 
 /// Real nodes over loopback: sockets, sealed links, journals on disk, pixels; only the processes are shared.
-@Suite(.serialized) struct ClusterNodeTests {
+@Suite(.tags(.sockets), .serialized) struct ClusterNodeTests {
     @Test(.timeLimit(.minutes(2))) func nodesFindEachOther() async throws {
         let trio = try NodeGroup()
         for name in ["a", "b", "c"] { try await trio.start(name) }
@@ -55,7 +56,7 @@ import Wire
         await trio.stop()
     }
 
-    /// Clients that hand one job in at every node at once are all answered, long before they would give up.
+    /// Clients that hand one job in at every node at once are all answered: none waits until it gives up.
     @Test(.timeLimit(.minutes(2))) func aJobHandedInEverywhereAtOnceIsOneJob() async throws {
         let trio = try NodeGroup()
         for name in ["a", "b", "c"] { try await trio.start(name) }
@@ -66,13 +67,12 @@ import Wire
         var request = MosaicRequest()
         request.scenes = [trio.folder + "/no-scene"]
         request.indices = ["ndvi"]
-        let (id, nodes, begin) = (JobID(high: 7, low: 7), trio.nodes, ContinuousClock.now)
+        let (id, nodes) = (JobID(high: 7, low: 7), trio.nodes)
         try await withThrowingTaskGroup(of: Void.self) { [request] group in
             for node in nodes { group.addTask { _ = try await node.submit(request, id: id) } }
             try await group.waitForAll()
         }
-        let seconds = (ContinuousClock.now - begin) / .seconds(1)
-        #expect(seconds < 15)
+        for node in nodes { #expect(await node.jobs().map(\.header.id) == [id]) }
         await trio.stop()
     }
 

@@ -4,12 +4,13 @@ import Cluster
 import Foundation
 import Journals
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 
 /// Deleted jobs leave nothing on any node's disk, and take nothing from other jobs.
-@Suite(.serialized) struct DeletionTests {
+@Suite(.tags(.sockets), .serialized) struct DeletionTests {
     private func files(_ folder: String) -> [String] {
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: folder) else { return [] }
         return names

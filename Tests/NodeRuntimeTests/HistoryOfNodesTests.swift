@@ -1,12 +1,13 @@
 import Cluster
 import Foundation
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 
 /// A job's history outlives its coordinator and restarts, and every node tells it.
-@Suite(.serialized) struct HistoryOfNodesTests {
+@Suite(.tags(.sockets), .serialized) struct HistoryOfNodesTests {
     private func meet(_ group: NodeGroup) async throws {
         try await eventually("all see all") {
             for node in group.nodes

@@ -6,6 +6,7 @@ import Journals
 import Logging
 import Mosaic
 import Synchronization
+import TestSupport
 import Testing
 import Transport
 import Wire
@@ -13,7 +14,7 @@ import Wire
 @testable import NodeRuntime
 
 /// Two nodes' shells that copy from each other: the work of a job without the protocol between them.
-@Suite struct JobShellTests {
+@Suite(.tags(.sockets)) struct JobShellTests {
     private let folder = NSTemporaryDirectory() + "arbutus-shell-" + UUID().uuidString
     private let job = JobID(high: 1, low: 2)
 

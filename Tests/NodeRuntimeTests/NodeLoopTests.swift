@@ -1,12 +1,13 @@
 import Cluster
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 
 /// The loop keeps a node's contract: inputs in order, the timer when it is due, effects in order.
-@Suite struct NodeLoopTests {
+@Suite(.tags(.sockets)) struct NodeLoopTests {
     private func node() -> Node {
         let id = NodeID(short: 7)
         let keys = KeyTable(first: KeyID(bits: 1), secret: [UInt8](repeating: 1, count: 32))

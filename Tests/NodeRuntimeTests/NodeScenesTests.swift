@@ -8,13 +8,14 @@ import Mosaic
 import Sample
 import Scenes
 import Synchronization
+import TestSupport
 import Testing
 import Wire
 
 @testable import NodeRuntime
 
 /// The scenes on the nodes' own disks: listed by all of them, and found for jobs.
-@Suite(.serialized) struct NodeScenesTests {
+@Suite(.tags(.sockets), .serialized) struct NodeScenesTests {
     private func scenes(_ node: ClusterNode) async -> NodesScenes {
         do { return try await node.previews.scenes() } catch {
             Issue.record("\(error)")
@@ -152,14 +153,13 @@ import Wire
             [NodeID(short: 2)]
         }
         #expect(scenes.all().scenes.map(\.id) == ["S2"])
-        Thread.sleep(forTimeInterval: 2.1)
-        #expect(scenes.all().scenes.map(\.id) == ["S2"])
+        #expect(scenes.all(now: .now + .seconds(3)).scenes.map(\.id) == ["S2"])
         #expect(asked.withLock { $0 } == [.question(.scenes(after: nil)), .question(.scenes(after: 9))])
     }
 }
 
 /// A node's walk through its folders, over several starts.
-@Suite final class SceneWalkTests {
+@Suite(.tags(.sockets)) final class SceneWalkTests {
     private let folder = NSTemporaryDirectory() + "arbutus-walk-" + UUID().uuidString
 
     init() throws {
@@ -173,7 +173,7 @@ import Wire
     private func walk() throws -> SceneWalk {
         let walk = try SceneWalk(
             roots: [folder + "/scenes/", folder + "/scenes/a"], data: folder + "/node",
-            passingOver: [folder + "/scenes/out"])
+            passingOver: [folder + "/scenes/out"], clock: { Date().timeIntervalSince1970 + 10 })
         try walk.recall()
         return walk
     }
@@ -192,11 +192,10 @@ import Wire
         return count
     }
 
-    @Test func aStartReadsOnlyWhatChanged() async throws {
+    @Test func aStartReadsOnlyWhatChanged() throws {
         for name in ["a", "b", "out"] {
             _ = try TestScene.write("\(folder)/scenes/\(name)", columns: 60, rows: 50)
         }
-        try await Task.sleep(for: .seconds(4.1))
         let first = try walk()
         #expect(try round(first) == 3)
         #expect(first.places.values.flatMap(\.scenes).map(\.id).sorted() == ["a", "b"])

@@ -2,12 +2,13 @@ import Cluster
 import Foundation
 import Journals
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 
 /// Nodes that start again in every way that machines allow (Members.md, Identity).
-@Suite(.serialized) struct NodeStartTests {
+@Suite(.tags(.sockets), .serialized) struct NodeStartTests {
     private func epoch(of id: NodeID, seenBy node: ClusterNode) async -> UInt32? {
         await node.members().first { $0.id == id && $0.standing == .alive }?.version.epoch
     }

@@ -6,13 +6,14 @@ import Journals
 import Mosaic
 import Raster
 import Sample
+import TestSupport
 import Testing
 import Wire
 
 @testable import NodeRuntime
 
 /// Scenes on one node's disk, read by another that has none of them (LinksAndKeys.md, Bulk links).
-@Suite final class PeerScenesOfNodesTests {
+@Suite(.tags(.sockets)) final class PeerScenesOfNodesTests {
     private let folder = NSTemporaryDirectory() + "arbutus-peers-" + UUID().uuidString
     private let job = JobID(high: 3, low: 4)
     private let peers = ShellBench.Peers()

@@ -3,13 +3,14 @@ import Cluster
 import Engine
 import Foundation
 import Mosaic
+import TestSupport
 import Testing
 import Wire
 
 @testable import NodeRuntime
 
 /// A mosaic is whole wherever it lies: on real nodes, in one piece and in sheets.
-@Suite(.serialized, .timeLimit(.minutes(3))) struct ReplacedNodesTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(3))) struct ReplacedNodesTests {
     private func request(_ group: NodeGroup, sheets: Int?) throws -> MosaicRequest {
         var request = MosaicRequest()
         request.scenes = [try TestScene.write(group.folder + "/s", columns: 600, rows: 40)]

@@ -2,12 +2,13 @@ import Cluster
 import Foundation
 import Journals
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 
 /// Machines that came back from a backup, and settings that were copied.
-@Suite(.serialized) struct RestoredNodeTests {
+@Suite(.tags(.sockets), .serialized) struct RestoredNodeTests {
     @Test(.timeLimit(.minutes(2))) func aCopyBecomesANodeOfItsOwn() async throws {
         let group = try NodeGroup()
         let (b, a) = (try await group.start("b"), try await group.start("a"))

@@ -5,13 +5,14 @@ import GRDB
 import Logging
 import Mosaic
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Journals
 @testable import NodeRuntime
 
 /// The disk's room: what a live job needs stays, and a full disk is the node's state (Jobs.md, No room).
-@Suite struct RoomTests {
+@Suite(.tags(.sockets)) struct RoomTests {
     private let folder = NSTemporaryDirectory() + "arbutus-room-" + UUID().uuidString
 
     private func blob(_ byte: UInt8, in store: BlobStore) throws -> ContentHash {

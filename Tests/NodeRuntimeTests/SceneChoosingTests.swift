@@ -1,12 +1,13 @@
 import Cluster
 import Foundation
 import Scenes
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 
 /// People who choose scenes see what any node of the cluster can show.
-@Suite(.timeLimit(.minutes(1))) struct SceneChoosingTests {
+@Suite(.tags(.sockets), .timeLimit(.minutes(1))) struct SceneChoosingTests {
     /// Services of a node with or without credentials for `closed`.
     private struct Shown: SceneCatalogues {
         var hasCredentials: Bool

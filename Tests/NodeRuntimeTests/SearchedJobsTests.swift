@@ -4,12 +4,13 @@ import Foundation
 import Mosaic
 import Scenes
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 
 /// Jobs whose scenes a node has to find.
-@Suite struct SearchedJobsTests {
+@Suite(.tags(.sockets)) struct SearchedJobsTests {
     private let folder = NSTemporaryDirectory() + "arbutus-searched-" + UUID().uuidString
     private let job = JobID(high: 1, low: 2)
 

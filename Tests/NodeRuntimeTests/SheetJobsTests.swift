@@ -1,11 +1,12 @@
 import Cluster
 import Engine
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 
-@Suite(.serialized) struct SheetJobsTests {
+@Suite(.tags(.sockets), .serialized) struct SheetJobsTests {
     /// Nobody asked for sheets, and the mosaic needs 70 MB.
     @Test(.timeLimit(.minutes(3))) func aMosaicForWhichNoDiskHasRoomIsCut() async throws {
         let group = try NodeGroup()

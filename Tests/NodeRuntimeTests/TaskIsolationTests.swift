@@ -5,12 +5,13 @@ import Foundation
 import Journals
 import Mosaic
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 
 /// A task that kills its process costs the task and not the node (Stealing.md, Failures).
-@Suite final class TaskIsolationTests {
+@Suite(.tags(.sockets)) final class TaskIsolationTests {
     private let folder = NSTemporaryDirectory() + "arbutus-isolation-" + UUID().uuidString
     private let job = JobID(high: 5, low: 6)
     private let peers = ShellBench.Peers()
@@ -123,7 +124,7 @@ import Testing
     }
 }
 
-@Suite struct TaskLedgerTests {
+@Suite(.tags(.sockets)) struct TaskLedgerTests {
     private let folder = NSTemporaryDirectory() + "arbutus-ledger-" + UUID().uuidString
 
     @Test func whatWasAtWorkDiedWithItsProcess() throws {
@@ -150,7 +151,7 @@ import Testing
     }
 }
 
-@Suite struct LinkMeterTests {
+@Suite(.tags(.sockets)) struct LinkMeterTests {
     @Test func averagesWhatTransfersGet() {
         let told = Mutex<[LinkMeasure]>([])
         let meter = LinkMeter { measure in told.withLock { $0.append(measure) } }

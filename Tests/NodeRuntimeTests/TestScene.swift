@@ -21,7 +21,10 @@ enum TestScene {
             GDALSetGeoTransform(file, &transform)
             let system = try CoordinateSystem(text: "EPSG:32633")
             withExtendedLifetime(system) { _ = GDALSetSpatialRef(file, system.handle) }
-            var samples = (0..<columns * rows).map { UInt16(1 + $0 * factor % 4000) }
+            // The samples repeat, and whole periods are copied much faster than they are computed.
+            let period = (0..<4000).map { UInt16(1 + $0 * factor % 4000) }
+            var samples: [UInt16] = []
+            while samples.count < columns * rows { samples += period }
             let done = GDALRasterIO(
                 GDALGetRasterBand(file, 1), GF_Write, 0, 0, Int32(columns), Int32(rows), &samples,
                 Int32(columns), Int32(rows), GDT_UInt16, 0, 0)

@@ -1,12 +1,13 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// The Python module and the notebooks, with the program and real nodes: scripts in Python do and check it
 /// all.
-@Suite(.serialized) struct PythonTests {
+@Suite(.tags(.system), .serialized) struct PythonTests {
     private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().path
-    private static let python = root + "/.build-python/bin/python"
+    private static let python = PythonEnvironment.python(with: "odc-stac", "geopandas", "nbclient")
     private static let program =
         URL(filePath: CommandLine.arguments[0]).deletingLastPathComponent().path + "/arbutus"
 
@@ -15,16 +16,12 @@ import Testing
         guard FileManager.default.isExecutableFile(atPath: program) else {
             return "the arbutus executable is not built"
         }
-        let found = Result { try run(["-c", "import odc.stac, pystac_client, geopandas, nbclient"]) }
-        guard case .success((0, _)) = found else {
-            return "\(python) has no odc-stac or nbclient: run scripts/setup --test"
-        }
-        return nil
+        return python == nil ? "no Python has odc-stac and nbclient: run scripts/setup --test" : nil
     }()
 
     private static func run(_ words: [String]) throws -> (code: Int32, output: String) {
         let process = Process()
-        process.executableURL = URL(filePath: python)
+        process.executableURL = URL(filePath: try #require(python))
         process.arguments = words
         let pipe = Pipe()
         (process.standardOutput, process.standardError) = (pipe, pipe)
@@ -49,7 +46,9 @@ import Testing
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
     func questionsAboutTimeAreAnsweredAsNumpyDoes() throws { try Self.play("over_time.py") }
 
-    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
+    @Test(
+        .tags(.nightly), .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")),
+        .timeLimit(.minutes(10)))
     func tablesTakeAnyPlotsFromAnyFile() throws { try Self.play("tables.py") }
 
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
@@ -58,6 +57,8 @@ import Testing
     @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
     func threeNodesDoAsTheTutorialSays() throws { try Self.play("tutorials.py", "ThreeMachines.md") }
 
-    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+    @Test(
+        .tags(.nightly), .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")),
+        .timeLimit(.minutes(5)))
     func theNotebooksRun() throws { try Self.play("notebooks.py") }
 }

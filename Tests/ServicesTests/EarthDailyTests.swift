@@ -1,12 +1,13 @@
 import Foundation
 import Mosaic
 import Scenes
+import TestSupport
 import Testing
 
 @testable import Services
 
 /// EarthDaily as its own programs see it: a token for client credentials, then a STAC API that signs items.
-@Suite struct EarthDailyTests {
+@Suite(.tags(.sockets)) struct EarthDailyTests {
     private func server(mosaics: [String]) throws -> MockServer {
         try MockServer { request in
             if request.target == "/token" {

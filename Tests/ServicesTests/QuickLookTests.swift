@@ -1,12 +1,13 @@
 import Foundation
 import Mosaic
 import Scenes
+import TestSupport
 import Testing
 
 @testable import Services
 
 /// Quick looks: asked for by item, fetched from where a server's item may lead.
-@Suite(.timeLimit(.minutes(1))) struct QuickLookTests {
+@Suite(.tags(.sockets), .timeLimit(.minutes(1))) struct QuickLookTests {
     private static let jpeg = Data([0xFF, 0xD8, 0xFF, 0xE0, 1, 2, 3])
     private let name = SceneName(service: "earth-search", collection: "sentinel-2-l2a", id: "S2A_1")
 

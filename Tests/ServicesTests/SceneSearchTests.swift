@@ -2,11 +2,12 @@ import Foundation
 import Mosaic
 import Scenes
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Services
 
-@Suite struct SceneSearchTests {
+@Suite(.tags(.sockets)) struct SceneSearchTests {
     private func find(_ search: SceneSearch, _ request: MosaicRequest) async throws -> SceneSearch.Outcome {
         try await search.find(request, in: place, bands: ["red", "nir"])
     }

@@ -1,12 +1,13 @@
 import Foundation
 import Mosaic
 import Scenes
+import TestSupport
 import Testing
 
 @testable import Services
 
 /// Catalogues that complete each other.
-@Suite struct SeveralCataloguesTests {
+@Suite(.tags(.sockets)) struct SeveralCataloguesTests {
     /// Times of passes every five days, with those of some days left out.
     private func passes(besides missing: Set<Int> = []) -> [String] {
         stride(from: 2, through: 30, by: 5).filter { !missing.contains($0) }.map { day in

@@ -2,11 +2,12 @@ import Foundation
 import Mosaic
 import Scenes
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Services
 
-@Suite struct SigningTests {
+@Suite(.tags(.sockets)) struct SigningTests {
     private func file(_ stac: String, _ href: String) -> FoundFile {
         FoundFile(stac: stac, collection: "sentinel-2-l2a", scene: "x", asset: "B04", href: href)
     }

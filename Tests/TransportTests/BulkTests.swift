@@ -1,6 +1,7 @@
 import Cluster
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -68,7 +69,7 @@ struct BulkPair: Sendable {
     }
 }
 
-@Suite(.serialized) struct BulkTests {
+@Suite(.tags(.sockets), .serialized) struct BulkTests {
     @Test func bytesFollowTheirMessageRaw() async throws {
         let pair = try await BulkPair()
         #expect(pair.link.peer.id == pair.b.identity.id)

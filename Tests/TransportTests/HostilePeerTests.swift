@@ -1,15 +1,15 @@
 import Cluster
 import Foundation
 import NIOCore
+import TestSupport
 import Testing
 
 @testable import Transport
 
 /// Peers that break the rules, on real sockets: each is cut, the others notice nothing.
-@Suite(.serialized) struct HostilePeerTests {
+@Suite(.tags(.sockets), .serialized) struct HostilePeerTests {
     private var quick: LinkLimits {
         var limits = LinkLimits()
-        limits.handshake = 0.3
         limits.handshakesPerAddress = 3
         limits.silence = 1.2
         limits.stall = 1.2
@@ -18,10 +18,13 @@ import Testing
     }
 
     @Test func aSlowHandshakeIsCutHoweverBusy() async throws {
-        let station = try await Station(1, limits: quick)
+        var limits = quick
+        limits.handshake = 0.3
+        let station = try await Station(1, limits: limits)
         let client = try await RawClient(port: station.port)
         for byte in Preamble(terms: .current, key: Fixture.keyA).bytes.prefix(12) where !client.isClosed {
-            try await client.send([byte])
+            // The cut may come between the look and the byte.
+            do { try await client.send([byte]) } catch is ChannelError { break }
             try await Task.sleep(for: .milliseconds(20))
         }
         try await eventually("the cut") { client.isClosed }

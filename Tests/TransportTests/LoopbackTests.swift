@@ -1,12 +1,13 @@
 import Cluster
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Transport
 
 /// Real sockets on 127.0.0.1.
-@Suite(.serialized) struct LoopbackTests {
+@Suite(.tags(.sockets), .serialized) struct LoopbackTests {
     @Test func aLinkCarriesMessagesBothWaysInOrderAndSaysGoodbye() async throws {
         let (a, b) = (try await Station(1), try await Station(2, start: 22))
         a.transport.dial(7, b.address, expecting: b.identity.id)

@@ -1,12 +1,13 @@
 import Foundation
 import NIOCore
 import NIOPosix
+import TestSupport
 import Testing
 
 @testable import Transport
 
 /// Whose the other end of a socket on loopback is.
-@Suite struct SocketOwnerTests {
+@Suite(.tags(.sockets)) struct SocketOwnerTests {
     private let group = MultiThreadedEventLoopGroup.singleton
 
     @Test func aConnectionIsItsUsersUntilItIsClosed() async throws {

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -8,7 +9,8 @@ import Testing
 /// about.
 ///
 ///     ARBUTUS_MEASURE=1 swift test -c release -Xswiftc -enable-testing --filter ThroughputTests
-@Suite(.serialized, .enabled(if: ProcessInfo.processInfo.environment["ARBUTUS_MEASURE"] != nil))
+@Suite(
+    .tags(.sockets), .serialized, .enabled(if: ProcessInfo.processInfo.environment["ARBUTUS_MEASURE"] != nil))
 struct ThroughputTests {
     private func cpuSeconds() -> Double {
         var usage = rusage()

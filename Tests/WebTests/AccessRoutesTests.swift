@@ -1,12 +1,13 @@
 import Foundation
 import HTTPTypes
 import Hummingbird
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// The rules of access on every route that there is, as the router knows them.
-@Suite(.serialized, .timeLimit(.minutes(1))) struct AccessRoutesTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct AccessRoutesTests {
     private struct Route {
         let method: HTTPRequest.Method
         let path: String

@@ -1,10 +1,11 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// What one client cannot do to a node: speak for its user, hold its files, or keep it busy.
-@Suite struct ConnectionTests {
+@Suite(.tags(.sockets)) struct ConnectionTests {
     /// What curl prints as another user.
     private func asStranger(_ path: String, _ station: Station, _ options: [String] = []) async throws
         -> String

@@ -2,12 +2,13 @@ import Foundation
 import Hummingbird
 import NodeRuntime
 import Raster
+import TestSupport
 import Testing
 
 @testable import ObjectStorage
 @testable import Web
 
-@Suite(.timeLimit(.minutes(2))) struct CopyRoutesTests {
+@Suite(.tags(.sockets), .timeLimit(.minutes(2))) struct CopyRoutesTests {
     @Test func aCopyIsNamedAndOpened() async throws {
         let folder = NSTemporaryDirectory() + "arbutus-team-" + UUID().uuidString
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(atPath: folder) } }

@@ -2,12 +2,13 @@ import Foundation
 import HTTPTypes
 import NIOCore
 import NIOFoundationEssentialsCompat
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// Deleting over HTTP, which a late request to cancel never does.
-@Suite(.serialized, .timeLimit(.minutes(2))) struct DeletionRoutesTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(2))) struct DeletionRoutesTests {
     @Test(arguments: FinishedMosaic.cuts) func aJobIsDeletedByItsOwnRouteAlone(sheets: Int?) async throws {
         try await FinishedMosaic.withClient(sheets: sheets) { client, mosaic in
             let path = "/jobs/\(mosaic.job)"

@@ -1,11 +1,12 @@
 import Foundation
 import Hummingbird
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// One stream for many clients.
-struct EventFanTests {
+@Suite(.tags(.sockets)) struct EventFanTests {
     /// What a client is told until it is told the last word.
     private func heard(_ client: EventClient, until last: String) async -> [String] {
         var texts: [String] = []

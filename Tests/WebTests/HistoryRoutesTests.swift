@@ -5,12 +5,13 @@ import Mosaic
 import NIOCore
 import NIOFoundationEssentialsCompat
 import NodeRuntime
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// What is remembered of a job, as the API tells it and as a file.
-@Suite(.serialized) struct HistoryRoutesTests {
+@Suite(.tags(.sockets), .serialized) struct HistoryRoutesTests {
     @Test(.timeLimit(.minutes(3))) func aFinishedJobHasItsStory() async throws {
         let name: @Sendable (inout MosaicRequest) -> Void = { $0.title = "a <b> & \"c\"" }
         try await FinishedMosaic.withClient(change: name) { client, mosaic in

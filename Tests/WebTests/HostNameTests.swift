@@ -1,9 +1,10 @@
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// Which names and addresses mean the same host, and which mean this machine alone.
-struct HostNameTests {
+@Suite(.tags(.sockets)) struct HostNameTests {
     @Test(arguments: [
         "localhost", "LocalHost", "localhost.", "node.localhost", "127.0.0.1", "127.8.9.10", "127.1",
         "127.0.0.1.",

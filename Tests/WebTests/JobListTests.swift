@@ -1,12 +1,13 @@
 import Foundation
 import HTTPTypes
 import Hummingbird
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// What lists and pages of jobs need: times, progress, scenes; and files that a browser can go on loading.
-@Suite(.serialized, .timeLimit(.minutes(2))) struct JobListTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(2))) struct JobListTests {
     @Test func aJobTellsWhenItBeganAndEnded() async throws {
         let before = Date(timeIntervalSinceNow: -1).formatted(.iso8601)
         try await FinishedMosaic.withClient { client, mosaic in

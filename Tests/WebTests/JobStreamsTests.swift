@@ -1,13 +1,14 @@
 import Cluster
 import Foundation
 import Hummingbird
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 @testable import Web
 
 /// Who hears which events of a job.
-struct JobStreamsTests {
+@Suite(.tags(.sockets)) struct JobStreamsTests {
     private let job = JobView(
         JobHeader(
             id: JobID(high: 1, low: 2), title: "ndvi", request: Digest(1, 2, 3, 4),

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -9,7 +10,7 @@ import Testing
 @testable import Web
 
 /// Goes through the tables of Limits.md: one more than each limit is refused, with a sentence that names it.
-@Suite struct LimitsTests {
+@Suite(.tags(.sockets)) struct LimitsTests {
     private static let manual = URL(filePath: #filePath).deletingLastPathComponent()
         .appending(path: "../../docs/reference/Limits.md")
 

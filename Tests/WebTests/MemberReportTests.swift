@@ -1,5 +1,6 @@
 import API
 import Foundation
+import TestSupport
 import Testing
 import Transport
 
@@ -8,7 +9,7 @@ import Transport
 @testable import Web
 
 /// What people read about members.
-@Suite(.serialized) struct MemberReportTests {
+@Suite(.tags(.sockets), .serialized) struct MemberReportTests {
     private func member(_ id: UInt64, _ name: String, _ standing: Standing = .alive) -> Member {
         let version = Version(epoch: 1, incarnation: 0)
         let claim = AliveClaim(

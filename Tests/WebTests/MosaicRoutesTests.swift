@@ -2,12 +2,13 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// What the API says of a finished mosaic, route by route, without sockets.
-@Suite(.serialized, .timeLimit(.minutes(2))) struct MosaicRoutesTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(2))) struct MosaicRoutesTests {
     private func place(_ client: RouterClient, _ job: String) async throws -> [Double] {
         try #require(try await client.json("/jobs/\(job)/tilejson.json")["center"]?.numbers)
     }

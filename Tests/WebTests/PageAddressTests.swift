@@ -1,13 +1,14 @@
 import API
 import Cluster
 import HTTPTypes
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 @testable import Web
 
 /// Which addresses of members' pages a reader is offered.
-struct PageAddressTests {
+@Suite(.tags(.sockets)) struct PageAddressTests {
     private static func facts(_ web: String?, pages: String? = nil) -> NodeFacts {
         NodeFacts(
             node: "", name: nil, version: "", load: 0, cores: 1, memory: 0, memoryLimit: 1, slots: 1,

@@ -3,12 +3,13 @@ import Foundation
 import Mosaic
 import NIOCore
 import NodeRuntime
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// The one stream of a browser, and what a page is told of a job before it.
-@Suite(.serialized) struct PageStreamTests {
+@Suite(.tags(.sockets), .serialized) struct PageStreamTests {
     /// What a client is told until it has heard all `words`.
     private func heard(_ client: EventClient, until words: String...) async -> String {
         var text = ""

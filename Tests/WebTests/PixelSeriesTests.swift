@@ -3,12 +3,13 @@ import HTTPTypes
 import Hummingbird
 import Mosaic
 import NIOFoundationEssentialsCompat
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// A pixel over time: of one mosaic by its scenes, of many by their periods.
-@Suite(.serialized, .timeLimit(.minutes(3))) struct PixelSeriesTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(3))) struct PixelSeriesTests {
     /// Three granules: one tile on 10 and 20 July 2024, its neighbour on the 15th.
     private static let granules = 3
 

@@ -5,12 +5,13 @@ import HTTPTypes
 import Logging
 import NodeRuntime
 import Sample
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// The scenes on a node's disk, as its API lists them.
-@Suite struct SceneRoutesTests {
+@Suite(.tags(.sockets)) struct SceneRoutesTests {
     /// A node with three scenes of two tiles: the first was taken in the west, and again ten days later.
     private func withClient(_ body: (RouterClient) async throws -> Void) async throws {
         let folder = NSTemporaryDirectory() + "arbutus-web-" + UUID().uuidString

@@ -5,12 +5,13 @@ import Logging
 import Mosaic
 import NIOCore
 import Services
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// The routes with which people choose scenes, against a catalogue on loopback.
-@Suite(.serialized, .timeLimit(.minutes(1))) struct SearchRoutesTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct SearchRoutesTests {
     /// A STAC API with two scenes; the second is cloudy.
     private static func catalogue() -> Router<BasicRequestContext> {
         @Sendable func item(_ id: String, _ day: Int, cloud: Int, _ origin: String) -> String {

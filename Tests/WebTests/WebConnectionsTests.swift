@@ -2,11 +2,12 @@ import HummingbirdCore
 import Logging
 import NIOCore
 import NIOEmbedded
+import TestSupport
 import Testing
 
 @testable import Web
 
-@Suite struct WebConnectionsTests {
+@Suite(.tags(.sockets)) struct WebConnectionsTests {
     private func arrival(at channel: NIOAsyncTestingChannel) async throws -> WebConnections.Arrival {
         let connections = WebConnections(http: .init(responder: { _, _, _ in }))
         return try await channel.testingEventLoop.executeInContext {

@@ -1,13 +1,14 @@
 import API
 import Cluster
 import Foundation
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 @testable import Web
 
 /// The HTTP API of one real node, over loopback.
-@Suite(.serialized) struct WebServerTests {
+@Suite(.tags(.sockets), .serialized) struct WebServerTests {
     private struct Refusal: Decodable {
         let status: Int
         let title: String

@@ -2,12 +2,13 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import Raster
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// All files of a mosaic as one archive.
-@Suite(.serialized, .timeLimit(.minutes(2))) struct ZipArchiveTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(2))) struct ZipArchiveTests {
     private static let python =
         URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().path + "/.build-python/bin/python"

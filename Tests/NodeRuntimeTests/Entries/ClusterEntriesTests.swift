@@ -3,13 +3,14 @@ import Cluster
 import Entries
 import Foundation
 import Raster
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
 @testable import ShareNode
 
 /// Entries on real nodes over loopback.
-@Suite(.serialized) struct ClusterEntriesTests {
+@Suite(.tags(.sockets), .serialized) struct ClusterEntriesTests {
     private func draft(_ name: String, id: UUID? = nil, more: String = "") throws -> EntryDraft {
         let id = id.map { "\"id\":\"\($0.uuidString)\"," } ?? ""
         return try EntryDraft(

@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import TestSupport
 import Testing
 
 @testable import ObjectStorage
@@ -15,19 +16,7 @@ final class ObjectStorage: @unchecked Sendable {
     private static let repository = URL(filePath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent().path
 
-    private static let python: String? = {
-        let own = ProcessInfo.processInfo.environment["ARBUTUS_TEST_PYTHON"]
-        return [own, repository + "/.build-python/bin/python"].compactMap(\.self).first { path in
-            guard FileManager.default.isExecutableFile(atPath: path) else { return false }
-            let process = Process()
-            process.executableURL = URL(filePath: path)
-            process.arguments = ["-c", "import moto.server, moto.s3"]
-            process.standardError = FileHandle.nullDevice
-            do { try process.run() } catch { return false }
-            process.waitUntilExit()
-            return process.terminationStatus == 0
-        }
-    }()
+    private static let python = PythonEnvironment.python(with: "moto")
 
     static let hasS3 = python != nil
     static let noS3: Comment =

@@ -4,6 +4,7 @@ import Cluster
 import Engine
 import Foundation
 import FoundationNetworking
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
@@ -54,7 +55,7 @@ final class SomeOutputs {
     }
 }
 
-@Suite struct FolderCopyTests {
+@Suite(.tags(.sockets)) struct FolderCopyTests {
     @Test func aCopyIsWholeAndLeavesNoParts() throws {
         let outputs = try SomeOutputs()
         let folder = outputs.folder + "/team"
@@ -86,7 +87,7 @@ final class SomeOutputs {
     }
 }
 
-@Suite(.serialized, .timeLimit(.minutes(3))) struct ServerCopyTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(3))) struct ServerCopyTests {
     /// A part that fails leaves nothing under the file's name, and the next try sends only what is missing.
     private func resumes(
         _ server: ObjectStorage, _ address: StoreAddress, refusing part: String, small: String
@@ -113,7 +114,7 @@ final class SomeOutputs {
         #expect(data.count == 5 << 20)
     }
 
-    @Test(.enabled(if: ObjectStorage.hasS3, ObjectStorage.noS3)) func s3() async throws {
+    @Test(.tags(.system), .enabled(if: ObjectStorage.hasS3, ObjectStorage.noS3)) func s3() async throws {
         let server = try ObjectStorage.s3.get()
         let address = try server.bucket("copies", "s3")
         try resumes(
@@ -123,7 +124,9 @@ final class SomeOutputs {
         try await opens(link)
     }
 
-    @Test(.enabled(if: ObjectStorage.hasS3, ObjectStorage.noS3)) func s3SaysWhatIsWrong() throws {
+    @Test(.tags(.system), .enabled(if: ObjectStorage.hasS3, ObjectStorage.noS3)) func s3SaysWhatIsWrong()
+        throws
+    {
         let server = try ObjectStorage.s3.get()
         let outputs = try SomeOutputs()
         let missing = #expect(throws: StoreFailure.self) {

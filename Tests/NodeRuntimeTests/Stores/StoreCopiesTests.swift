@@ -1,6 +1,7 @@
 import Cluster
 import Foundation
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import NodeRuntime
@@ -8,7 +9,7 @@ import Testing
 @testable import Raster
 
 /// Nodes that copy what they made into a folder which stands for object storage.
-@Suite(.timeLimit(.minutes(3))) struct StoreCopiesTests {
+@Suite(.tags(.sockets), .timeLimit(.minutes(3))) struct StoreCopiesTests {
     /// Has a mosaic made; returns when it is complete and two nodes have it, where there are two.
     private func finishedJob(_ group: NodeGroup) async throws -> JobView {
         var request = MosaicRequest()

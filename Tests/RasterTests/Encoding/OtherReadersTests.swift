@@ -1,24 +1,11 @@
 import Foundation
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import Raster
 
-/// A Python that has rasterio, rio-cogeo, tifffile, Pillow and numpy: `ARBUTUS_TEST_PYTHON`, else the one
-/// that scripts/setup makes in `.build-python`; nil when there is none.
-private let python: String? = {
-    let own = ProcessInfo.processInfo.environment["ARBUTUS_TEST_PYTHON"]
-    let candidates = [own, packageFolder + "/.build-python/bin/python"].compactMap { $0 }
-    return candidates.first { path in
-        guard FileManager.default.isExecutableFile(atPath: path) else { return false }
-        do {
-            let imports = "import rasterio, rio_cogeo, tifffile, PIL, numpy"
-            return try run(path, ["-c", imports]).status == 0
-        } catch {
-            return false
-        }
-    }
-}()
+private let python = PythonEnvironment.python(with: "rasterio", "rio-cogeo", "tifffile", "pillow")
 
 private let packageFolder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent().path

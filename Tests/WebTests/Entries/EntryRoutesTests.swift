@@ -5,12 +5,13 @@ import NIOCore
 import NIOFoundationEssentialsCompat
 import NodeRuntime
 import Raster
+import TestSupport
 import Testing
 
 @testable import Web
 
 /// What people add to the map, as the page does it.
-@Suite(.serialized, .timeLimit(.minutes(1))) struct EntryRoutesTests {
+@Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct EntryRoutesTests {
     private struct Browser {
         let client: RouterClient
 
