@@ -4,26 +4,6 @@ import Testing
 @testable import Simulator
 
 @Suite struct ShrinkingTests {
-    /// What a printed command says, read as the command line reads it.
-    private func choices(_ command: String) -> (seed: UInt64, choices: Choices) {
-        var (seed, choices) = (UInt64(0), Choices())
-        let words = command.split(separator: " ").map(String.init)
-        for (name, value) in zip(words, words.dropFirst()) {
-            switch name {
-            case "--seed": seed = UInt64(value) ?? 0
-            case "--nodes": choices.nodes = Int(value)
-            case "--minutes": choices.minutes = Double(value)
-            case "--schedule": choices.schedule = value
-            case "--join": choices.join = Double(value)
-            case "--without": choices.without = value
-            case "--extra": choices.extra = value.filter { $0 != "'" }
-            case "--network": choices.network = value
-            default: break
-            }
-        }
-        return (seed, choices)
-    }
-
     /// A failed run is made small, and the command that it prints fails in the same way.
     @Test func theSmallestCommandRepeatsTheViolation() throws {
         var options = Simulation.Options.mixed(seed: 2)
@@ -44,8 +24,7 @@ import Testing
         #expect(small.options.kinds == [.restarts])
         #expect(small.options.nodes <= 3)
         #expect(!small.recent.isEmpty)
-        let (again, choices) = choices(try #require(small.command))
-        var repeated = try choices.options(seed: again)
+        var repeated = try RunOptions(command: #require(small.command))
         repeated.fault = .restartSaysLeft
         #expect(Simulation.run(repeated).violation == small.violation)
     }
@@ -63,8 +42,7 @@ import Testing
         ]
         options.network.loss = 0.25
         options.without = [Omission("job", 0), Omission("crashes", 1), Omission("crashes", 2)]
-        let (seed, choices) = choices(options.command)
-        let again = try choices.options(seed: seed)
+        let again = try RunOptions(command: options.command)
         #expect(again.extra == options.extra)
         #expect(again.network == options.network)
         #expect(again.without == options.without)
@@ -74,16 +52,25 @@ import Testing
         #expect(again.command == options.command)
     }
 
-    /// Every fault that the schedules draw has words, and the words give it back, spans to the millisecond.
+    /// Every fault that the schedules draw has words, and the words give it back.
     @Test(arguments: ScheduleKind.allCases)
     func everyFaultHasWords(_ kind: ScheduleKind) {
         let jobs = [Workload(at: .seconds(5), machine: 0, costs: [1, 2, 3])]
         for seed in 0..<20 {
             for fault in kind.faults(nodes: 6, span: .seconds(100), jobs: jobs, seed: UInt64(seed)) {
-                let again = ScheduledFault(text: fault.text)
-                #expect(again?.text == fault.text)
+                #expect(ScheduledFault(text: fault.text) == fault)
             }
         }
+    }
+
+    @Test(arguments: ScheduleKind.allCases)
+    func aRunThatIsSpelledOutIsTheSameRun(_ kind: ScheduleKind) throws {
+        var options = RunOptions.mixed(seed: 7)
+        (options.nodes, options.faultSpan, options.kinds) = (4, .seconds(30), [.crashes, kind])
+        options.without = [Omission("crashes", 0)]
+        let spelled = try RunOptions(command: options.spelledOut.command)
+        #expect(spelled.faultNames.allSatisfy { $0.source == "extra" })
+        #expect(Simulation.run(spelled).trace == Simulation.run(options).trace)
     }
 
     @Test func nonsenseIsRefusedInASentence() {

@@ -82,6 +82,17 @@ extension RunOptions {
             .filter { !without.contains(Omission(kind.rawValue, $0.offset)) }.map(\.element)
     }
 
+    /// The same run with every fault listed in `extra`, so that no later change of the draws alters it.
+    var spelledOut: RunOptions {
+        var options = self
+        let own = extra.enumerated().filter { !without.contains(Omission("extra", $0.offset)) }
+        options.extra = kinds.flatMap(faults(of:)) + own.map(\.element)
+        options.kinds = kinds.filter(ScheduleKind.shaping.contains)
+        options.without = without.filter { $0.source == "job" }
+        options.without.formUnion(options.faultNames.filter { $0.source != "extra" })
+        return options
+    }
+
     /// The names of all faults that strike.
     var faultNames: [Omission] {
         let drawn = kinds.flatMap { kind in
@@ -103,7 +114,7 @@ extension Simulation {
         options.remembers = true
         var report = run(options)
         report.options.remembers = false
-        report.command = options.command
+        report.command = options.spelledOut.command
         return report
     }
 }

@@ -1,7 +1,8 @@
 import Cluster
 
 /// The kinds of trouble that a seed mixes. Each draws from its own stream of chance, so leaving one out does
-/// not change the others: that is how a failed run is made small.
+/// not change the others: that is how a failed run is made small. A new kind goes last, because the position
+/// chooses the stream.
 public enum ScheduleKind: String, CaseIterable, Sendable {
     /// Loss, duplicates, reordering, replay, jitter.
     case network
@@ -56,6 +57,9 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
 
     /// What is deleted is looked at no longer, and the others change the whole run: these happen less often.
     private static let rare: [ScheduleKind] = [.deletions, .drains, .replacements, .sheets, .guests]
+
+    /// These change how the run is set up, which no list of faults can say.
+    static let shaping: [ScheduleKind] = [.firstMinutes, .sheets, .guests]
 
     /// Faults of this kind for `nodes` machines within `span`.
     func faults(nodes: Int, span: Span, jobs: [Workload], seed: UInt64) -> [ScheduledFault] {

@@ -5,20 +5,27 @@ import Cluster
 
 extension ScheduledFault {
     /// The moment in milliseconds, a stroke, the fault.
-    var text: String { "\(Int((at.seconds * 1000).rounded()))/\(fault.text)" }
+    var text: String { "\(at.text)/\(fault.text)" }
 
     /// Nil for what `text` never gives.
     init?(text: String) {
         let words = text.split(separator: "/").map(String.init)
-        guard words.count >= 2, let at = Int(words[0]), (0...1_000_000_000).contains(at),
-            let fault = Fault(words: Array(words[1...]))
+        guard words.count >= 2, let at = Span(text: words[0]), let fault = Fault(words: Array(words[1...]))
         else { return nil }
-        self.init(at: .milliseconds(at), fault)
+        self.init(at: at, fault)
     }
 }
 
 extension Span {
-    fileprivate var text: String { "\(Int((seconds * 1000).rounded()))" }
+    /// Milliseconds, with as many decimals as it takes to name the nanosecond.
+    fileprivate var text: String {
+        nanoseconds % 1_000_000 == 0 ? "\(nanoseconds / 1_000_000)" : "\(Double(nanoseconds) / 1e6)"
+    }
+
+    fileprivate init?(text: String) {
+        guard let milliseconds = Double(text), (0...1e9).contains(milliseconds) else { return nil }
+        self.init(nanoseconds: Int64((milliseconds * 1e6).rounded()))
+    }
 }
 
 extension Fault {
@@ -109,7 +116,7 @@ private struct Reading {
     private func real(_ at: Int) -> Double? { at < words.count ? Double(words[at]) : nil }
     private func bits(_ at: Int) -> UInt64? { at < words.count ? UInt64(words[at]) : nil }
     private func flag(_ at: Int) -> Bool { number(at) == 1 }
-    private func span(_ at: Int) -> Span? { number(at).map { .milliseconds(min(max(0, $0), 1_000_000_000)) } }
+    private func span(_ at: Int) -> Span? { at < words.count ? Span(text: words[at]) : nil }
     private func key(_ at: Int) -> KeyID { KeyID(bits: UInt32(truncatingIfNeeded: number(at) ?? 0)) }
     private func secret(_ key: KeyID) -> [UInt8] { [UInt8(truncatingIfNeeded: key.bits)] }
 
@@ -181,8 +188,8 @@ private struct Reading {
         let request = number(2).flatMap { UserRequest(rawValue: UInt8(truncatingIfNeeded: $0)) }
         switch name {
         case "trouble":
-            guard let task = number(1), words.count == 4, let count = number(3) else { return nil }
-            return TaskTrouble(name: words[2], count).map { .trouble(job: job, task: task, $0) }
+            guard let task = number(1), words.count == 4 else { return nil }
+            return TaskTrouble(name: words[2], words[3]).map { .trouble(job: job, task: task, $0) }
         case "endBearer":
             guard words.count == 4, let bearer = Bearer(rawValue: words[1]), let back = span(3) else {
                 return nil
@@ -216,14 +223,18 @@ extension TaskTrouble {
         }
     }
 
-    fileprivate init?(name: String, _ count: Int) {
+    fileprivate init?(name: String, _ number: String) {
+        if name == "lacksInput", let until = Span(text: number) {
+            self = .lacksInput(until: until)
+            return
+        }
+        guard let count = Int(number) else { return nil }
         switch name {
         case "hangs": self = .hangs(count)
         case "isPoison": self = .isPoison
         case "failsOn": self = .failsOn(count)
         case "crashes": self = .crashes(count)
         case "rots": self = .rots(count)
-        case "lacksInput": self = .lacksInput(until: .milliseconds(count))
         default: return nil
         }
     }
