@@ -1,0 +1,36 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      image: swift:6.3-bookworm
+      # Tests mount small disks and make network namespaces, and they need an init that reaps killed nodes.
+      options: --privileged --init --shm-size 2g
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Install what fetches micromamba
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 curl
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/nightly
+      - name: Keep failed seeds and inputs, and the pictures of the pages
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: findings
+          path: |
+            out/fuzz-seeds
+            out/fuzz-decoders/*-*
+            out/screenshots/*/shots
+          if-no-files-found: ignore
