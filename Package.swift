@@ -12,7 +12,8 @@ let optimized: [SwiftSetting] = [.unsafeFlags(["-O"], .when(configuration: .debu
 
 // The simulator's tests run clusters for days, so they need an optimised protocol. That takes five times as
 // long to compile, and so they have a build of their own: `scripts/build --simulator-tests`.
-let simulated = chosenTests == ["SimulatorTests"] ? optimized : []
+let isSimulatorBuild = chosenTests == ["SimulatorTests"]
+let simulated = isSimulatorBuild ? optimized : []
 
 let package = Package(
     name: "arbutus",
@@ -270,4 +271,11 @@ if !hasShare {
 
 package.targets.removeAll { target in
     target.type == .test && !(chosenTests?.contains(target.name) ?? (target.name != "SimulatorTests"))
+}
+
+if isSimulatorBuild {
+    package.targets.removeAll {
+        !["Cluster", "Simulator", "SimulatorTests", "TestSupport"].contains($0.name)
+    }
+    (package.products, package.dependencies) = ([], [])
 }
