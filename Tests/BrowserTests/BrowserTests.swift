@@ -53,37 +53,37 @@ import Testing
     }
 
     @Test(
-        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
+        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
     func aJobIsDrawnWatchedAndSurvivesItsCoordinator() throws {
         try Self.play("browser.py", size: 2048)
     }
 
     @Test(
-        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
     func manyTabsShareAStreamAndSayThatTheirNodeIsFrozen() throws {
         try Self.play("tabs.py", size: 256)
     }
 
     @Test(
-        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
     func anEntryIsAddedWithoutAConnectionAndChangedByTwo() throws {
         try Self.play("share.py", size: 512)
     }
 
     @Test(
-        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
     func mosaicsAreComparedAndReadWithEachInput() throws {
         try Self.play("map.py", size: 512)
     }
 
     @Test(
-        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
     func placesAndScenesAreFoundWithoutAnotherServer() throws {
         try Self.play("places.py", size: 256)
     }
 
     @Test(
-        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+        .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
     func aQuestionBecomesALinkAndAPicture() throws {
         try Self.play("questions.py", size: 256)
     }

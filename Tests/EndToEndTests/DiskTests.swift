@@ -44,7 +44,9 @@ struct DiskTests {
     }
 
     /// A node on a disk of 24 MB, with jobs that need more: the others do the work, and it stays a member.
-    @Test(.enabled(if: geteuid() == 0, "mounting a small disk needs root"), .timeLimit(.minutes(5)))
+    @Test(
+        .tags(.nightly), .enabled(if: geteuid() == 0, "mounting a small disk needs root"),
+        .timeLimit(.minutes(5)))
     func aFullDiskCostsNoJob() async throws {
         let small = NSTemporaryDirectory() + "arbutus-small-" + UUID().uuidString
         try FileManager.default.createDirectory(atPath: small, withIntermediateDirectories: true)

@@ -34,7 +34,9 @@ struct KillTests {
     }
 
     /// Each sheet has a coordinator of its own, and the whole another one.
-    @Test(.timeLimit(.minutes(8))) func aMosaicInSheetsSurvivesTwoNodesAndHasNoSeam() async throws {
+    @Test(.tags(.nightly), .timeLimit(.minutes(8))) func aMosaicInSheetsSurvivesTwoNodesAndHasNoSeam()
+        async throws
+    {
         let cluster = try LocalCluster(5)
         // Of 48 tasks, five nodes may never render all.
         try cluster.hold(after: 9)
@@ -105,7 +107,7 @@ struct KillTests {
 
     /// A worker that is stopped past every claim and goes on: its range was given away, nothing is done twice
     /// in the output.
-    @Test(.timeLimit(.minutes(5))) func aStoppedNodeGoesOnLater() async throws {
+    @Test(.tags(.nightly), .timeLimit(.minutes(5))) func aStoppedNodeGoesOnLater() async throws {
         let cluster = try LocalCluster(3)
         try cluster.hold(after: 1)
         try await cluster.startAll()

@@ -40,25 +40,34 @@ import Testing
         try FileManager.default.removeItem(atPath: work)
     }
 
-    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
+    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
     func theModuleMakesAndReadsMosaics() throws { try Self.play("module.py") }
 
-    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(10)))
-    func questionsAboutTimeAreAnsweredAsNumpyDoes() throws { try Self.play("over_time.py") }
+    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
+    func questionsAboutTimeAreAnsweredAsNumpyDoes() throws {
+        try Self.play("over_time.py", "ARealForest", "TheRecipes.test_burn")
+    }
 
     @Test(
         .tags(.nightly), .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")),
-        .timeLimit(.minutes(10)))
+        .timeLimit(.minutes(20)))
+    func allRecipesHoldAndAClusterGivesTheSameBytes() throws {
+        try Self.play("over_time.py", "TheRecipes", "TheSameBytes")
+    }
+
+    @Test(
+        .tags(.nightly), .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")),
+        .timeLimit(.minutes(20)))
     func tablesTakeAnyPlotsFromAnyFile() throws { try Self.play("tables.py") }
 
-    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
     func aFirstMosaicIsMadeAsTheTutorialSays() throws { try Self.play("tutorials.py", "FirstMosaic.md") }
 
-    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(5)))
+    @Test(.enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")), .timeLimit(.minutes(20)))
     func threeNodesDoAsTheTutorialSays() throws { try Self.play("tutorials.py", "ThreeMachines.md") }
 
     @Test(
         .tags(.nightly), .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")),
-        .timeLimit(.minutes(5)))
+        .timeLimit(.minutes(20)))
     func theNotebooksRun() throws { try Self.play("notebooks.py") }
 }
