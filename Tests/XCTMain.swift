@@ -4,8 +4,10 @@ import Testing
 /// none, in an index that takes time to write.
 @main enum XCTMain {
     static func main() async {
-        if CommandLine.arguments.contains("swift-testing") { await Testing.__swiftPMEntryPoint() as Never }
-        // `swift test` asks for those of XCTest first.
-        print(#"{"name": "All tests", "tests": []}"#)
+        // `swift test --filter` asks for the tests of XCTest first.
+        if CommandLine.arguments.contains("--dump-tests-json") {
+            return print(#"{"name": "All tests", "tests": []}"#)
+        }
+        await Testing.__swiftPMEntryPoint() as Never
     }
 }

@@ -8,7 +8,7 @@ import Testing
 /// a release build; a debug build is measured too, and held to what shows that the bytes are not copied
 /// about.
 ///
-///     ARBUTUS_MEASURE=1 swift test -c release -Xswiftc -enable-testing --filter ThroughputTests
+///     ARBUTUS_MEASURE=1 scripts/test Transport --filter ThroughputTests
 @Suite(
     .tags(.sockets), .serialized, .enabled(if: ProcessInfo.processInfo.environment["ARBUTUS_MEASURE"] != nil))
 struct ThroughputTests {
