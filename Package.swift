@@ -243,17 +243,6 @@ for target in package.targets where [.regular, .executable, .test].contains(targ
         ]
 }
 
-// Neither pixels nor sealed bytes pass through these in bulk, and code that is optimised for size compiles
-// faster.
-let compact = [
-    "arbutus", "API", "Client", "Cluster", "DataShare", "Entries", "HTTP", "Journals", "NodeRuntime",
-    "Services",
-    "ShareNode", "ShareWeb", "Simulator", "Web", "Wire",
-]
-for target in package.targets where compact.contains(target.name) {
-    target.swiftSettings?.append(.unsafeFlags(["-Osize"], .when(configuration: .release)))
-}
-
 for target in package.targets where target.type == .test { target.dependencies.append("TestSupport") }
 
 // scripts/build turns warnings into errors with the compiler and the systems that we test.
