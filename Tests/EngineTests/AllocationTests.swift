@@ -17,6 +17,13 @@ import Testing
         #expect(given(step + " SLURM_NODEID=2") == [2, 4, 4000])
     }
 
+    @Test func ranksWithinOneTaskDivideIt() {
+        let task = "SLURM_CPUS_PER_TASK=2 SLURM_MEM_PER_CPU=1000 SLURM_CPUS_ON_NODE="
+        #expect(given(task + "2 OMPI_COMM_WORLD_LOCAL_SIZE=2") == [2, 1, 1000])
+        #expect(given(task + "2 MPI_LOCALNRANKS=4") == [4, 1, 500])
+        #expect(given(task + "8 OMPI_COMM_WORLD_LOCAL_SIZE=4") == [4, 2, 2000])
+    }
+
     @Test func mpirunAndPBS() {
         #expect(given("OMPI_COMM_WORLD_LOCAL_SIZE=4") == [4, nil, nil])
         #expect(given("MPI_LOCALNRANKS=4 SLURM_STEP_TASKS_PER_NODE=1 SLURM_CPUS_ON_NODE=8") == [4, 2, nil])

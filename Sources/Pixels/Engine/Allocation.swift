@@ -22,9 +22,14 @@ struct Allocation: Equatable {
         let ofMachine =
             number("SLURM_CPUS_ON_NODE")
             ?? environment["PBS_JOBID"].flatMap { _ in number("NCPUS", "PBS_NUM_PPN") }
-        cores = number("SLURM_CPUS_PER_TASK") ?? ofMachine.map { max(1, $0 / processes) }
+        // The ranks that `mpirun` starts within one task divide it.
+        let ofTask = number("SLURM_CPUS_PER_TASK")
+        cores = [ofTask, ofMachine.map { max(1, $0 / processes) }].compactMap(\.self).min()
         // In MiB; 0 stands for all that the machine has.
-        let byCore = number("SLURM_MEM_PER_CPU").map { ($0 << 20) * min(cores ?? 1, 4096) }
+        let byCore = number("SLURM_MEM_PER_CPU").map { size in
+            let all = ofMachine.map { (size << 20) * min($0, 4096) / processes } ?? .max
+            return min(all, (size << 20) * min(cores ?? 1, 4096))
+        }
         memory = [byCore, number("SLURM_MEM_PER_NODE").map { ($0 << 20) / processes }].compactMap(\.self)
             .min()
     }
