@@ -68,10 +68,12 @@ public final class ProvenanceWriter {
         precondition(values.count == window.count, "\(values.count) values for \(window)")
         var values = values
         let outcome = GDALRuntime.capturing {
-            GDALRasterIO(
+            let written = GDALRasterIO(
                 GDALGetRasterBand(handle, Int32(band)), GF_Write, Int32(window.x), Int32(window.y),
                 Int32(window.width), Int32(window.height), &values, Int32(window.width), Int32(window.height),
                 GDT_UInt16, 0, 0)
+            // GDAL's cache is that of the process: the order of blocks in the file would follow other jobs.
+            return written == CE_None ? GDALFlushRasterCache(GDALGetRasterBand(handle, Int32(band))) : written
         }
         try check(outcome.value == CE_None ? outcome.message : outcome.message ?? "GDAL gave no reason")
     }
