@@ -11,9 +11,22 @@ struct LogLines: LogHandler {
     var metadata: Logger.Metadata = [:]
     var logLevel = Logger.Level.info
     private let node: String
+    private let write: @Sendable (String) -> Void
 
     /// - Parameter node: named in every line.
-    init(node: String, level: Logger.Level) { (self.node, logLevel) = (node, level) }
+    init(node: String, level: Logger.Level, write: @escaping @Sendable (String) -> Void) {
+        (self.node, logLevel, self.write) = (node, level, write)
+    }
+
+    /// The way to stderr for the lines of a node.
+    static func queue(node: String) -> LogQueue {
+        LogQueue(
+            loss: { count in
+                line(
+                    time: Date(), .warning, node: node, "dropped lines, because nobody read the log",
+                    ["lines": "\(count)"])
+            }, write: { Terminal.say($0) })
+    }
 
     subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }
@@ -22,7 +35,7 @@ struct LogLines: LogHandler {
 
     func log(event: LogEvent) {
         let extra = metadata.merging(event.metadata ?? [:]) { $1 }
-        Terminal.say(
+        write(
             Self.line(
                 time: Date(), event.level, node: node, "\(event.message)", extra.mapValues { "\($0)" }))
     }

@@ -116,7 +116,9 @@ struct NodeCommand: ParsableCommand {
         defer { temporary?.remove() }
         let settings = try Self.settings(table)
         let level = settings.logLevel
-        let logger = Logger(label: settings.name) { LogLines(node: $0, level: level) }
+        let log = LogLines.queue(node: settings.name)
+        defer { log.flush() }
+        let logger = Logger(label: settings.name) { LogLines(node: $0, level: level, write: log.add) }
         for text in SettingsAdvice.warnings(table, from: config, Self.environment) {
             logger.warning("\(text)")
         }
@@ -125,7 +127,13 @@ struct NodeCommand: ParsableCommand {
         setup.isTemporary = temporary != nil
         let cancellation = StopSignal()
         let stop = DispatchSemaphore(value: 0)
-        let signals = StopSignals(cancellation) { stop.signal() }
+        // To a service SIGHUP means "reload", and its supervisor would not restart it after a clean end.
+        let hangUp: @Sendable () -> Void = {
+            logger.notice("ignoring SIGHUP; to apply new settings, restart the node")
+        }
+        let signals = StopSignals(cancellation, hangUp: isatty(STDERR_FILENO) == 1 ? nil : hangUp) {
+            stop.signal()
+        }
         try withExtendedLifetime(signals) {
             // It makes the node's key: only when nothing is wrong with the settings.
             while try life(settings, setup, token: token).run(until: stop) {}

@@ -18,8 +18,13 @@ final class StopSignals {
 
     /// Listens until the object goes away.
     ///
-    /// - Parameter stopping: called once, on another thread, at the first signal.
-    init(_ cancellation: StopSignal, stopping: @escaping @Sendable () -> Void) {
+    /// - Parameters:
+    ///   - hangUp: called for SIGHUP, which then stops nothing.
+    ///   - stopping: called once, on another thread, at the first signal.
+    init(
+        _ cancellation: StopSignal, hangUp: (@Sendable () -> Void)? = nil,
+        stopping: @escaping @Sendable () -> Void
+    ) {
         self.cancellation = cancellation
         let queue = DispatchQueue(label: "arbutus.signals")
         let first = FirstSignal()
@@ -29,6 +34,7 @@ final class StopSignals {
             if isOutermost { signal(number, SIG_IGN) }
             let source = DispatchSource.makeSignalSource(signal: number, queue: queue)
             source.setEventHandler {
+                if number == SIGHUP, let hangUp { return hangUp() }
                 let age = first.age()
                 guard cancellation.set() else { return stopping() }
                 // People press Ctrl-C twice in less than a second.

@@ -62,7 +62,7 @@ struct TogetherRun {
             Logger.Level(rawValue: $0)
         }
         let logger = Logger(label: ProcessInfo.processInfo.hostName) {
-            LogLines(node: $0, level: level ?? .error)
+            LogLines(node: $0, level: level ?? .error) { Terminal.say($0) }
         }
         var setup = ClusterNode.Setup(
             data: data.path, listen: Address("\(host):0"), seeds: [], secret: try folder.key(),
