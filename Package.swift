@@ -128,6 +128,7 @@ let package = Package(
             exclude: [hasShare ? "Shareless" : "Share"]),
         .target(name: "Fuzzing", path: "Tests/Fuzzing"),
         .target(name: "TestSupport", path: "Tests/TestSupport"),
+        .target(name: "CDiskFaults", path: "Tests/CDiskFaults"),
         .target(name: "RealData", path: "Tests/RealData"),
         .testTarget(name: "ThreadsTests", dependencies: ["Threads"]),
         .testTarget(name: "MosaicTests", dependencies: ["Mosaic", "Fuzzing"]),
@@ -192,7 +193,10 @@ let package = Package(
             ]),
         .testTarget(
             name: "EngineTests",
-            dependencies: ["Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData", "Fuzzing"]),
+            dependencies: [
+                "Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData", "Fuzzing",
+                "CDiskFaults",
+            ]),
         .testTarget(
             name: "ScenesTests",
             dependencies: ["Mosaic", "Raster", "Scenes", "Archives", "CGDAL", "RealData"]),

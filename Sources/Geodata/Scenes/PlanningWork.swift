@@ -36,25 +36,35 @@ public struct PlanningWork: Sendable {
     /// What `body` makes of each item, in their order.
     ///
     /// - Parameter addresses: of the files that it reads.
-    /// - Throws: what `progress` throws.
+    /// - Throws: what `progress` throws; the error of a source that cannot be reached, where reads are
+    ///   watched.
     func map<Item: Sendable, Answer: Sendable>(
         _ items: [Item], as step: PlanningProgress.Step, reading addresses: some Sequence<String>,
         _ body: @escaping @Sendable (Item) throws -> Answer
     ) throws -> [Result<Answer, any Error>] {
         let state = Mutex<(done: Int, stop: (any Error)?)>((0, nil))
         let count = max(threads, ServerReads.shared.connections(for: addresses) ?? 1)
-        let answers = items.mapSideBySide(threads: count) { item -> Result<Answer, any Error> in
-            if let stop = state.withLock({ $0.stop }) { return .failure(stop) }
-            let answer = Result { try body(item) }
+        let watch = ReadWatch.current
+        let answers = items.mapSideBySide(threads: count) { item -> (Result<Answer, any Error>, ReadWatch) in
+            let own = ReadWatch()
+            if let stop = state.withLock({ $0.stop }) { return (.failure(stop), own) }
+            let answer = Result { try watch == nil ? body(item) : own.watching { try body(item) } }
+            // No plan can come of this attempt, and each further file would wait for the same source.
+            let passing = own.faults.filter { $0.error.failure?.passes == true }
             state.withLock { state in
+                if let fault = passing.first(where: \.isThrown) ?? passing.first {
+                    state.stop = state.stop ?? fault.error
+                    return
+                }
                 state.done += 1
                 do {
                     try progress(PlanningProgress(step: step, done: state.done, total: items.count))
                 } catch { state.stop = error }
             }
-            return answer
+            return (answer, own)
         }
+        for (_, own) in answers { watch?.add(own) }
         if let stop = state.withLock({ $0.stop }) { throw stop }
-        return answers
+        return answers.map(\.0)
     }
 }

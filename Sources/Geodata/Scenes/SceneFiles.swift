@@ -33,9 +33,14 @@ final class SceneFiles: Equatable, Sendable {
 
         /// As `sources`, which would be copied at its next change. A service that signs is asked unlocked.
         func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
-            try fence.admit(
-                try found?.access(to: file, insteadOf: former)
-                    ?? state.withLock { $0.sources.places.access(to: file, insteadOf: former) })
+            do {
+                return try fence.admit(
+                    try found?.access(to: file, insteadOf: former)
+                        ?? state.withLock { $0.sources.places.access(to: file, insteadOf: former) })
+            } catch {
+                ReadWatch.note(error, of: SourceAccess(file.address).watched)
+                throw error
+            }
         }
     }
 

@@ -40,7 +40,8 @@ struct VectorSource {
         guard !status.isFolder else {
             throw RasterError("it is a folder; give `\(option)` a file, such as a GeoJSON file")
         }
-        try open(access.path, of: status.size, called: access.address, for: option)
+        ReadWatch.noteSideCars(of: access.path, endings: [".shp"])
+        try access.use { try open(access.path, of: status.size, called: access.address, for: option) }
     }
 
     /// Opens a file that was uploaded.

@@ -89,10 +89,19 @@ public struct JobPlanner {
     ///   - checkRadiometry: compare metadata with pixels (Radiometry.md, Guard).
     ///   - work: how many scenes are looked at side by side, and who is told.
     /// - Returns: the plan, and the ways to its files.
-    /// - Throws: a sentence about the request, a scene or the area.
+    /// - Throws: a sentence about the request, a scene or the area; a `RasterError` that `passes` when a
+    ///   source cannot be reached now.
     public func planned(
         checkRadiometry: Bool = true, work: PlanningWork = PlanningWork(threads: MachineSize.cores)
     ) throws -> (plan: MosaicPlan, sources: PlanSources) {
+        try PlanningAttempts.settled(key: \.plan, files: \.plan.addresses) {
+            try attempt(checkRadiometry: checkRadiometry, work: work)
+        }
+    }
+
+    private func attempt(checkRadiometry: Bool, work: PlanningWork) throws -> (
+        plan: MosaicPlan, sources: PlanSources
+    ) {
         try CoordinateSystem.checkRegister()
         let named = try wantedCRS()
         let resolver = SceneResolver(
@@ -257,5 +266,13 @@ public struct JobPlanner {
         let east = (x[1] - x[0]).remainder(dividingBy: 360) * degree * cos(y[0] * .pi / 180)
         let scale = (east * east + (y[1] - y[0]) * (y[1] - y[0]) * degree * degree).squareRoot() / 1000
         return scale.isFinite && abs(scale - 1) > 0.02 ? scale : 1
+    }
+}
+
+extension MosaicPlan {
+    /// Those of all files that its tasks read.
+    fileprivate var addresses: Set<String> {
+        let bands = scenes.flatMap { Array($0.bands.values) + [$0.classification].compactMap(\.self) }
+        return Set((bands + layers).flatMap(\.files).map(\.address))
     }
 }

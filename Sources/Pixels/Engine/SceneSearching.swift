@@ -47,6 +47,10 @@ extension MosaicRequest {
     /// - Parameter owners: of the clip, and of the fields, which count where nothing else gives an area.
     /// - Throws: `EngineError` when the clip cannot be read, or leaves nothing.
     public func searchedArea(_ owners: SceneOwners) throws -> SearchedArea {
+        try PlanningAttempts.settled(key: \.self) { try readArea(owners) }
+    }
+
+    private func readArea(_ owners: SceneOwners) throws -> SearchedArea {
         let like = try SceneResolver(request: self, owners: owners).likeGrid()
         let area = try like.map { try Area(covering: $0.bounds, in: $0.crs) } ?? area
         let whole = area ?? Area(west: -180, south: -90, east: 180, north: 90)

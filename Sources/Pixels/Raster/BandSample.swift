@@ -43,7 +43,9 @@ extension Dataset {
             }
         }
         guard read.value == CE_None else {
-            throw access.error(at: "band \(number)", read, "GDAL gave no reason")
+            let error = access.error(at: "band \(number)", read, "GDAL gave no reason")
+            ReadWatch.note(error, of: access.watched)
+            throw error
         }
         return BandSample(columns: columns, rows: rows, values: values)
     }

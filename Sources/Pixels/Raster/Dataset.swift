@@ -22,6 +22,7 @@ public final class Dataset {
         let path = access.path
         try access.fence.check(path, beside: SceneFence.besideRasters)
         if !path.hasPrefix("/vsi") { try VirtualFile.refuseSpecial(path) }
+        ReadWatch.noteSideCars(of: path, endings: SceneFence.besideRasters)
         handle = try access.use {
             try ServerReads.shared.opening(path) {
                 try ServerFile.persisting(with: path) { try Self.open(path, access) }

@@ -12,7 +12,10 @@ public enum GDALRuntime {
     public static func start() { _ = once }
 
     private static let once: Void = {
-        CPLSetErrorHandler(CPLQuietErrorHandler)
+        CPLSetErrorHandler { kind, number, words in
+            ReadWatch.heard(kind, words)
+            CPLQuietErrorHandler(kind, number, words)
+        }
         for (key, value) in [
             ("GDAL_CACHEMAX", "64"), ("GDAL_DISABLE_READDIR_ON_OPEN", "EMPTY_DIR"),
             ("GDAL_NUM_THREADS", "1"), ("OGR_CT_FORCE_TRADITIONAL_GIS_ORDER", "YES"),
@@ -61,6 +64,7 @@ public enum GDALRuntime {
         let heard = Complaints()
         CPLPushErrorHandlerEx(
             { kind, number, words in
+                ReadWatch.heard(kind, words)
                 if kind == CE_Warning, let words, GDALRuntime.saysBusy(words) {
                     HostRequests.shared.refused()
                 }

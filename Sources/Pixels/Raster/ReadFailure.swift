@@ -62,6 +62,19 @@ extension ReadFailure {
         }
     }
 
+    /// The same for the warnings with which GDAL goes on without a file, or a part of it; nil for others.
+    init?(warning words: String) {
+        if words.hasPrefix("HTTP response code on "),
+            let status = words.split(separator: " ").last.flatMap({ Int($0) })
+        {
+            self = status < 400 ? .unreachable : ReadFailure(status: status)
+        } else if words.contains("IO error during reading") {
+            self = .damaged
+        } else {
+            return nil
+        }
+    }
+
     /// Errors of peers' files go through GDAL, which keeps their number.
     private static let carriers: [(number: Int32, failure: ReadFailure)] = [
         (7001, .absent), (7002, .refused(status: 403)), (7003, .changed), (7004, .damaged),

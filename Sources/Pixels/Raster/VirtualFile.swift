@@ -43,7 +43,11 @@ public enum VirtualFile {
         let found = withUnsafeTemporaryAllocation(
             byteCount: arb_file_status_bytes, alignment: MemoryLayout<Int>.alignment
         ) { buffer -> arb_file_status? in
-            guard VSIStatExL(path, OpaquePointer(buffer.baseAddress), flags) == 0 else { return nil }
+            errno = 0
+            guard VSIStatExL(path, OpaquePointer(buffer.baseAddress), flags) == 0 else {
+                ReadWatch.noteSystemError(at: path)
+                return nil
+            }
             return arb_read_file_status(buffer.baseAddress)
         }
         guard let found else { return nil }
@@ -66,7 +70,12 @@ public enum VirtualFile {
     ///
     /// - Throws: `RasterError` when the path is no folder or cannot be read.
     public static func list(_ folder: String, called address: String? = nil) throws -> [String] {
-        let listed = GDALRuntime.capturing { VSIReadDirEx(folder, 100_000) }
+        let listed = GDALRuntime.capturing {
+            errno = 0
+            // GDAL gives the names that it got before a failure.
+            defer { ReadWatch.noteSystemError(at: folder) }
+            return VSIReadDirEx(folder, 100_000)
+        }
         guard let names = listed.value else {
             // An empty folder gives no list, as a failure does.
             if status(folder)?.isFolder == true, listed.message == nil, systemReason(folder, R_OK) == nil {
@@ -152,7 +161,13 @@ public enum VirtualFile {
     {
         let file = try open(path, called: address)
         defer { GDALFileClose(file) }
-        return piece(of: file, bytes: count)
+        let start = piece(of: file, bytes: count)
+        if start.count < count {
+            do { try checkEnd(of: file, path, address ?? path, after: start.count) } catch {
+                ReadWatch.note(error)
+            }
+        }
+        return start
     }
 
     package static func open(_ path: String, called address: String? = nil) throws -> GDALFile {
@@ -164,7 +179,12 @@ public enum VirtualFile {
                     "cannot read \(shown): it is a folder instead of a file; check the path")
             }
         }
-        let opened = GDALRuntime.capturing { ServerFile.opening(path) { GDALFileOpen(path, "rb") } }
+        let opened = GDALRuntime.capturing {
+            errno = 0
+            let file = ServerFile.opening(path) { GDALFileOpen(path, "rb") }
+            if file == nil { ReadWatch.noteSystemError(at: path) }
+            return file
+        }
         guard let file = opened.value else {
             let reason = systemReason(path, R_OK) ?? opened.message ?? "no such file"
             throw opened.carried

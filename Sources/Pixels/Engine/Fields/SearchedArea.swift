@@ -2,7 +2,7 @@ public import Mosaic
 import Vectors
 
 /// Where a request's scenes are looked for: one area, or one around each group of fields that lie far apart.
-public struct SearchedArea: Sendable {
+public struct SearchedArea: Equatable, Sendable {
     /// At least one.
     let parts: [Area]
     /// Searches for one request, at most.

@@ -170,6 +170,7 @@ public enum PeerFileSystem {
 
     /// Leaves the error with GDAL, on this thread.
     static func say(_ error: any Error) {
+        ReadWatch.note(error)
         let number = (error as? RasterError)?.failure?.carrier ?? CPLErrorNum(CPLE_FileIO)
         String(describing: error).withCString { text in
             withVaList([text]) { CPLErrorV(CE_Failure, number, "%s", $0) }

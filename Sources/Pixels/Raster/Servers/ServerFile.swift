@@ -24,11 +24,12 @@ package enum ServerFile {
         guard address.contains("/vsicurl/") else { return body() }
         let name = address.split(separator: "/").last ?? ""
         if !address.contains("?"), name.contains(".") {
-            let asked = ContinuousClock.now
+            let (asked, mark) = (ContinuousClock.now, ReadWatch.mark)
             if let found = body() { return found }
             guard !isHasty, ContinuousClock.now - asked < .seconds(10) else { return nil }
             forget(address)
             CPLErrorReset()
+            ReadWatch.retry(since: mark)
         }
         return GDALRuntime.with("CPL_VSIL_CURL_USE_HEAD", "NO", body)
     }
@@ -39,12 +40,14 @@ package enum ServerFile {
     /// - Throws: what `body` threw last.
     static func persisting<T>(with path: String, _ body: () throws -> T) throws -> T {
         guard !PeerAddress.isOnDisk(path) else { return try body() }
+        let mark = ReadWatch.mark
         for pause in pauses {
             do {
                 return try body()
             } catch let error as RasterError where error.failure?.isWorthAnotherTry == true {
                 Thread.sleep(forTimeInterval: pause)
                 forget(path)
+                ReadWatch.retry(since: mark)
             }
         }
         do {

@@ -18,7 +18,10 @@ extension VirtualFile {
     /// The headers with which a web server answers for a file now; none for other files, and where it does
     /// not answer the first question.
     public static func headers(_ file: SourceAccess) -> [String: String] {
-        file.ask { headers(file.path, isHasty: true) }
+        // Who gets none asks again with more patience.
+        let mark = ReadWatch.mark
+        defer { ReadWatch.retry(since: mark) }
+        return file.ask { headers(file.path, isHasty: true) }
     }
 
     /// Lets GDAL ask a server anew for a file.

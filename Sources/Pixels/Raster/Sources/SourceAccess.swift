@@ -74,8 +74,11 @@ public struct SourceAccess: Codable, Hashable, Sendable {
         }
     }
 
+    /// As a `ReadWatch` names it.
+    package var watched: ReadWatch.File { ReadWatch.File(address: address, path: path) }
+
     /// Runs `body`, in which GDAL reads the file, with the file's options.
     package func use<T>(_ body: () throws -> T) rethrows -> T {
-        try GDALRuntime.with(options[...], body)
+        try ReadWatch.reading(watched) { try GDALRuntime.with(options[...], body) }
     }
 }

@@ -23,11 +23,13 @@ extension SourceOpener {
     public func open(_ file: SourceFile) throws -> Dataset {
         let access = try access(to: file)
         file.forgetFormer(at: access.path)
+        let mark = ReadWatch.mark
         do {
             return try Dataset(opening: access)
         } catch let error as RasterError where error.failure?.isRefusal == true {
             let fresh = try self.access(to: file, insteadOf: access)
             guard fresh != access else { throw error }
+            ReadWatch.retry(since: mark)
             return try Dataset(opening: fresh)
         }
     }
