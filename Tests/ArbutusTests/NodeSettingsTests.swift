@@ -39,11 +39,11 @@ import Web
 
     @Test func finishedJobsStayAsLongAsIsSaid() throws {
         #expect(try settings().keepJobs == nil)
-        for (text, hours) in [("1h", 1.0), ("12h", 12), ("30d", 720), ("8w", 1344), ("90d", 2160)] {
+        for (text, hours) in [("1h", 1.0), ("12h", 12), ("30d", 720), ("8w", 1344), ("365d", 8760)] {
             #expect(try settings("jobs: {keep: \(text)}").keepJobs == hours * 3600)
         }
-        for text in ["30", "0d", "-1d", "91d", "1.5d", "5m", "for ever"] {
-            #expect(refusal("jobs: {keep: \(text)}").contains("from 1h to 90d"), "\(text)")
+        for text in ["30", "0d", "-1d", "3651d", "1.5d", "5m", "for ever"] {
+            #expect(refusal("jobs: {keep: \(text)}").contains("from 1h to 3650d"), "\(text)")
         }
     }
 

@@ -60,6 +60,7 @@ final class Stations {
             limits: MachineLimits(threads: 1, memory: 1 << 30), outputs: "\(folder)/\(name)/mosaics",
             logger: logger)
         setup.part = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
+        setup.scrubs = false
         let node = try ClusterNode(setup)
         ports.append(try await node.start())
         let server = WebServer(

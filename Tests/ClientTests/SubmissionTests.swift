@@ -22,6 +22,33 @@ import Testing
         server.stop()
     }
 
+    @Test(.timeLimit(.minutes(1))) func anOlderNodeIsPassedOverOrNamed() async throws {
+        let id = ClusterClient.newJobID()
+        let unknown = Data(#"{"title": "", "status": 400, "detail": "unknown key `new`"}"#.utf8)
+        let members = """
+            {"node": "1", "members": [{"node": "1", "name": "vm1", "state": "alive", "address": "",
+            "epoch": 1, "facts": {"node": "1", "version": "0.1.0", "load": 0, "cores": 1, "memory": 1,
+            "memoryLimit": 1,
+            "slots": 1, "running": 0, "queued": 0, "coordinates": 0, "uptime": 1, "steals": []}}]}
+            """
+        let old = ScriptedServer { request, _ in
+            request.hasPrefix("GET /members")
+                ? ScriptedServer.says(200, "", Data(members.utf8)) : ScriptedServer.says(400, "", unknown)
+        }
+        let new = ScriptedServer { _, _ in
+            ScriptedServer.says(201, "", Data(#"{"jobID": "\#(id)", "copies": 2}"#.utf8))
+        }
+        let nodes = try [old, new].map { try NodeURL($0.url("")) }
+        #expect(try await client(nodes).submit(Data("{}".utf8), id: id) == 2)
+        let error = await #expect(throws: ClientError.self) {
+            try await ClusterClient([nodes[0]], version: "9.0.0").submit(Data("{}".utf8), id: id)
+        }
+        #expect(
+            error?.description.hasPrefix(
+                "unknown key `new`. This program is version 9.0.0, and vm1 runs 0.1.0") == true)
+        for server in [old, new] { server.stop() }
+    }
+
     /// A full disk is not mended by asking again.
     @Test(.timeLimit(.minutes(1))) func aRefusalIsTold() async throws {
         let full = Data(#"{"title": "", "status": 503, "detail": "the disk is full"}"#.utf8)

@@ -37,7 +37,7 @@ extension TestWorld {
             trouble.append("conflict at \(id) in \(job): \(task) \(a) \(b)")
         case .drop(let peer, let reason): trouble.append("\(id) drops \(peer): \(reason)")
         case .erase(let header): disks[id]?.headers[header.id] = header
-        case .pin, .forget, .stop, .refused, .prepareSheet, .drained: break
+        case .pin, .stop, .refused, .prepareSheet, .drained: break
         }
     }
 

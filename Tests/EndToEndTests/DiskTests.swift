@@ -15,6 +15,11 @@ struct DiskTests {
         try await cluster.expectSuccess(3, job, within: 120)
         let node = cluster.nodes[0]
         for damage in Damage.allCases {
+            // To a service this is no order to stop.
+            node.signal(SIGHUP)
+            try await cluster.eventually("the node ignores SIGHUP", within: 60) {
+                node.log.split(separator: "is listening").last?.contains("ignoring SIGHUP") == true
+            }
             // An end in order puts all of the journal into the one file that is torn then.
             #expect(try await node.terminate() == 0)
             try tear(node.folder + "/journal.sqlite", damage)

@@ -115,7 +115,7 @@ private final class Place {
         #expect(try journal.peers() == [[20], [30]])
     }
 
-    @Test func forgetsAJobWholly() throws {
+    @Test func erasesAllOfAJobButItsHeader() throws {
         let place = try Place()
         let journal = try Journal(path: place.path)
         for id in [UInt8(1), 2] {
@@ -123,8 +123,10 @@ private final class Place {
                 Journal.Job(id: [id], header: [id], finished: nil), contents: [([5], [50]), ([id], [id])])
             try journal.addResults([.init(task: 0, digest: [id])], plan: [id], of: [id])
         }
-        try journal.forgetJob([1])
-        #expect(try journal.jobs().map(\.id) == [[2]])
+        for name in ["of 1", "of 2"] { try journal.setValue(name, [3]) }
+        try journal.eraseJob([1], header: nil, heirs: [], values: ["of 1"])
+        #expect(try journal.jobs().map(\.id) == [[1], [2]] && journal.jobsWithContents() == [[2]])
+        #expect(try journal.values(beginning: "of ") == ["of 2": [3]])
         #expect(try journal.content([1]) == nil)
         // The other job has the same content, and keeps it.
         #expect(try journal.content([5]) == [50])
@@ -142,13 +144,13 @@ private final class Place {
         try journal.addResults([.init(task: 0, digest: [7])], plan: [10], of: [1])
         #expect(try journal.contents(of: [1]) == [[10], [11]])
         let deleted = Journal.Job(id: [1], header: [9], finished: 20)
-        try journal.eraseJob(deleted, heirs: [([10], [2]), ([99], [2])])
+        try journal.eraseJob([1], header: ([9], 20), heirs: [([10], [2]), ([99], [2])])
         #expect(try journal.jobs() == [deleted, Journal.Job(id: [2], header: [2], finished: 5)])
         #expect(try journal.contents(of: [2]) == [[10]])
         #expect(try journal.content([11]) == nil)
         #expect(try journal.results(plan: [10]).count == 1)
         // At the next start the same again, later.
-        try journal.eraseJob(Journal.Job(id: [1], header: [9], finished: 90), heirs: [])
+        try journal.eraseJob([1], header: ([9], 90), heirs: [])
         #expect(try journal.jobs().first == deleted)
     }
 

@@ -205,13 +205,15 @@ import Wire
         let term = Term(counter: 1, node: NodeID(short: 1), start: 1)
         var reign = Reign(term: term)
         reign.plan = Digest(1, 2, 3, 4)
-        let manifests: [Manifest] = [.complete(outputs: Digest(5, 6, 7, 8)), .cancelled]
+        let manifests: [Manifest] = [.complete(outputs: Digest(5, 6, 7, 8)), .cancelled, .cancelled]
         for (number, manifest) in manifests.enumerated() {
             let header = JobHeader(
                 id: JobID(high: 1, low: UInt64(number)), title: "trial", request: Digest(1, 1, 1, 1),
                 reign: reign, state: RunState(run: .first, manifest: manifest, author: term))
+            // Nor does it read that of a job which ended long ago.
+            let end = number == 2 ? 1 : Date().timeIntervalSince1970
             try journal.setJob(
-                Journal.Job(id: header.id.bytes, header: WireHeader.encode(header), finished: 1))
+                Journal.Job(id: header.id.bytes, header: WireHeader.encode(header), finished: end))
         }
         var asked: [JobID] = []
         let kept = NodeJournal(journal: journal, logger: Logger(label: "test"))
@@ -220,7 +222,7 @@ import Wire
                 asked.append(header.id)
                 return nil
             }, hasOutputs: { _, _ in false })
-        #expect(events.count == 2)
+        #expect(events.count == 3)
         #expect(asked == [JobID(high: 1, low: 1)])
         try journal.close()
     }

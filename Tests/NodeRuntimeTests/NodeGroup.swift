@@ -49,6 +49,7 @@ final class NodeGroup {
         (setup.sceneRoots, setup.store, setup.advertise) = (roots, store, advertise)
         setup.sees = { path in sees && (!hasOwnDisk || roots.contains { path.hasPrefix($0 + "/") }) }
         setup.part = { try ClusterEntries($0, limits: ClusterEntries.Limits()) }
+        setup.scrubs = false
         if let free { setup.free = { _ in free } }
         if let engine { setup.fingerprint = { engine } }
         let node = try ClusterNode(setup)

@@ -108,6 +108,11 @@ import Wire
         #expect(awaited("/own/2024/S2A") == [1])
         #expect(awaited("/data/S2A", since: 5) == [3])
         #expect(awaited("/data/S2A", listedBy: [1]) == [1])
+        let mirrored = { (listed: [(path: String, nodes: [String])]) in
+            absentees.absentees.filter { absentees.isMirrored($0, listed: listed) }.map(\.id.short)
+        }
+        #expect(mirrored([("/data/A", ["4", "5"]), ("/data/B", ["4", "5"]), ("/x/C", ["4"])]) == [2, 3])
+        #expect(mirrored([("/data/A", ["4", "5"]), ("/data/B", ["4"])]) == [2] && mirrored([]) == [2])
         #expect(WireBulk.flaw(ofPath: "/data/../S2A") != nil && WireBulk.flaw(ofPath: "/data/a..b") == nil)
     }
 }

@@ -111,7 +111,9 @@ import Testing
         let store = bench.items.store
         store.collect()
         #expect(store.usage().blobs == plan.count)
-        bench.shell.perform(.forget(job))
+        let header = JobHeader(
+            id: job, title: "", request: Digest(0, 0, 0, 0), term: Term(counter: 1, node: bench.id, start: 1))
+        bench.shell.perform(.erase(header.deleted))
         let end = ContinuousClock.now + .seconds(20)
         while store.usage().blobs > 0, ContinuousClock.now < end {
             Thread.sleep(forTimeInterval: 0.01)

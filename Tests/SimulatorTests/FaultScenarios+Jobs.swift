@@ -76,6 +76,11 @@ extension FaultScenarios {
             var options = job(fault, nodes: 3, tasks: 6, [(15, .replace(1)), (30, .replace(2))])
             options.jobSpan = .seconds(30)
             return [options]
+        case .oldJobsForgotten: return [job(fault, nodes: 3, tasks: 6, [(20, .days(400))])]
+        case .damagedCopiesCount:
+            var options = job(fault, nodes: 3, tasks: 6, [(20, .damage(job: 0, 0))])
+            options.faultSpan = .seconds(60)
+            return [options]
         case .guestsTakeRoles:
             var options = job(fault, nodes: 3, tasks: 6)
             options.hosts = 1

@@ -73,6 +73,28 @@ import Testing
         #expect(try headers(simulation)[0].isComplete)
     }
 
+    @Test(arguments: [0, 6]) func aMosaicOutlivesYearsDamageAndAllItsMachines(sheets: Int) throws {
+        let damage = (0..<3).map { (Double(25 + 5 * $0), Fault.damage(job: 0, $0)) }
+        let drains = (0..<3).map { (Double(50 + 15 * $0), Fault.drain($0, isReplaced: true)) }
+        let simulation = run(nodes: 3, sheets: sheets, for: 100, [(20, .days(4000))] + damage + drains)
+        #expect(running(simulation).allSatisfy { $0.identity.number >= 3 })
+        try expectKept(simulation, sheets: sheets, copies: 2)
+        let last = running(simulation)[0]
+        let age = last.node.jobs?.book.age(ofEnded: job, now: last.local(simulation.world.time))
+        #expect(age.map { Int($0.seconds / 86_400) } == 4000)
+    }
+
+    @Test func aHolderThatWasAwayForYearsLearnsOfTheDeletion() throws {
+        let simulation = run(
+            nodes: 3, sheets: 0, for: 90,
+            [
+                (20, .crash(0)), (25, .delete(job: 0, 1)), (30, .days(2000)), (40, .replace(1)),
+                (55, .replace(2)), (70, .start(0)),
+            ])
+        #expect(simulation.world.checks.violation == nil && running(simulation).count == 3)
+        #expect(running(simulation).allSatisfy { $0.work.isDeleted(job) && $0.work.outputsByJob.isEmpty })
+    }
+
     @Test func theLastHoldersWaitUntilADrainIsCalledOff() throws {
         let simulation = run(nodes: 3, sheets: 0, (0..<3).map { (20, .drain($0, isReplaced: false)) })
         try expectKept(simulation, sheets: 0, copies: 2)

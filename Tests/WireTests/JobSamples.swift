@@ -30,11 +30,15 @@ extension Samples {
             .running, .cancelled, .partial(done: task().index, outputs: maybe { $0.digest() }),
             .complete(outputs: digest()),
         ]
-        return JobHeader(
+        var header = JobHeader(
             id: job(), title: text(areExtreme ? 800 : 40), request: digest(), reign: reign,
             state: RunState(run: run(), manifest: manifests[number(4)], author: term()),
             note: reason(), outputHolders: some(JobHeader.holderLimit) { $0.node() },
             sheet: sheet)
+        header.dates = maybe {
+            JobDates(created: $0.maybe { _ in 1 << 31 }, run: $0.run(), started: 5, finished: 7)
+        }
+        return header
     }
 
     mutating func reason(isOfTask: Bool = false) -> JobReason {
@@ -50,6 +54,7 @@ extension Samples {
         [
             .root(word(), word()),
             .buckets((0..<256).map { _ in word() }, answer: flag()),
+            .slices(UInt8(number(256)), (0..<JobTable.sliceCount).map { _ in word() }, answer: flag()),
             .headers(
                 some(areExtreme ? 30 : 5) {
                     AgedHeader(header: $0.header(), finishedFor: $0.span(86_400))
@@ -162,7 +167,7 @@ extension Samples {
                 count: 1 + number(BulkRequest.rangeLimit)),
             .sceneFolder(path: path),
             .instruction(.drain(.begin(forced: flag()))), .instruction(.drain(.cancel)),
-            .instruction(.made(job())),
+            .instruction(.made(job())), .instruction(.check(job())),
             .instruction(.render(job(), plan: digest(), TaskID(number(WireLimit.tasks - 1)))),
             .question(.events(job(), term: word(), number: word())), .question(.tasks(job())),
             .question(.tile(job(), index: number(7), MapTileName(zoom: 5, column: 31, row: 0)!)),

@@ -56,7 +56,7 @@ import Wire
         let expected = bytes(
             """
             01  00 00 00 00 00 00 01 02  00 00 00 00 00 00 00 03  00 00 00 04  00 00 00 05
-            03 61 3a 31  02 00 00 00 06 00 00 00 07  47
+            03 61 3a 31  02 00 00 00 06 00 00 00 07  c7
             00 00 00 00 00 00 00 08 00 00 00 00 00 00 00 09 00 00 00 00 00 00 00 0a 00 00 00 00 00 00 00 0b
             00 00 00 0c  00 00 00 00 00 00 00 0d
             """)
@@ -75,10 +75,10 @@ import Wire
     }
 
     /// Older nodes pass these flags on, and never set them.
-    @Test(arguments: [(true, true, 0x67), (false, true, 0x47), (false, false, 0x07)])
+    @Test(arguments: [(true, true, 0xE7), (false, true, 0xC7), (false, false, 0x07)])
     func guestsAreTwoFlagsOfTheRecord(isGuest: Bool, knowsGuests: Bool, flags: Int) throws {
         var engine = EngineState(fingerprint: Digest(8, 9, 10, 11), slots: 1)
-        (engine.isGuest, engine.knowsGuests) = (isGuest, knowsGuests)
+        (engine.isGuest, engine.knowsGuests, engine.keepsJobs) = (isGuest, knowsGuests, knowsGuests)
         let claim = AliveClaim(
             id: NodeID(short: 1), start: StartID(bits: 3), version: Version(epoch: 4, incarnation: 5),
             address: Address(""), keys: [], engine: engine)

@@ -27,7 +27,7 @@ public struct JobReport: Codable, Equatable, Sendable {
     public var copy: CopyReport?
     /// Bytes of its outputs; nil while there are none.
     public var size: Int?
-    /// When it was submitted, as RFC 3339; nil where the asked node did not see it.
+    /// When it was submitted, as RFC 3339; nil where nobody remembers.
     public var created: String?
     /// When its last run ended; nil while it goes on.
     public var finished: String?
@@ -94,10 +94,11 @@ public struct JobReport: Codable, Equatable, Sendable {
 public struct JobsReport: Codable, Equatable, Sendable {
     public var jobs: [JobReport]
     public var links: [String]?
+    /// How many jobs there are without the question's `limit`; nil from a node of an older version.
+    public var numberMatched: Int?
 
-    package init(jobs: [JobReport], links: [String]? = nil) {
-        self.jobs = jobs
-        self.links = links
+    package init(jobs: [JobReport], links: [String]? = nil, numberMatched: Int? = nil) {
+        (self.jobs, self.links, self.numberMatched) = (jobs, links, numberMatched)
     }
 }
 

@@ -23,6 +23,9 @@ public enum ClientError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The node knows no such thing.
     public var isNotFound: Bool { if case .refused(404, _) = self { true } else { false } }
 
+    /// The node does not understand what was asked.
+    var isBadRequest: Bool { if case .refused(400, _) = self { true } else { false } }
+
     /// The same refusal with what each of several nodes said.
     func joined(with reasons: [String]) -> ClientError {
         guard case .refused(let status, _) = self, reasons.count > 1 else { return self }

@@ -19,8 +19,11 @@ extension ClusterClient {
         call.method = "POST"
         call.body = Data("{\"inputs\":".utf8) + request + Data(",\"jobID\":\"\(id)\"}".utf8)
         call.fields["Prefer"] = "respond-async"
-        (call.isSlow, call.isRepeated) = (true, true)
-        let (body, node) = try await data(call)
+        (call.isSlow, call.isRepeated, call.mayBeNew) = (true, true, true)
+        let (body, node): (Data, NodeURL)
+        do { (body, node) = try await data(call) } catch ClientError.refused(400, let detail) {
+            throw ClientError.refused(status: 400, detail: detail + (await otherVersions() ?? ""))
+        }
         let accepted = try Self.read(Accepted.self, body, of: node)
         guard accepted.jobID == id else {
             throw ClientError.notUnderstood("\(node)", reason: "it accepted job \(id) as \(accepted.jobID)")
@@ -28,15 +31,33 @@ extension ClusterClient {
         return accepted.copies
     }
 
+    /// A sentence that names the versions, where those of nodes differ from this program's.
+    private func otherVersions() async -> String? {
+        // The refusal stands by itself where nobody tells the versions.
+        guard let version, let all = try? await members().members.members else { return nil }
+        let others = all.compactMap { member in
+            member.facts.flatMap {
+                $0.version == version ? nil : "\(member.name ?? member.node) runs \($0.version)"
+            }
+        }
+        guard !others.isEmpty else { return nil }
+        return
+            ". This program is version \(version), and \(others.prefix(5).joined(separator: ", ")); if the "
+            + "request uses something new, upgrade the nodes or choose a newer one with --node"
+    }
+
     /// A new job's id. Nodes of release 0.3.0 cut only jobs into sheets whose ids end with four zeros.
     public static func newJobID() -> String {
         (0..<14).map { _ in String(format: "%02x", UInt8.random(in: 0 ... .max)) }.joined() + "0000"
     }
 
-    /// All jobs, by id, and the JSON that said so.
-    public func jobs() async throws -> (jobs: [JobReport], json: Data) {
-        var call = Call("/jobs")
-        call.goesRound = true
+    /// Jobs by id, and the JSON that said so.
+    ///
+    /// - Parameter query: the parameters of `/jobs`. A node of an older version gives all jobs in any case.
+    public func jobs(_ query: [String: String] = [:]) async throws -> (jobs: [JobReport], json: Data) {
+        let parameters = query.sorted { $0.key < $1.key }.map { "\($0.key)=\(Self.part($0.value))" }
+        var call = Call(parameters.isEmpty ? "/jobs" : "/jobs?" + parameters.joined(separator: "&"))
+        (call.goesRound, call.limit) = (true, 1 << 30)
         let (list, json) = try await answer(JobsReport.self, call)
         return (list.jobs, json)
     }
@@ -130,7 +151,7 @@ extension ClusterClient {
         var found: [String] = []
         // A node that has just started, or is cut off, may not know the job.
         for _ in nodes where found.isEmpty {
-            found = try await jobs().jobs.map(\.jobID).filter { $0.hasPrefix(text) }
+            found = try await jobs(["id": text]).jobs.map(\.jobID).filter { $0.hasPrefix(text) }
             if found.isEmpty { skip(node) }
         }
         switch found.count {

@@ -84,10 +84,39 @@ extension ClusterClient {
     public func verify(
         _ job: String, share: Double, report: (VerifiedTask) -> Void
     ) async throws -> VerificationReport {
-        var call = Call("/jobs/\(Self.part(job))/verify?share=\(share)")
-        (call.method, call.isSlow) = ("POST", true)
-        let answer = try await send(call)
         var result = VerificationReport()
+        let node = try await lines("/jobs/\(Self.part(job))/verify?share=\(share)") { line, node in
+            if let task = try result.take(line, of: node) { report(task) }
+        }
+        guard result.drawn > 0, result.tasks.count == result.drawn else {
+            throw ClientError.noNode(["\(node) reported \(result.tasks.count) of \(result.drawn) tasks"])
+        }
+        return result
+    }
+
+    /// Has the holders of a job's outputs read their copies through, and repair them.
+    ///
+    /// - Returns: nil when the nodes that were asked are too old for that.
+    public func checkCopies(of job: String) async throws -> [CheckedCopy]? {
+        var copies: [CheckedCopy] = []
+        do {
+            _ = try await lines("/jobs/\(Self.part(job))/check", goesRound: true) { line, node in
+                copies.append(try Self.read(CheckedCopy.self, line, of: node))
+            }
+        } catch ClientError.refused(let status, _) where [404, 405].contains(status) { return nil }
+        return copies
+    }
+
+    /// Posts to a route that answers in lines, and hands on those that are not blank.
+    ///
+    /// - Returns: who answered.
+    private func lines(_ path: String, goesRound: Bool = false, _ take: (Data, NodeURL) throws -> Void)
+        async throws
+        -> NodeURL
+    {
+        var call = Call(path)
+        (call.method, call.isSlow, call.goesRound) = ("POST", true, goesRound)
+        let answer = try await send(call)
         var rest = Data()
         do {
             for try await piece in answer.body {
@@ -95,7 +124,7 @@ extension ClusterClient {
                 while let end = rest.firstIndex(of: 0x0A) {
                     let line = Data(rest[..<end])
                     rest = Data(rest[(end + 1)...])
-                    if !line.isEmpty, let task = try result.take(line, of: answer.node) { report(task) }
+                    if !line.isEmpty { try take(line, answer.node) }
                 }
             }
         } catch let error as ClientError {
@@ -105,13 +134,7 @@ extension ClusterClient {
             guard let silent = reason as? Silence else { throw reason }
             throw ClientError.noNode(["\(answer.node): \(silent.reason)"])
         }
-        guard result.drawn > 0, result.tasks.count == result.drawn else {
-            throw ClientError.noNode([
-                "\(answer.node) reported \(result.tasks.count) of \(result.drawn) tasks"
-            ]
-            )
-        }
-        return result
+        return answer.node
     }
 
     private func keys(_ call: Call) async throws -> (keys: [KeyReport], json: Data) {
@@ -131,6 +154,8 @@ public struct VerificationReport: Codable, Equatable, Sendable {
     public var total = 0
     public var drawn = 0
     public var tasks: [VerifiedTask] = []
+    /// What the holders of the outputs found in their copies.
+    public var copies: [CheckedCopy] = []
 
     /// Nothing is recomputed yet.
     public init() {}
@@ -140,6 +165,7 @@ public struct VerificationReport: Codable, Equatable, Sendable {
         a.total += b.total
         a.drawn += b.drawn
         a.tasks += b.tasks
+        a.copies += b.copies
     }
 
     /// Tasks that came out otherwise.

@@ -40,6 +40,10 @@ public final class ClusterClient: Sendable {
         public var isSlow = false
         /// Another node may have what one refuses, such as a job or a file: it is asked, too.
         public var goesRound = false
+        /// A node of an older version may take it for a bad request (400): the others are asked, too.
+        public var mayBeNew = false
+        /// Bytes of its answer at most, where that is read whole.
+        public var limit = ClusterClient.bodyLimit
         /// Whether it is repeated while a node may have obeyed it without a word: it names what it makes, so
         /// that nothing is made twice.
         public var isRepeated = false
@@ -73,18 +77,22 @@ public final class ClusterClient: Sendable {
     public let nodes: [NodeURL]
     private let timeouts: Timeouts
     private let token: String?
+    /// Of the program that asks; nil: unknown.
+    let version: String?
     /// Which of the nodes answered last.
     private let current = Mutex(0)
 
     /// Bytes of a body that is read whole, at most.
-    static let bodyLimit = 64 << 20
+    public static let bodyLimit = 64 << 20
 
     /// - Parameters:
     ///   - nodes: at least one.
     ///   - token: shown with every request; nil: none.
-    public init(_ nodes: [NodeURL], token: String? = nil, timeouts: Timeouts = Timeouts()) {
+    public init(
+        _ nodes: [NodeURL], token: String? = nil, timeouts: Timeouts = Timeouts(), version: String? = nil
+    ) {
         precondition(!nodes.isEmpty, "a client without nodes")
-        (self.nodes, self.token, self.timeouts) = (nodes, token, timeouts)
+        (self.nodes, self.token, self.timeouts, self.version) = (nodes, token, timeouts, version)
     }
 
     /// The node that is asked next.
@@ -113,7 +121,9 @@ public final class ClusterClient: Sendable {
                     if answer.status != 503 { return try await checked(answer) }
                     isOpen = isOpen || answer.field("Retry-After") != nil
                     reasons.append("\(node): \(try await detail(answer))")
-                } catch let refusal as ClientError where call.goesRound && refusal.isOfOneNode {
+                } catch let refusal as ClientError
+                    where call.goesRound && refusal.isOfOneNode || call.mayBeNew && refusal.isBadRequest
+                {
                     refusals.append(refusal)
                     reasons.append("\(node): \(refusal)")
                 } catch let silent as Silence {
@@ -141,7 +151,7 @@ public final class ClusterClient: Sendable {
         for _ in nodes {
             let answer = try await send(call)
             do {
-                return (try await whole(answer), answer.node)
+                return (try await whole(answer, limit: call.limit), answer.node)
             } catch let silent as Silence {
                 reasons.append("\(answer.node): \(silent.reason)")
                 skip(answer.node)
@@ -222,9 +232,9 @@ public final class ClusterClient: Sendable {
         throw ClientError.refused(status: answer.status, detail: try await detail(answer))
     }
 
-    package func whole(_ answer: Answer) async throws -> Data {
+    package func whole(_ answer: Answer, limit: Int = bodyLimit) async throws -> Data {
         do {
-            return try await answer.body.whole(upTo: Self.bodyLimit)
+            return try await answer.body.whole(upTo: limit)
         } catch {
             throw Self.meaning(of: error)
         }

@@ -48,8 +48,7 @@ struct FileTransfer {
             guard damaged.insert(node).inserted, damaged.count <= client.nodes.count else {
                 throw ClientError.file(
                     "\(path) does not match its checksum, even after another download from "
-                        + "\(node), whose copy may be damaged; download it from another node, or "
-                        + "resume the job")
+                        + "\(node), whose copy may be damaged; to have it repaired, run arbutus verify")
             }
             if damaged.count > 1 || client.nodes.count > 1 { client.skip(node) }
         }

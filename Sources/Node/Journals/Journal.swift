@@ -57,6 +57,8 @@ public final class Journal: Sendable {
             try database.execute(sql: "PRAGMA journal_mode = WAL")
             // In WAL mode FULL syncs the log at every commit: what has returned survives a power cut.
             try database.execute(sql: "PRAGMA synchronous = FULL")
+            // What is deleted is overwritten. `purge` does the same for the log.
+            try database.execute(sql: "PRAGMA secure_delete = ON")
         }
         let database = try DatabaseQueue(path: path, configuration: configuration)
         try database.read { database in
@@ -100,6 +102,21 @@ public final class Journal: Sendable {
     public func value(_ name: String) throws -> [UInt8]? {
         try read { try Data.fetchOne($0, sql: "SELECT bytes FROM value WHERE name = ?", arguments: [name]) }
             .map(Array.init)
+    }
+
+    /// Whether `value` would give something, without reading it.
+    public func hasValue(_ name: String) throws -> Bool {
+        try read { try Int.fetchOne($0, sql: "SELECT 1 FROM value WHERE name = ?", arguments: [name]) } != nil
+    }
+
+    /// All values whose names begin so.
+    public func values(beginning prefix: String) throws -> [String: [UInt8]] {
+        let rows = try read {
+            try Row.fetchAll(
+                $0, sql: "SELECT name, bytes FROM value WHERE name >= ? AND name < ?",
+                arguments: [prefix, prefix + "\u{10FFFF}"])
+        }
+        return rows.reduce(into: [:]) { $0[$1["name"] as String] = Array($1["bytes"] as Data) }
     }
 
     /// Stores bytes under a name, in place of those before.
@@ -147,14 +164,21 @@ public final class Journal: Sendable {
 
     /// Stores a job's header, and contents that belong to it (request, plan), together or not at all.
     public func setJob(_ job: Job, contents: [(digest: [UInt8], bytes: [UInt8])] = []) throws {
+        try setJobs([(job, contents)])
+    }
+
+    /// The same for several jobs.
+    public func setJobs(_ jobs: [(job: Job, contents: [(digest: [UInt8], bytes: [UInt8])])]) throws {
         try write { database in
-            try database.execute(
-                sql: "REPLACE INTO job VALUES (?, ?, ?)",
-                arguments: [Data(job.id), Data(job.header), job.finished])
-            for content in contents {
+            for (job, contents) in jobs {
                 try database.execute(
-                    sql: "INSERT OR IGNORE INTO content VALUES (?, ?, ?)",
-                    arguments: [Data(content.digest), Data(job.id), Data(content.bytes)])
+                    sql: "REPLACE INTO job VALUES (?, ?, ?)",
+                    arguments: [Data(job.id), Data(job.header), job.finished])
+                for content in contents {
+                    try database.execute(
+                        sql: "INSERT OR IGNORE INTO content VALUES (?, ?, ?)",
+                        arguments: [Data(content.digest), Data(job.id), Data(content.bytes)])
+                }
             }
         }
     }
@@ -212,27 +236,43 @@ public final class Journal: Sendable {
         }.map(Array.init)
     }
 
-    /// Removes a job and all that belongs to it.
+    /// The ids of the jobs that have a content.
+    public func jobsWithContents() throws -> [[UInt8]] {
+        try read { try Data.fetchAll($0, sql: "SELECT DISTINCT job FROM content") }.map(Array.init)
+    }
+
+    /// Empties the write-ahead log, in which deleted rows can still be read.
     ///
-    /// - Parameter heirs: jobs that need a content, too, with its digest: they get it, and its results.
-    public func forgetJob(_ id: [UInt8], heirs: [(content: [UInt8], job: [UInt8])] = []) throws {
-        try write { database in
-            try Self.removeParts(of: id, heirs, database)
-            try database.execute(sql: "DELETE FROM job WHERE id = ?", arguments: [Data(id)])
+    /// - Throws: `JournalError`, also while another process reads the journal.
+    public func purge() throws {
+        do { _ = try database.writeWithoutTransaction { try $0.checkpoint(.truncate) } } catch {
+            throw JournalError("cannot empty the log of the journal \(database.path)", error)
         }
     }
 
     /// Keeps a job's header, and removes all else that belongs to it. A header that is there already keeps
     /// its time.
-    public func eraseJob(_ job: Job, heirs: [(content: [UInt8], job: [UInt8])]) throws {
+    ///
+    /// - Parameters:
+    ///   - header: with the time of the deletion; nil: the one in the journal stays.
+    ///   - heirs: jobs that need a content, too, with its digest: they get it, and its results.
+    ///   - values: the names of the job's values.
+    public func eraseJob(
+        _ id: [UInt8], header: (bytes: [UInt8], time: Double)?, heirs: [(content: [UInt8], job: [UInt8])],
+        values: [String] = []
+    ) throws {
         try write { database in
-            try Self.removeParts(of: job.id, heirs, database)
+            try Self.removeParts(of: id, heirs, database)
+            for name in values {
+                try database.execute(sql: "DELETE FROM value WHERE name = ?", arguments: [name])
+            }
+            guard let header else { return }
             try database.execute(
                 sql: """
                     INSERT INTO job VALUES (?, ?, ?) ON CONFLICT (id) DO UPDATE
                     SET header = excluded.header, finished = excluded.finished
                     WHERE header <> excluded.header
-                    """, arguments: [Data(job.id), Data(job.header), job.finished])
+                    """, arguments: [Data(id), Data(header.bytes), header.time])
         }
     }
 

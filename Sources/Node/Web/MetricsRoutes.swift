@@ -61,6 +61,7 @@ enum Metrics {
             Dictionary(uniqueKeysWithValues: ClusterWarning.Kind.allCases.map { ($0.rawValue, 0) })
                 .merging(kinds) { $1 })
         addDisks(node, to: &page)
+        addMosaics(node, to: &page)
         addWork(node, to: &page)
         addTraffic(node, to: &page)
         page.add("arbutus_store_bytes", .gauge, "Size of the cache in bytes.", Double(node.store.bytes))
@@ -82,11 +83,28 @@ enum Metrics {
             node.disks.map { ([("folder", $0.folder)], Double($0.bytes)) })
     }
 
+    private static func addMosaics(_ node: NodeFigures, to page: inout PrometheusText) {
+        page.add(
+            "arbutus_mosaics", .gauge,
+            "Mosaics and sheets by their copies on reachable nodes; 2 includes more.",
+            by: "copies", ["0": node.mosaics[0], "1": node.mosaics[1], "2": node.mosaics[2]])
+        page.add(
+            "arbutus_checked_bytes_total", .counter,
+            "Bytes of mosaics that this node has read to check them.",
+            Double(node.checkedBytes))
+        page.add(
+            "arbutus_damaged_copies_total", .counter, "Damaged copies of mosaics found on this node.",
+            by: "outcome", node.damagedCopies)
+    }
+
     private static func addWork(_ node: NodeFigures, to page: inout PrometheusText) {
         page.add(
             "arbutus_jobs", .gauge, "Jobs known to this node.", by: "state",
             ["running": 0, "complete": 0, "partial": 0, "failed": 0, "cancelled": 0].merging(node.jobs) { $1 }
         )
+        page.add(
+            "arbutus_jobs_waiting", .gauge, "Running jobs that wait, by what they wait for.", by: "reason",
+            ["turn": 0, "room": 0, "input": 0, "engine": 0, "plan": 0].merging(node.waiting) { $1 })
         page.add(
             "arbutus_jobs_by_role", .gauge, "Running jobs in which this node has a role.", by: "role",
             ["coordinator": node.coordinates, "keeper": node.keeps])

@@ -25,6 +25,13 @@ extension WebServer {
         router.post("jobs/:id/verify") { request, context in
             try await self.verify(request, context)
         }
+        router.post("jobs/:id/check") { _, context in
+            let job = try await self.job(context)
+            guard job.outputs != nil else { throw Problem(.conflict, job.lackOfOutputs) }
+            return Self.lines { [node = self.node] send in
+                for copy in await node.checker.check(job) { try send(copy) }
+            }
+        }
         router.post("members/:node/drain") { request, context in
             let (id, forced) = (try Self.node(context), request.uri.queryParameters["forced"] == "true")
             var response = try await self.tell(id) {
@@ -88,7 +95,7 @@ extension WebServer {
         return try Self.json(KeysReport(keys: await node.keys.all()))
     }
 
-    /// Answers with a line of JSON for each task, as it comes, and blank lines meanwhile.
+    /// Answers with a line for each task, as it comes.
     private func verify(_ request: Request, _ context: some RequestContext) async throws -> Response {
         let job = try await job(context)
         let text = request.uri.queryParameters["share"].map(String.init) ?? "0.01"
@@ -101,7 +108,17 @@ extension WebServer {
         } catch let error as RuntimeError {
             throw Problem(.conflict, "\(error)")
         }
-        let body = ResponseBody { [node] writer in
+        return Self.lines { [node] send in
+            try send(["drawn": verification.tasks.count, "total": verification.total])
+            try await node.verifier.verify(verification) { try send($0) }
+        }
+    }
+
+    /// Answers with a line of JSON for each value that `work` sends, and with blank lines meanwhile.
+    private static func lines(
+        _ work: @escaping @Sendable (_ send: (any Encodable) throws -> Void) async throws -> Void
+    ) -> Response {
+        let body = ResponseBody { writer in
             let lines = AsyncStream<ByteBuffer>.makeStream()
             let pulse = Task {
                 while !Task.isCancelled {
@@ -109,15 +126,13 @@ extension WebServer {
                     do { try await Task.sleep(for: .seconds(5)) } catch { return }
                 }
             }
-            let work = Task {
+            let sending = Task {
                 defer { lines.continuation.finish() }
-                lines.continuation.yield(
-                    try Self.line(["drawn": verification.tasks.count, "total": verification.total]))
-                try await node.verifier.verify(verification) { lines.continuation.yield(try Self.line($0)) }
+                try await work { lines.continuation.yield(try Self.line($0)) }
             }
             defer {
                 pulse.cancel()
-                work.cancel()
+                sending.cancel()
             }
             for await line in lines.stream { try await writer.write(line) }
             try await writer.finish(nil)

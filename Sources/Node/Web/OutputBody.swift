@@ -1,12 +1,33 @@
+import Blobs
 import Foundation
 import Hummingbird
 import NodeRuntime
 
 extension WebServer {
-    /// The bytes of a job's file: from this node's disk, or passed on from a node that has them.
+    /// The bytes of a job's file: from this node's disk, or passed on from a node that has them. An answer
+    /// with all of a damaged file breaks off before its end, and has the file repaired.
     ///
     /// - Parameter range: nil: all.
     func body(
+        of file: JobOutput, of job: JobView, _ range: ClosedRange<Int>?, _ context: some RequestContext
+    ) async throws -> ResponseBody {
+        let body = try await reaching { try await uncheckedBody(of: file, of: job, range, context) }
+        guard (range?.count ?? file.bytes) == file.bytes else { return body }
+        return ResponseBody(contentLength: file.bytes) { [node] writer in
+            do { try await body.write(CheckingWriter(file: file, whole: writer)) } catch is DamagedBody {
+                // The reader is likely to ask again at once, and gets a whole copy then.
+                let timeout = Task { try await Task.sleep(for: .seconds(10)) }
+                Task {
+                    _ = await node.checker.check(job)
+                    timeout.cancel()
+                }
+                _ = await timeout.result
+                throw DamagedBody()
+            }
+        }
+    }
+
+    private func uncheckedBody(
         of file: JobOutput, of job: JobView, _ range: ClosedRange<Int>?, _ context: some RequestContext
     ) async throws -> ResponseBody {
         if let path = file.path {
@@ -52,4 +73,27 @@ extension WebServer {
     }
 
     private static let pieceBytes = 4 << 20
+}
+
+/// A file does not match its digest.
+private struct DamagedBody: Error {}
+
+/// Hashes a whole file on its way out, and holds back the last piece of a damaged one.
+private struct CheckingWriter: ResponseBodyWriter {
+    let file: JobOutput
+    var whole: any ResponseBodyWriter
+    let hasher = ContentHasher()
+    var count = 0
+
+    mutating func write(_ buffer: ByteBuffer) async throws {
+        guard buffer.readableBytes > 0 else { return }
+        buffer.withUnsafeReadableBytes { hasher.update($0) }
+        count += buffer.readableBytes
+        if count >= file.bytes, hasher.finish().description != file.digest { throw DamagedBody() }
+        try await whole.write(buffer)
+    }
+
+    consuming func finish(_ trailingHeaders: HTTPFields?) async throws {
+        try await whole.finish(trailingHeaders)
+    }
 }

@@ -96,9 +96,7 @@ public struct WebServer: Sendable {
         router.middlewares.add(AskerMiddleware())
         router.middlewares.add(AccessMiddleware(rules: access, pages: files.paths))
         router.get("healthz") { _, _ in "ok\n" }
-        router.get("jobs") { _, _ in
-            try Self.json(JobsReport(jobs: await self.answers(await self.node.jobs()), links: []))
-        }
+        addJobListRoutes(to: router)
         router.get("jobs/:id") { _, context in
             let job = try await self.job(context)
             return try Self.json(await self.answers([job], copy: self.node.copies.standing(of: job))[0])
@@ -180,7 +178,7 @@ public struct WebServer: Sendable {
     }
 
     /// Jobs with their times and sizes, and how far the running ones are.
-    private func answers(_ jobs: [JobView], copy: CopyStanding? = nil) async -> [JobReport] {
+    func answers(_ jobs: [JobView], copy: CopyStanding? = nil) async -> [JobReport] {
         async let times = node.facts.times(of: jobs)
         async let sizes = node.facts.sizes(of: jobs)
         let shares = await self.shares.shares(of: jobs)

@@ -34,17 +34,25 @@ public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
 
     /// 64 hexadecimal digits.
     public var description: String {
-        bytes.map { byte in
-            let digits = String(byte, radix: 16)
-            return byte < 16 ? "0" + digits : digits
-        }.joined()
+        String(unsafeUninitializedCapacity: 2 * Self.byteCount) { text in
+            for place in text.indices.prefix(2 * Self.byteCount) {
+                let digit = place.isMultiple(of: 2) ? bytes[place / 2] >> 4 : bytes[place / 2] & 15
+                text[place] = digit + (digit < 10 ? 0x30 : 0x57)
+            }
+            return 2 * Self.byteCount
+        }
     }
 
     /// Reads 64 hexadecimal digits; nil for anything else.
     public init?(hexadecimal text: some StringProtocol) {
-        let digits = text.utf8.compactMap { Character(UnicodeScalar($0)).hexDigitValue }
-        guard digits.count == 2 * Self.byteCount, text.utf8.count == digits.count else { return nil }
-        bytes = stride(from: 0, to: digits.count, by: 2).map { UInt8(digits[$0] << 4 | digits[$0 + 1]) }
+        guard text.utf8.count == 2 * Self.byteCount else { return nil }
+        var bytes = [UInt8](repeating: 0, count: Self.byteCount)
+        for (place, letter) in text.utf8.enumerated() {
+            let isDigit = (0x30...0x39).contains(letter)
+            guard isDigit || (0x61...0x66).contains(letter | 0x20) else { return nil }
+            bytes[place / 2] = bytes[place / 2] << 4 | (isDigit ? letter - 0x30 : (letter | 0x20) - 0x57)
+        }
+        self.bytes = bytes
     }
 }
 

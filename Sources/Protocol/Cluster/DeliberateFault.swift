@@ -68,6 +68,8 @@
     /// | `sheetGapsIgnored` | a mosaic is complete though one of its sheets is not | L9 |
     /// | `sheetsOutliveDeletion` | the sheets of a deleted mosaic stay | L10 |
     /// | `guestsTakeRoles` | guests coordinate, keep and hold like other nodes | S16 |
+    /// | `oldJobsForgotten` | a start passes over jobs and deletions of long ago | S10 |
+    /// | `damagedCopiesCount` | a node with a damaged copy stays a holder | S10 |
     public enum DeliberateFault: String, CaseIterable, Sendable {
         case lowerVersionAccepted, epochReused, recordMadeForAnother, deadRevivedBySync, frameRevivesTheDead
         case datagramOverfull, rumourToItsSubject, relayUnbounded, selfInTable, replayedAckAccepted
@@ -83,7 +85,7 @@
         case claimNeverExpires, releasedTasksLost, lateGrantAccepted, oldHeartbeatObeyed
         case pullsUnbounded, speculationUncapped, tooManyCopies, idleNeverAsks
         case contentsNeverCopied, leaversCountOnLeavers, sheetGapsIgnored, sheetsOutliveDeletion
-        case guestsTakeRoles
+        case guestsTakeRoles, oldJobsForgotten, damagedCopiesCount
     }
 #else
     /// A type without values: no fault can be switched on.

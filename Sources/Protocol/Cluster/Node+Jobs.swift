@@ -152,7 +152,7 @@ extension Node {
             membership.outbox.append(.job(.persist(header, contentFrom: source, finishedFor: age)))
         case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble, .copyOutputs,
             .keepContents, .prepareSheet, .drained, .pin,
-            .acknowledged, .refused, .answered, .changed, .forget, .erase, .conflict, .drop:
+            .acknowledged, .refused, .answered, .changed, .erase, .conflict, .drop:
             membership.outbox.append(.job(action))
         }
     }

@@ -15,6 +15,8 @@ public enum PeerInstruction: Hashable, Sendable {
     case made(JobID)
     /// Render a task again, without what the store holds, and tell the digest.
     case render(JobID, plan: Digest, TaskID)
+    /// Read the copy of a job's outputs through, repair it, and tell how it stands.
+    case check(JobID)
 }
 
 extension ProtoInstruction {
@@ -25,6 +27,7 @@ extension ProtoInstruction {
             case .drain(.begin(let forced)): .drain(forced)
             case .drain(.cancel): .stay(true)
             case .made(let job): .made(Data(job))
+            case .check(let job): .check(Data(job))
             case .render(let job, let plan, let task):
                 .render(
                     .with {
@@ -41,6 +44,7 @@ extension ProtoInstruction {
         case .drain(let forced): return .drain(.begin(forced: forced))
         case .stay: return .drain(.cancel)
         case .made(let job): return .made(try Field.job(job, "made"))
+        case .check(let job): return .check(try Field.job(job, "check"))
         case .render(let rendering):
             return .render(
                 try Field.job(rendering.job, "render.job"),

@@ -50,6 +50,12 @@ extension ProtoJobHeader {
         if let known = ProtoCause(header.note) { cause = known }
         outputHolders = header.outputHolders.map(\.short)
         holderChanges = header.holderChanges
+        if let known = header.dates {
+            dates = .with {
+                ($0.created, $0.run) = (known.created ?? 0, known.run.number)
+                ($0.started, $0.finished) = (known.started ?? 0, known.finished ?? 0)
+            }
+        }
         if let origin = header.sheet {
             sheet = .with {
                 ($0.whole, $0.number) = (Data(origin.whole), UInt32(clamping: origin.number))
@@ -82,6 +88,12 @@ extension JobHeader {
             state: try RunState(proto.state), note: try JobReason(proto.note, proto.cause, "header.cause"),
             outputHolders: proto.outputHolders.map(NodeID.init(short:)), holderChanges: proto.holderChanges,
             sheet: sheet)
+        if proto.hasDates {
+            func known(_ seconds: UInt32) -> UInt32? { seconds == 0 ? nil : seconds }
+            dates = JobDates(
+                created: known(proto.dates.created), run: RunID(proto.dates.run),
+                started: known(proto.dates.started), finished: known(proto.dates.finished))
+        }
         if let flaw { throw .refused("header", flaw) }
     }
 }
@@ -209,6 +221,8 @@ extension ProtoJobTableMessage {
                         $0.digests = digests
                         $0.answer = answer
                     })
+            case .slices(let bucket, let digests, let answer):
+                .slices(.with { ($0.bucket, $0.digests, $0.answer) = (UInt32(bucket), digests, answer) })
             case .headers(let headers):
                 .headers(
                     .with {
@@ -231,6 +245,10 @@ extension JobTableMessage {
         case .buckets(let buckets):
             try Field.count(buckets.digests.count, most: 256, "book.buckets")
             self = .buckets(buckets.digests, answer: buckets.answer)
+        case .slices(let slices):
+            try Field.count(slices.digests.count, most: JobTable.sliceCount, "book.slices")
+            try Field.count(Int(slices.bucket), most: 255, "book.bucket")
+            self = .slices(UInt8(slices.bucket), slices.digests, answer: slices.answer)
         case .headers(let headers):
             try Field.count(headers.headers.count, most: JobTable.chunk, "book.headers")
             var aged: [AgedHeader] = []

@@ -33,6 +33,7 @@ extension AliveClaim {
             (engine.takesWork, WireRecord.roomFlag), (!engine.isLegacy, WireRecord.currentFlag),
             (engine.isDraining, WireRecord.drainFlag), (engine.sceneRoots != nil, WireRecord.rootsFlag),
             (engine.isGuest, WireRecord.guestFlag), (engine.knowsGuests, WireRecord.knowsGuestsFlag),
+            (engine.keepsJobs, WireRecord.keepsJobsFlag),
         ]
         bytes.append(flags.reduce(WireRecord.engineFlag) { $1.0 ? $0 | $1.1 : $0 })
         let print = engine.fingerprint.words
@@ -63,6 +64,7 @@ public enum WireRecord {
     static let rootsFlag: UInt8 = 16
     static let guestFlag: UInt8 = 32
     static let knowsGuestsFlag: UInt8 = 64
+    static let keepsJobsFlag: UInt8 = 128
     static let keyByteCount = 32
     static let signatureByteCount = 64
     /// Bytes of a record at most, so that one always fits into a datagram.
@@ -187,6 +189,7 @@ private struct ClaimReader {
         engine.isDraining = flags & WireRecord.drainFlag != 0
         engine.isGuest = flags & WireRecord.guestFlag != 0
         engine.knowsGuests = flags & WireRecord.knowsGuestsFlag != 0
+        engine.keepsJobs = flags & WireRecord.keepsJobsFlag != 0
         return engine
     }
 }

@@ -9,6 +9,7 @@ import urllib.request
 import uuid
 import warnings
 from contextlib import suppress
+from importlib.metadata import version
 from typing import TYPE_CHECKING, Any
 
 from ._errors import ArbutusError
@@ -43,8 +44,12 @@ class Client:
         self.patience = patience
         # A token that was sent encrypted stays so.
         scheme = "https:" if self.nodes[0].startswith("https:") else "http"
+        self._versions: dict[str, str] = {}
         for member in self.ask("/members")["members"]:
-            page = str((member.get("facts") or {}).get("pages") or "").rstrip("/")
+            facts = member.get("facts") or {}
+            if "version" in facts:
+                self._versions[member.get("name") or member["node"]] = facts["version"]
+            page = str(facts.get("pages") or "").rstrip("/")
             if page.startswith(scheme) and page not in self.nodes:
                 self.nodes.append(page)
 
@@ -61,6 +66,7 @@ class Client:
         data = body if body is None or isinstance(body, bytes) else dumps(body).encode()
         kind = "octet-stream" if isinstance(body, bytes) else "json"
         headers = {"Content-Type": f"application/{kind}"} | self.headers
+        refusal = ""
         while True:
             for node in list(self.nodes):
                 question = urllib.request.Request(node + path, data, headers, method=method)
@@ -69,16 +75,27 @@ class Client:
                         return bytes(answer.read())
                 except urllib.error.HTTPError as error:
                     reasons[node] = _reason(error)
-                    # Another node may know a job of which this one has not heard yet.
-                    if error.code < 500 and (error.code != 404 or len(reasons) == len(self.nodes)):
+                    # Another node may know a job that is new to this one, or a request that is.
+                    if error.code < 500 and error.code not in (400, 404):
                         raise ArbutusError(reasons[node]) from None
+                    if error.code < 500 and not refusal:
+                        refusal = reasons[node] + (self._other_versions() if error.code == 400 else "")
                 except OSError as error:
                     reasons[node] = f"{node} does not answer: {getattr(error, 'reason', error)}"
                 self.nodes.append(self.nodes.pop(self.nodes.index(node)))
+            if refusal:
+                raise ArbutusError(refusal)
             if time.monotonic() > end:
                 raise ArbutusError("; ".join(reasons.values()))
             time.sleep(pause)
             pause = min(pause * 2, 2)
+
+    def _other_versions(self) -> str:
+        """A sentence that names the versions, where those of nodes differ from this module's."""
+        own = version("arbutus_eo")
+        others = ", ".join(f"{name} runs {other}" for name, other in self._versions.items() if other != own)
+        remedy = "if the request uses something new, upgrade the nodes"
+        return f". This module is version {own}, and {others}; {remedy}" if others else ""
 
     @property
     def headers(self) -> dict[str, str]:

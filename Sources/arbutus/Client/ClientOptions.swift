@@ -51,7 +51,8 @@ struct ClientOptions: ParsableArguments {
         _ body: @escaping @Sendable (ClusterClient) async throws -> T
     ) throws -> T {
         let environment = ProcessInfo.processInfo.environment
-        let client = ClusterClient(try addresses(environment), token: try token(environment))
+        let client = ClusterClient(
+            try addresses(environment), token: try token(environment), version: ArbutusVersion.string)
         return try AsyncWork.run(stopping: stopping) { try await body(client) }
     }
 }

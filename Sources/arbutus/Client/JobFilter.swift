@@ -50,13 +50,24 @@ struct JobFilter: ParsableArguments {
         let kept = jobs.filter { job in
             (states.isEmpty || states.contains(job.state))
                 && (title.map { job.title.localizedCaseInsensitiveContains($0) } ?? true)
-                && (begin.map { begin in Self.date(job.created).map { $0 >= begin } ?? false } ?? true)
-        }.sorted { ($0.created ?? "", $0.jobID) > ($1.created ?? "", $1.jobID) }
+                && (begin.map { begin in Self.date(job.begin).map { $0 >= begin } ?? false } ?? true)
+        }.sorted { ($0.begin ?? "", $0.jobID) > ($1.begin ?? "", $1.jobID) }
         return Array(kept.prefix(most ?? .max))
     }
 
+    /// The same wishes as parameters of `/jobs`, once `apply` has accepted them.
+    func query(now: Date = Date()) throws -> [String: String] {
+        let states = wanted.flatMap(ArgumentText.list).map { $0.lowercased() }.joined(separator: ",")
+        let begin = try since.map { max(try Self.moment($0, now), Date(timeIntervalSince1970: 0)) }
+        let all = [
+            "state": states.isEmpty ? nil : states, "title": title, "limit": limit,
+            "since": begin?.formatted(.iso8601),
+        ]
+        return all.compactMapValues(\.self)
+    }
+
     private static func date(_ text: String?) -> Date? {
-        text.flatMap { ISO8601DateFormatter().date(from: $0) }
+        text.flatMap { try? Date($0, strategy: .iso8601) }
     }
 
     /// `12h`, `3d`, `2w` before now, or the start of a day by the clock of this machine.
@@ -75,4 +86,9 @@ struct JobFilter: ParsableArguments {
         }
         return day
     }
+}
+
+extension JobReport {
+    /// When it was submitted; its end where nobody remembers that.
+    fileprivate var begin: String? { created ?? finished }
 }

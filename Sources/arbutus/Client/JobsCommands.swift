@@ -17,7 +17,7 @@ struct JobsCommand: ParsableCommand {
         // A wrong option is said before anybody is asked.
         _ = try filter.apply(to: [])
         let text = try cluster.run { [json, filter] client in
-            let (all, bytes) = try await client.jobs()
+            let (all, bytes) = try await client.jobs(filter.query())
             let jobs = try filter.apply(to: all)
             if json { return try JSONText.indented(bytes, jobs: Set(jobs.map(\.jobID))) }
             // Each question has the node ask a coordinator, so only running jobs are asked about.
@@ -182,7 +182,7 @@ enum JobListing {
 
     /// `2026-07-15 14:05`, by the clock of this machine.
     private static func time(_ text: String?) -> String? {
-        guard let text, let date = ISO8601DateFormatter().date(from: text) else { return nil }
+        guard let text, let date = try? Date(text, strategy: .iso8601) else { return nil }
         let style = Date.ISO8601FormatStyle(dateTimeSeparator: .space, timeZone: .current)
         let seconds = date.formatted(style.year().month().day().time(includingFractionalSeconds: false))
         return String(seconds.dropLast(3))

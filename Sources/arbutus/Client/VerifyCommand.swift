@@ -7,10 +7,11 @@ import Mosaic
 struct VerifyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify",
-        abstract: "Recomputes a sample of a job's tasks on other nodes and compares the results.",
+        abstract: "Checks and repairs the copies of a job's mosaics, and recomputes a sample of its tasks.",
         discussion: """
-            Each task runs on a node that did not compute it before, without cached results. Exit codes: 0 \
-            all results are equal, 1 one differs, 3 some tasks could not be recomputed.
+            Each node with a copy reads it through, and replaces damaged files. Each task runs on a node \
+            that did not compute it before, without cached results. Exit codes: 0 all results are equal, \
+            1 one differs or a copy stays damaged, 3 some tasks could not be recomputed.
             """)
 
     @OptionGroup var job: JobArgument
@@ -29,7 +30,18 @@ struct VerifyCommand: ParsableCommand {
             let names = await NodeNames(askedOf: client)
             let sheets = try await client.sheets(of: id).sheets
             var report = VerificationReport()
-            for job in sheets.isEmpty ? [id] : sheets.filter(\.hasFiles).map(\.jobID) {
+            let parts = sheets.filter(\.hasFiles).map(\.jobID)
+            for job in [id] + parts {
+                guard let copies = try await client.checkCopies(of: job) else {
+                    Terminal.say("copies: not checked, because the node's version cannot do that")
+                    break
+                }
+                report.copies += copies
+                for copy in copies where !isQuiet {
+                    Terminal.say(Terminal.sentence(Self.line(copy, of: job, names)))
+                }
+            }
+            for job in sheets.isEmpty ? [id] : parts {
                 report += try await client.verify(job, share: part) { task in
                     if !isQuiet { Terminal.say(Terminal.sentence(Self.line(task, names))) }
                 }
@@ -37,7 +49,9 @@ struct VerifyCommand: ParsableCommand {
             return report
         }
         try Terminal.print(json ? try JSONText.of(report) : Self.summary(report))
-        if !report.differing.isEmpty { throw ExitCode(ExitStatus.failed) }
+        if !report.differing.isEmpty || report.copies.contains(where: { $0.state == .damaged }) {
+            throw ExitCode(ExitStatus.failed)
+        }
         if !report.unchecked.isEmpty { throw ExitCode(ExitStatus.partial) }
     }
 
@@ -53,6 +67,20 @@ struct VerifyCommand: ParsableCommand {
                 "invalid share \(RequestError.quoted(text)): use --share with 1%, 0.01 or all")
         }
         return value
+    }
+
+    /// `copy on vm1: whole`
+    static func line(_ copy: CheckedCopy, of job: String, _ names: NodeNames = NodeNames()) -> String {
+        let (files, reason) = (copy.files.joined(separator: ", "), copy.reason ?? "no reason given")
+        let finding =
+            switch copy.state {
+            case .whole: "whole"
+            case .repaired: "damaged (\(files)), and repaired"
+            case .damaged:
+                "DAMAGED (\(files)): \(reason); start the other holder, or run arbutus resume \(job)"
+            case .unchecked, .checking: "not checked: \(reason)"
+            }
+        return "copy on \(names[copy.node]): \(finding)"
     }
 
     /// `task 12: equal (computed by vm1, checked by vm2)`
@@ -76,6 +104,14 @@ struct VerifyCommand: ParsableCommand {
             words += report.differing.isEmpty ? "all equal" : "\(report.differing.count) differ"
         }
         if !report.unchecked.isEmpty { words += "; \(report.unchecked.count) could not be recomputed" }
+        let findings: [(CheckedCopy.State, String)] = [
+            (.whole, "whole"), (.repaired, "repaired"), (.damaged, "damaged"), (.unchecked, "not checked"),
+        ]
+        let copies = findings.compactMap { state, word in
+            let count = report.copies.count { $0.state == state }
+            return count > 0 ? "\(count) \(word)" : nil
+        }
+        if !copies.isEmpty { words += "; copies: " + copies.joined(separator: ", ") }
         return words
     }
 }

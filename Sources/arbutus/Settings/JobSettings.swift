@@ -1,11 +1,10 @@
 /// Section `jobs:` of the settings: how long finished ones stay.
 enum JobSettings {
     /// What `jobs.keep` takes.
-    static let times = "a time from 1h to 90d, such as 12h, 30d or 8w; without it finished jobs stay"
+    static let times = "a time from 1h to 3650d, such as 12h, 30d or 8w; without it finished jobs stay"
 
     private static let units: [Character: Double] = ["h": 3600, "d": 86_400, "w": 7 * 86_400]
-    /// The cluster forgets finished jobs later, and deletes no mosaic then.
-    private static let allowed = 3600.0...90 * 86_400
+    private static let allowed = 3600.0...3650 * 86_400
 
     /// Seconds after which finished jobs are deleted; nil: never.
     ///

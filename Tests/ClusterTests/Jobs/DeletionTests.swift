@@ -80,14 +80,16 @@ import Testing
     }
 
     /// A node may have been away since before the deletion.
-    @Test func aDeletionIsRememberedAsLongAsAJobThatEndedThen() {
+    @Test func aDeletionIsRememberedForGood() {
         let day = 86_400.0
         var book = book(days: 80)
         _ = book.delete(job(1), now: at(1))
         #expect(hear(complete, days: 85, &book) == [])
-        #expect(book.advance(now: at(20 * day)) == [])
-        #expect(book[job(1)]?.isDeleted == true)
-        #expect(book.advance(now: at(90 * day + 2)) == [.folded(job(1))])
+        #expect(book.nextDeadline == nil && book.advance(now: at(3650 * day)) == [])
+        #expect(book[job(1)]?.isDeleted == true && book[job(1)]?.title == "")
+        var new = JobTable()
+        _ = hear(complete.deleted, days: 3650, &new)
+        #expect(hear(complete, &new) == [] && new[job(1)] == complete.deleted)
     }
 
     @Test func finishedJobsGoWhenTheirTimeIsOver() throws {
@@ -99,9 +101,8 @@ import Testing
         #expect(due <= at(0.5 * day))
         #expect(book.advance(now: at(0.5 * day)) == [])
         #expect(book.advance(now: at(0.5 * day + 60)).first == .changed(complete.deleted))
-        // Nothing more is due before the deletion is forgotten.
         #expect(book.advance(now: at(0.6 * day)) == [])
-        #expect(book.nextDeadline.map { $0 > at(60 * day) } == true)
+        #expect(book.nextDeadline == nil)
     }
 
     /// A node that was away tells of the first run, which ended long ago.

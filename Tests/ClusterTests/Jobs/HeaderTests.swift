@@ -153,31 +153,58 @@ import Testing
         #expect(b.received(root, from: node(1), now: at(2)) == [])
     }
 
-    @Test func aFinishedJobIsFoldedAfterNinetyDaysEverywhereAndStaysSo() {
-        var (a, b) = (JobTable(), JobTable())
-        let over = header(1, .complete(outputs: digest(1)))
-        _ = a.update(over, now: at(0))
-        let day = 24.0 * 3600
-        guard
-            case .send(.headers(let aged), _)? = a.received(.want([job(1)]), from: node(2), now: at(89 * day))
-                .first
-        else { return }
-        #expect(aged[0].finishedFor == .seconds(89 * day))
-        _ = b.received(aged[0], from: node(1), now: at(5))
-        #expect(b.advance(now: at(5 + day)) == [.folded(job(1))])
-        #expect(a.advance(now: at(90 * day)) == [.folded(job(1))])
-        let late = AgedHeader(header: over, finishedFor: .seconds(90 * day))
-        #expect(b.received(late, from: node(1), now: at(6 + day)) == [])
-        #expect(b.nextDeadline == nil)
+    /// One exchange, which `a` begins; how many headers it took.
+    private func exchange(_ a: inout JobTable, _ b: inout JobTable, bForgets: Bool = false) -> Int {
+        var post = a.compare(with: node(2), forgets: bForgets, now: at(1)).map { (node(1), $0) }[...]
+        var count = 0
+        while let (from, action) = post.popFirst() {
+            guard case .send(let message, let to) = action else { continue }
+            if case .headers(let headers) = message { count += headers.count }
+            let answers =
+                to == node(2)
+                ? b.received(message, from: from, forgets: bForgets, now: at(1))
+                : a.received(message, from: from, forgets: bForgets, now: at(1))
+            post += answers.map { (to, $0) }
+        }
+        return count
     }
 
-    @Test func tooManyFinishedJobsFoldTheOldest() {
-        var book = JobTable()
-        for n in 0..<10_000 { _ = book.update(header(UInt64(n), .cancelled), now: at(Double(n))) }
-        let last = header(99_999, .cancelled)
-        let actions = book.update(last, now: at(20_000))
-        #expect(actions == [.changed(last), .rumour(last.rumour), .folded(job(0))])
-        #expect(book.count == 10_000)
+    @Test func aLongBookIsKeptAndComparedForThePriceOfItsDifferences() {
+        var (a, b) = (JobTable(), JobTable())
+        for n in 0..<12_000 {
+            _ = a.update(header(UInt64(n), .cancelled), finishedFor: .seconds(n * 10_000), now: at(0))
+        }
+        #expect(a.nextDeadline == nil && a.counts.cancelled == 12_000)
+        let sent = (0..<17).map { _ in exchange(&b, &a) }
+        #expect(b.count == 12_000 && sent.reduce(0, +) == 12_000)
+        #expect(sent.allSatisfy { $0 < 1000 } && sent.last == 0)
+        _ = a.update(header(20_000), now: at(1))
+        _ = b.delete(job(5), now: at(1))
+        #expect(exchange(&a, &b) < 16)
+        #expect(a[job(5)]?.isDeleted == true && b[job(20_000)] != nil && a.counts == b.counts)
+    }
+
+    @Test func aNodeThatForgetsIsNotSentWhatItHasForgotten() {
+        var (a, b) = (JobTable(), JobTable())
+        for n in 0..<200 {
+            _ = a.update(header(UInt64(n), .cancelled), finishedFor: .seconds(n * 86_400), now: at(0))
+        }
+        #expect(exchange(&a, &b, bForgets: true) == 90)
+        #expect(exchange(&a, &b, bForgets: true) == 0)
+    }
+
+    @Test func mergingDatesNeedsNoOrder() {
+        let all = [
+            nil, JobDates(created: 5, run: .first, started: 5),
+            JobDates(created: 4, run: .first, finished: 9),
+            JobDates(created: nil, run: RunID(2), started: 20),
+        ]
+        #expect(all.reduce(nil, JobDates.merged) == JobDates(created: 4, run: RunID(2), started: 20))
+        for a in all {
+            for b in all {
+                for c in all { #expect(JobDates.merged(.merged(a, b), c) == .merged(b, .merged(c, a))) }
+            }
+        }
     }
 
     @Test func malformedExchangesDropThePeer() {

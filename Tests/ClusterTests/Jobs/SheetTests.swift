@@ -57,14 +57,6 @@ import Testing
         #expect(book.sheets(of: whole).map(\.id) == [sheet])
     }
 
-    @Test func sheetsAreFoldedWithTheirWhole() {
-        var book = JobTable()
-        let sheet = JobID(high: 9, low: 9)
-        _ = book.update(header(whole), finishedFor: .seconds(86_400), now: at(0))
-        _ = book.update(header(sheet, sheet: origin(1)), now: at(0))
-        #expect(book.advance(now: at(89 * 86_400)) == [.folded(whole), .folded(sheet)])
-    }
-
     /// Beside an older node a sheet gets the id by which that one finds it, unless a user's job has it.
     @Test(arguments: [true, false]) func sheetsTakeIdsThatAreFree(hasLegacyNode: Bool) {
         var book = JobTable()

@@ -76,18 +76,21 @@ final class StoreCopies: Sendable {
 
     /// What a node tells its copies of the cluster.
     struct Snapshot: Sendable {
-        /// Every job that it knows.
+        /// Every job with outputs that it knows.
         var jobs: @Sendable () async -> [JobHeader]
         /// What another node says of its copy; nil when it copies none, or cannot be asked.
         var standing: @Sendable (_ job: JobID, _ node: NodeID) async -> CopyStanding?
+        /// Has this node's copy of a job's outputs checked and repaired.
+        var suspect: @Sendable (JobID) -> Void = { _ in }
     }
 
     /// Looks for outputs to copy until `shutDown`.
     func start(_ sight: Snapshot) {
         let task = Task {
             while !Task.isCancelled {
-                await look(sight)
-                do { try await Task.sleep(for: Self.interval) } catch { return }
+                let count = await look(sight)
+                // A look takes time for each job.
+                do { try await Task.sleep(for: Self.interval * (1 + count / 2000)) } catch { return }
             }
         }
         looking.withLock { $0 = task }
@@ -102,7 +105,8 @@ final class StoreCopies: Sendable {
         threads.shutDown()
     }
 
-    private func look(_ sight: Snapshot) async {
+    /// - Returns: how many jobs there are.
+    private func look(_ sight: Snapshot) async -> Int {
         let jobs = await sight.jobs()
         let (due, before) = book.withLock { book in
             let before = book.copied
@@ -119,9 +123,12 @@ final class StoreCopies: Sendable {
                 }
             }
             let turn = CopyTracker.turn(of: own, among: job.outputHolders, told: told)
-            if book.withLock({ $0.take(turn, job.id, now: .now) }) { threads.add { self.copy(job) } }
+            if book.withLock({ $0.take(turn, job.id, now: .now) }) {
+                threads.add { self.copy(job, suspect: sight.suspect) }
+            }
         }
         if book.withLock({ $0.copied != before }) { keep() }
+        return jobs.count
     }
 
     private func place(_ job: JobHeader) -> (name: String, address: String)? {
@@ -141,7 +148,7 @@ final class StoreCopies: Sendable {
 
     // MARK: Copying
 
-    private func copy(_ job: JobHeader) {
+    private func copy(_ job: JobHeader, suspect: (JobID) -> Void) {
         guard !isClosing.isSet, let outputs = job.state.manifest.outputs else { return }
         let copy = OutputCopy(
             store: store, folder: OutputCopy.folder(of: outputs, job.id), mark: "\(own)",
@@ -149,6 +156,10 @@ final class StoreCopies: Sendable {
         do {
             guard let manifest = disk.manifest(outputs.hash) else {
                 throw RuntimeError("the outputs of job \(job.id) are no longer on the disk of node \(name)")
+            }
+            if let file = try disk.damagedFiles(of: manifest).first {
+                suspect(job.id)
+                throw RuntimeError("\(file.name) of job \(job.id) is damaged on the disk of node \(name)")
             }
             try share?.open()
             try copy.run(manifest, in: disk) { [isClosing] in !isClosing.isSet }

@@ -1,51 +1,41 @@
 import Cluster
 import Foundation
 import Journals
-import Logging
 import Synchronization
 
-/// When the jobs of the cluster began, as this node heard it or read it in their histories. Kept in the
-/// journal.
+/// Gives jobs their dates, which then travel in their headers: by the clock when this node begins a run, and
+/// from their histories for jobs of earlier releases.
 final class JobBeginnings: Sendable {
-    private struct Beginning: Codable {
-        var created: Double
-        var run: UInt32
-        var started: Double
+    /// What release 0.4.0 and earlier ones kept in the journal of each node.
+    private struct Stored: Decodable {
+        let created: Double
+        let run: UInt32
+        let started: Double
     }
 
-    /// What runs when this node starts may have begun long before; so long it takes at most to hear of it.
-    private static let arrival = 10.0
+    private static let maxAsked = 20
+    private static let prefix = "began "
 
-    private let journal: Journal
-    private let logger: Logger
-    private let queue = DispatchQueue(label: "arbutus beginnings")
-    /// Those that were looked up, also in vain.
-    private let known = Mutex<[JobID: Beginning?]>([:])
+    private let own: NodeID
+    private let loop: NodeLoop
     /// When the histories of which jobs are asked for again: nodes that have them may have been away.
     private let asked = Mutex<[JobID: (next: ContinuousClock.Instant, pause: Duration)]>([:])
-    private static let maxAsked = 20
-    private let start = Date().timeIntervalSince1970
 
-    init(journal: Journal, logger: Logger) { (self.journal, self.logger) = (journal, logger) }
+    init(own: NodeID, loop: NodeLoop) { (self.own, self.loop) = (own, loop) }
 
     /// A job's header is new or changed.
     func heard(_ header: JobHeader) {
-        guard header.isLive else { return }
-        let (job, run, now) = (header.id, header.state.run.number, Date().timeIntervalSince1970)
-        let isNew = now - start > Self.arrival || [.accepted, .planning].contains(header.reign.phase)
-        queue.async { [self] in
-            if let old = beginning(of: job) {
-                guard old.run < run else { return }
-                keep(Beginning(created: old.created, run: run, started: now), job)
-            } else if isNew, run == 1 {
-                keep(Beginning(created: now, run: run, started: now), job)
-            }
+        let (run, coordinator) = (header.state.run, header.term.node)
+        guard header.isLive, header.dates?.run != run, run > .first || header.term.counter == 1 else {
+            return
         }
-    }
-
-    /// When the job and its last run began.
-    func times(of job: JobID) -> JobTimes {
-        beginning(of: job).map { JobTimes(created: $0.created, started: $0.started) } ?? JobTimes()
+        let now = UInt32(seconds: Date().timeIntervalSince1970)
+        let event = JobEvent.dated(
+            header.id, JobDates(created: run == .first ? now : nil, run: run, started: now))
+        guard coordinator != own else { return loop.post(.job(event)) }
+        // A coordinator of an earlier release dates nothing.
+        guard [.accepted, .planning].contains(header.reign.phase) else { return }
+        loop.ask { [loop] in if $0.jobs?.view[coordinator]?.keepsJobs == false { loop.post(.job(event)) } }
     }
 
     /// Some of the jobs, whose histories are to be read now.
@@ -63,42 +53,33 @@ final class JobBeginnings: Sendable {
     }
 
     /// A job's history was read.
-    func learned(_ job: JobView, created: Double?, started: Double?) {
-        guard let created else { return }
-        queue.async { [self] in
-            guard beginning(of: job.id) == nil else { return }
-            keep(Beginning(created: created, run: job.run, started: started ?? created), job.id)
-        }
+    func learned(_ job: JobView, from history: JobHistory) {
+        let story = JobStory(history, of: job, now: Date().timeIntervalSince1970)
+        guard let created = story.begin else { return }
+        asked.withLock { $0[job.id] = nil }
+        let started = UInt32(seconds: story.timeline?.begin ?? created)
+        let dates = JobDates(created: UInt32(seconds: created), run: RunID(job.run), started: started)
+        loop.post(.job(.dated(job.id, dates)))
     }
 
-    func forget(_ job: JobID) {
-        asked.withLock { $0[job] = nil }
-        queue.async { [self] in
-            known.withLock { $0[job] = nil }
-            do { try journal.removeValue(Self.name(job)) } catch { logger.warning("\(error)") }
+    /// The journal's name for what an earlier release kept of a job.
+    static func name(_ job: JobID) -> String { prefix + job.description }
+
+    /// The dates that an earlier release kept. Those that cannot be read follow from the histories.
+    static func stored(in journal: Journal) throws -> [JobID: JobDates] {
+        let decoder = JSONDecoder()
+        return try journal.values(beginning: prefix).reduce(into: [:]) { all, value in
+            guard let job = JobID(String(value.key.dropFirst(prefix.count))),
+                let old = try? decoder.decode(Stored.self, from: Data(value.value))
+            else { return }
+            all[job] = JobDates(
+                created: UInt32(seconds: old.created), run: RunID(old.run),
+                started: UInt32(seconds: old.started))
         }
     }
+}
 
-    private static func name(_ job: JobID) -> String { "began \(job)" }
-
-    private func beginning(of job: JobID) -> Beginning? {
-        known.withLock { known in
-            if let known = known[job] { return known }
-            var found: Beginning?
-            do {
-                found = try journal.value(Self.name(job)).map {
-                    try JSONDecoder().decode(Beginning.self, from: Data($0))
-                }
-            } catch { logger.warning("cannot read when job \(job) began: \(error)") }
-            known[job] = .some(found)
-            return found
-        }
-    }
-
-    private func keep(_ beginning: Beginning, _ job: JobID) {
-        known.withLock { $0[job] = beginning }
-        do { try journal.setValue(Self.name(job), Array(try JSONEncoder().encode(beginning))) } catch {
-            logger.warning("cannot keep when job \(job) began: \(error)")
-        }
-    }
+extension UInt32 {
+    /// A time as `JobDates` has it; nil for one that no clock should show.
+    init?(seconds: Double) { self.init(exactly: seconds.rounded(.down)) }
 }

@@ -141,8 +141,6 @@ final class JobHistories: @unchecked Sendable {
         case .assemble(let job, _, _, let missing, let makers):
             queue.async { self.open[job]?.writer.assembles(makers, missing: missing, at: time) }
         case .changed(let header): changed(header)
-        case .forget(let job): forget(job)
-        case .erase(let header): forget(header.id)
         default: break
         }
     }
@@ -169,7 +167,8 @@ final class JobHistories: @unchecked Sendable {
     /// Removes a job's history from this node. What others still send of it is refused.
     func forget(_ job: JobID) {
         queue.async { [self] in
-            (keepers[job], open[job]) = (nil, nil)
+            guard keepers.removeValue(forKey: job) != nil else { return }
+            open[job] = nil
             due.remove(job)
             do { try journal.removeValue(Self.name(job)) } catch { log("\(error)") }
         }
@@ -210,6 +209,22 @@ final class JobHistories: @unchecked Sendable {
     private static let kept = Array("{\"kept\":true}".utf8)
 
     // MARK: Keeping
+
+    /// This node holds what a job left, so it gets the history from the first node that has one. Blocks.
+    ///
+    /// - Parameter isNew: the files have just come, so what is here may tell of an earlier time.
+    func gather(_ job: JobID, from nodes: [NodeID], isNew: Bool) {
+        guard !nodes.isEmpty, isNew || (try? journal.hasValue(Self.name(job))) == false else { return }
+        for node in nodes {
+            // A node that does not answer, or has none, leaves it to the next.
+            guard
+                let bytes = try? peers.bytes(
+                    .question(.history(job, given: [])), from: node, limit: 16 << 20),
+                let told = try? JSONDecoder().decode(JobHistory.self, from: Data(bytes)), told != JobHistory()
+            else { continue }
+            return queue.sync { if keepers[job] != nil, !isClosed { unite(told, job) } }
+        }
+    }
 
     private func stored(_ job: JobID) -> JobHistory {
         do {
@@ -327,7 +342,7 @@ final class JobHistories: @unchecked Sendable {
         sending.shutDown()
     }
 
-    private static func name(_ job: JobID) -> String { "history-\(job)" }
+    static func name(_ job: JobID) -> String { "history-\(job)" }
     /// Seconds since 1970.
     static var now: Double { (Date().timeIntervalSince1970 * 1000).rounded() / 1000 }
 }

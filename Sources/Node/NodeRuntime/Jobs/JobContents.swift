@@ -23,6 +23,8 @@ final class JobContents: Sendable {
     private let journal: Journal
     private let peers: any PeerFiles
     private let known = Mutex(Memory())
+    /// Is told of each job for which something was written.
+    let written = Mutex<@Sendable (JobID) -> Void>({ _ in })
 
     /// Plans in memory; who needs another one reads it again from the journal.
     private struct Memory {
@@ -61,6 +63,7 @@ final class JobContents: Sendable {
     func keep(_ bytes: [UInt8], of job: JobID) throws -> Digest {
         let digest = Digest(of: bytes)
         try journal.setContent(digest.bytes, bytes, of: job.bytes)
+        written.withLock { $0 }(job)
         return digest
     }
 
@@ -146,7 +149,7 @@ extension JobID {
 
     /// Reads 32 hexadecimal digits; nil for anything else.
     public init?(_ text: String) {
-        guard text.utf8.count == 32, text.allSatisfy({ $0.isASCII && $0.isHexDigit }),
+        guard text.utf8.count == 32, text.utf8.allSatisfy({ isxdigit(Int32($0)) != 0 }),
             let high = UInt64(text.prefix(16), radix: 16), let low = UInt64(text.suffix(16), radix: 16)
         else { return nil }
         self.init(high: high, low: low)

@@ -3,6 +3,7 @@ import Cluster
 import Foundation
 import Journals
 import Logging
+import Synchronization
 
 // The request and the plan of an ended run, on a node that holds it (Jobs.md, Outputs).
 
@@ -26,7 +27,9 @@ extension JobShell {
                 parts.logger.warning("cannot keep the plan of job \(header.id) with its mosaic: \(error)")
             }
         }
-        if isDeleted(header.id) { disk(of: header.id).async { self.erase(header.deleted) } }
+        let knowers = header.outputHolders + [header.term.node] + header.reign.keepers
+        histories.withLock { $0 }?.gather(header.id, from: nodes.filter(knowers.contains), isNew: false)
+        if isDeleted(header.id) { removeOutputs(of: header.id) }
         answer(.contentsKept(header.id, files, missing: missing))
     }
 

@@ -3,6 +3,7 @@ import Cluster
 import Engine
 import Foundation
 import Logging
+import Synchronization
 import Threads
 import Wire
 
@@ -108,7 +109,9 @@ extension JobShell {
     func copyOutputs(_ digest: Digest, _ job: JobID, from node: NodeID) {
         // A copy that failed is asked for again by the coordinator, or of another node.
         storeOutputs(digest, job, from: node) { [self] in
-            if $0 { answer(.outputsStored(job, outputs: digest)) }
+            guard $0 else { return }
+            histories.withLock { $0 }?.gather(job, from: [node], isNew: true)
+            answer(.outputsStored(job, outputs: digest))
         }
     }
 
@@ -147,6 +150,7 @@ extension JobShell {
         } catch {
             parts.logger.warning("cannot copy the outputs of job \(job) from node \(node): \(error)")
             if !OutputStore.isThere(parts.outputs.folder) { noteRoom(after: error) }
+            if error is DamagedOutput { suspect.withLock { $0 }(job) }
             if error is BulkFailure { keep(work, of: digest.hash) } else { remove(work) }
             done(false)
         }
@@ -162,7 +166,7 @@ extension JobShell {
     }
 
     /// Copies what is missing of an output file.
-    private func copy(_ file: JobAssembler.File, from node: NodeID, to path: String) throws {
+    func copy(_ file: JobAssembler.File, from node: NodeID, to path: String) throws {
         guard let hash = ContentHash(hexadecimal: file.digest) else {
             throw RuntimeError("output \(file.name) has no digest")
         }
@@ -174,14 +178,20 @@ extension JobShell {
                 limit: file.bytes, take: part.take)
         }
         guard try part.finish() == hash else {
-            throw RuntimeError("output \(file.name) from node \(node) does not match its digest")
+            throw DamagedOutput(
+                description: "output \(file.name) from node \(node) does not match its digest")
         }
     }
 
-    private func remove(_ folder: String) {
+    func remove(_ folder: String) {
         guard FileManager.default.fileExists(atPath: folder) else { return }
         do { try FileManager.default.removeItem(atPath: folder) } catch {
             parts.logger.warning("cannot remove \(folder): \(error.localizedDescription)")
         }
     }
+}
+
+/// An output that came whole, and is not what its name says.
+struct DamagedOutput: Error, CustomStringConvertible {
+    let description: String
 }

@@ -3,6 +3,7 @@ import Cluster
 import Engine
 import Foundation
 import Journals
+import Logging
 import Synchronization
 
 // What a deleted job leaves on this disk goes, apart from what other jobs need, too (Jobs.md, Deleting).
@@ -18,6 +19,8 @@ struct DiskNeeds {
     }
 
     private(set) var deleted: Set<JobID> = []
+    /// Deleted jobs of which the start found nothing left, until the protocol has asked to erase them.
+    var erased: Set<JobID> = []
     private var needs: [JobID: Need] = [:]
 
     /// A header is new or changed.
@@ -31,24 +34,21 @@ struct DiskNeeds {
             request: header.request, plan: header.reign.plan, needsBlobs: !header.isComplete)
     }
 
-    /// The job was folded away.
-    mutating func forget(_ job: JobID) {
-        needs[job] = nil
-        deleted.remove(job)
-    }
-
-    /// For each content that another job needs, too, one such job.
-    func heirs(of job: JobID) -> [Digest: JobID] {
+    /// For each of the contents that a job needs, one such job.
+    func heirs(of contents: [Digest]) -> [Digest: JobID] {
+        guard !contents.isEmpty else { return [:] }
         var heirs: [Digest: JobID] = [:]
-        for (other, need) in needs where other != job {
-            for content in [need.request, need.plan].compactMap(\.self) { heirs[content] = other }
+        for (other, need) in needs {
+            for content in contents where content == need.request || content == need.plan {
+                heirs[content] = other
+            }
         }
         return heirs
     }
 
     /// Plans of other jobs that need blobs.
     func plansAtWork(besides job: JobID) -> [(plan: Digest, job: JobID)] {
-        needs.sorted { $0.key < $1.key }.compactMap { other, need in
+        needs.compactMap { other, need in
             need.needsBlobs && other != job ? need.plan.map { (plan: $0, job: other) } : nil
         }
     }
@@ -58,26 +58,39 @@ extension JobShell {
     /// The job was deleted: what comes late of its work is not kept.
     func isDeleted(_ job: JobID) -> Bool { needs.withLock { $0.deleted.contains(job) } }
 
+    /// A content was written, perhaps after its job's deletion.
+    func eraseAgain(_ job: JobID) {
+        guard isDeleted(job) else { return }
+        disk(of: job).async { self.erase(job, header: nil) }
+    }
+
     /// Keeps the header of a deleted job in place of all else that is stored for it. On the job's queue.
-    func erase(_ header: JobHeader) {
-        let job = header.id
-        let keys = blobKeys(of: job, besides: Set(needs.withLock { $0.heirs(of: job) }.keys))
-        // Anew: reading the plans took a while, in which a job with the same request may have come.
-        let heirs = needs.withLock { $0.heirs(of: job) }
+    ///
+    /// - Parameter header: nil: the journal has it, or gets it next.
+    func erase(_ job: JobID, header: JobHeader?) {
+        var keys: Set<ContentHash> = []
         do {
+            let own = try parts.journal.contents(of: job.bytes).map { Digest(bytes: $0) }
+            // Most of them are plans, and one is the request.
+            let shared = needs.withLock { $0.heirs(of: own) }
+            keys = Set(own.filter { shared[$0] == nil }.flatMap { self.keys(of: $0, job) })
+            // Anew: reading the plans took a while, in which a job with the same request may have come.
+            let heirs = needs.withLock { $0.heirs(of: own) }
+            let now = Date().timeIntervalSince1970
             try parts.journal.eraseJob(
-                Journal.Job(
-                    id: job.bytes, header: parts.encode(header), finished: Date().timeIntervalSince1970),
-                heirs: heirs.map { (content: $0.key.bytes, job: $0.value.bytes) })
+                job.bytes, header: header.map { (parts.encode($0), now) },
+                heirs: heirs.map { (content: $0.key.bytes, job: $0.value.bytes) },
+                values: [JobHistories.name(job), MadeLog.name(job), JobBeginnings.name(job)])
         } catch {
             if !parts.room.explains(error) { log("cannot delete the record of job \(job): \(error)") }
             // The old record would bring the job back at the next start.
             disk(of: job).asyncAfter(deadline: .now() + 5) { [self] in
-                if !isClosing.isSet { erase(header) }
+                if !isClosing.isSet { erase(job, header: header) }
             }
         }
         formerPlans.withLock { $0[job] = nil }
         parts.ledger.forget(job)
+        keys = keys.filter { parts.store.find($0, verify: false) != nil }
         if !keys.isEmpty { parts.store.removeUnused(keys.subtracting(keysAtWork(besides: job))) }
         removeOutputs(of: job)
     }
@@ -91,6 +104,7 @@ extension JobShell {
                 return leavers
             }
             guard !jobs.isEmpty else { return }
+            purge()
             do { try parts.outputs.remove(jobs) } catch {
                 log("cannot delete the mosaics of \(jobs.count) jobs: \(error)")
             }
@@ -104,12 +118,16 @@ extension JobShell {
         }
     }
 
-    /// The keys of all blobs that a job's plans on this disk name, apart from plans that others have, too.
-    private func blobKeys(of job: JobID, besides shared: Set<Digest>) -> Set<ContentHash> {
-        guard let digests = try? parts.journal.contents(of: job.bytes) else { return [] }
-        // Most of them are plans, and one is the request.
-        let plans = digests.map { Digest(bytes: $0) }.filter { !shared.contains($0) }
-        return Set(plans.flatMap { keys(of: $0, job) })
+    /// Sees to it that nothing of deleted jobs can be read in the journal's files.
+    func purgeJournal() { removals.async { self.purge() } }
+
+    private func purge() {
+        do { try parts.journal.purge() } catch {
+            if !parts.room.explains(error) { parts.logger.warning("\(error); trying again in a minute") }
+            removals.asyncAfter(deadline: .now() + 60) { [weak self] in
+                if let self, !isClosing.isSet { purge() }
+            }
+        }
     }
 
     private func keysAtWork(besides job: JobID) -> Set<ContentHash> {

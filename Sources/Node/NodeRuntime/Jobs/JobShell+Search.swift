@@ -12,8 +12,10 @@ extension JobShell {
     /// The request with its scenes: those of the job's former plan, else what a search finds now.
     ///
     /// - Parameter owners: of the clip, whose area is searched.
-    /// - Throws: a sentence when nothing is found; `SearchDelay` when it may be later.
-    func settled(_ request: MosaicRequest, of job: JobID, _ owners: SceneOwners) throws -> MosaicRequest {
+    /// - Throws: a sentence when nothing is found; `SearchDelay` or `ScenesUnlisted` when it may be later.
+    func settled(_ request: MosaicRequest, of job: JobID, _ owners: SceneOwners, since: Instant?) throws
+        -> MosaicRequest
+    {
         guard request.wantsSearch else { return request }
         var request = request
         if let former = formerPlan(of: job), former.found != nil {
@@ -21,7 +23,17 @@ extension JobShell {
             return request
         }
         let area = try request.searchedArea(owners)
-        let settled = try request.settled(by: parts.scenes.services.find, in: area)
+        let asksNodes = request.search?.asksNodes == true
+        if asksNodes { _ = try parts.scenes.checkLists(since: since) }
+        var settled = try request.settled(by: parts.scenes.services.find, in: area)
+        // Once more, because a node may have gone during the search.
+        if asksNodes, let away = try parts.scenes.checkLists(since: since).first,
+            let first = settled.request.found?.first
+        {
+            let warning =
+                "node \(away) is away, so the search lacks scenes that only it has; start it, and submit again"
+            settled.request.found?[0].warnings = [warning] + (first.warnings ?? [])
+        }
         for note in settled.notes { parts.logger.info("job \(job): \(note)") }
         return settled.request
     }

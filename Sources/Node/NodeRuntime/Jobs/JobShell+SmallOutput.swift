@@ -26,16 +26,22 @@ extension JobShell {
     }
 
     /// Reads a small output here, or from a holder.
+    ///
+    /// - Parameter damaged: called when the file here is.
     func smallOutput(
-        _ name: String, _ digest: Digest, _ outputs: OutputStore, _ holders: [NodeID]
+        _ name: String, _ digest: Digest, _ outputs: OutputStore, _ holders: [NodeID],
+        damaged: () -> Void = {}
     ) throws -> [UInt8]? {
-        let own = outputs.manifest(digest.hash)
+        let own = outputs.listed(digest.hash)
         guard let manifest = try own ?? manifest(digest, from: holders),
             let file = manifest.files.first(where: { $0.name == name }),
             let hash = ContentHash(hexadecimal: file.digest)
         else { return nil }
         if own != nil {
-            return FileManager.default.contents(atPath: outputs.path(of: hash)).map { Array($0) }
+            let bytes = FileManager.default.contents(atPath: outputs.path(of: hash)).map { Array($0) }
+            if let bytes, ContentHash(of: bytes) == hash { return bytes }
+            damaged()
+            guard !holders.isEmpty else { return nil }
         }
         var bytes: [UInt8] = []
         try parts.peers.copy(.output(Digest(hash)), from: holders, limit: min(file.bytes, 64 << 20)) {

@@ -81,6 +81,10 @@ final class JobShell: Sendable {
     private let contentTransfers = TransferQueue(atOnce: 4)
     /// The most bytes that are free on the disk of any node, if this one has not enough. May block.
     let maxRoom = Mutex<@Sendable (_ enough: Int) -> Int>({ _ in .max })
+    /// Has the holders of a job's outputs check their copies.
+    let suspect = Mutex<@Sendable (JobID) -> Void>({ _ in })
+    /// They move with the outputs.
+    let histories = Mutex<JobHistories?>(nil)
     let isClosing = StopSignal()
 
     /// - Parameter post: takes events to the protocol; from any thread.
@@ -91,6 +95,7 @@ final class JobShell: Sendable {
         pool = TaskPool(threads: parts.limits.threads, store: parts.store)
         transfers = TransferQueue(atOnce: 4)
         sizes = OutputSizes(own: parts.own, outputs: parts.outputs, peers: parts.peers)
+        contents.written.withLock { $0 = { [weak self] in self?.eraseAgain($0) } }
     }
 
     /// Carries out an action without waiting.
@@ -126,10 +131,9 @@ final class JobShell: Sendable {
         case .prepareSheet(let job, let sheet, let plan, let node):
             contentTransfers.add { self.prepare(sheet, as: job, plan: plan, from: node) }
         case .pin(let job, let plan, let isPinned): disk(of: job).async { self.pin(job, plan, isPinned) }
-        case .forget(let job): disk(of: job).async { self.forget(job) }
         case .erase(let header):
             note(header)
-            disk(of: header.id).async { self.erase(header) }
+            disk(of: header.id).async { self.erase(header.id, header: header) }
         case .changed(let header): note(header)
         case .send, .exchange, .rumour, .acknowledged, .refused, .answered, .drained, .conflict, .drop: break
         }
@@ -201,61 +205,14 @@ final class JobShell: Sendable {
         }
     }
 
-    private func forget(_ job: JobID) {
-        ended(job)
-        formerPlans.withLock { $0[job] = nil }
-        parts.ledger.forget(job)
-        let heirs = needs.withLock { needs in
-            defer { needs.forget(job) }
-            return needs.heirs(of: job)
-        }
-        do {
-            try parts.journal.forgetJob(
-                job.bytes, heirs: heirs.map { (content: $0.key.bytes, job: $0.value.bytes) })
-        } catch { log("cannot delete job \(job): \(error)") }
-    }
-
     // MARK: Plans
-
-    /// How long all attempts at a plan wait together.
-    private struct WaitLimits {
-        struct Limit {
-            private let limit: ContinuousClock.Instant
-            /// When it is over, for people.
-            let end: String
-
-            init(_ span: Duration) {
-                limit = .now + span
-                end = Date(timeIntervalSinceNow: span.inSeconds).formatted(
-                    .iso8601.time(includingFractionalSeconds: false))
-            }
-
-            var isOver: Bool { .now >= limit }
-        }
-
-        /// For nodes that are away and may have its scenes: as long as tasks wait for them.
-        let forNodes = Limit(.nanoseconds(BackOff.timeout.nanoseconds))
-        /// For all else, since no such node was away: a minute.
-        private(set) var forRest = Limit(.seconds(60))
-
-        /// The wait after `error`; nil: it is over.
-        mutating func wait(after error: any Error) -> JobReason? {
-            guard let absent = error as? SceneAbsent else {
-                let text = "waiting until \(forRest.end) UTC: \(error)"
-                return forRest.isOver ? nil : JobReason(text, code: .waitingToRetry)
-            }
-            forRest = Limit(.seconds(60))
-            let name = absent.awaitedName.map { "for \($0) " } ?? ""
-            let text = "waiting \(name)until \(forNodes.end) UTC: \(absent)"
-            return forNodes.isOver ? nil : JobReason(text, code: .waitingForNodes, nodes: absent.awaited)
-        }
-    }
 
     /// - Parameters:
     ///   - number: of the attempt.
-    ///   - patience: of all attempts together.
+    ///   - waits: of all attempts together.
     private func plan(
-        _ job: JobID, _ run: RunID, _ fingerprint: Digest, number: Int?, limits: WaitLimits = WaitLimits()
+        _ job: JobID, _ run: RunID, _ fingerprint: Digest, number: Int?,
+        waits: PlanningWaits = PlanningWaits()
     ) {
         // While it plans, the job may become another's, with another request.
         let isWanted = { @Sendable in
@@ -264,6 +221,7 @@ final class JobShell: Sendable {
         guard isWanted() else { return }
         let began = ContinuousClock.now
         var asked = SceneOwners()
+        let reports = PlanningReports()
         do {
             guard fingerprint == Digest(of: Array(parts.fingerprint.utf8)) else {
                 throw RuntimeError("this node has a different engine from the one that the job is pinned to")
@@ -276,7 +234,7 @@ final class JobShell: Sendable {
                 try contents.bytes(digest)
                 ?? contents.bytes(digest, of: job, from: parts.scenes.members())
             let request = try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
-            let work = work(on: job, run, isWanted)
+            let work = work(on: job, run, reports, isWanted)
             let content =
                 try parts.owner?.plan(fingerprint: parts.fingerprint, isWanted: isWanted)
                 ?? sheetContent(request, of: job)
@@ -285,25 +243,26 @@ final class JobShell: Sendable {
             if isWanted() { post(.planned(job, run, known.plan)) }
         } catch {
             guard isWanted() else { return }
-            var limits = limits
+            var waits = waits
             guard parts.scenes.mayPass(error, asking: asked, since: began),
-                let reason = limits.wait(after: error)
+                let reason = waits.wait(after: error, reached: reports.count)
             else { return post(.planFailed(job, run, reason: "\(error)")) }
             post(.planWaits(job, run, reason: reason))
-            DispatchQueue.global().asyncAfter(deadline: .now() + 2) { [limits] in
+            DispatchQueue.global().asyncAfter(deadline: .now() + 2) { [waits] in
                 self.planning.start(job) {
-                    self.plan(job, run, fingerprint, number: number, limits: limits)
+                    self.plan(job, run, fingerprint, number: number, waits: waits)
                 }
             }
         }
     }
 
     /// Plans on all cores, says how far it is when that takes long, and ends when nobody wants the plan.
-    private func work(on job: JobID, _ run: RunID, _ isWanted: @escaping @Sendable () -> Bool) -> PlanningWork
-    {
-        let reports = PlanningReports()
-        return PlanningWork(threads: parts.limits.threads) { [post] progress in
+    private func work(
+        on job: JobID, _ run: RunID, _ reports: PlanningReports, _ isWanted: @escaping @Sendable () -> Bool
+    ) -> PlanningWork {
+        PlanningWork(threads: parts.limits.threads) { [post] progress in
             guard isWanted() else { throw JobCancelled() }
+            reports.advanced()
             if reports.isDue() { post(.planWaits(job, run, reason: JobReason(progress))) }
         }
     }
@@ -316,7 +275,7 @@ final class JobShell: Sendable {
     ) throws -> JobContent {
         let since = state.withLock { $0[job]?.since }
         asked = try parts.scenes.owners(of: request, since: since)
-        let settled = try settled(request, of: job, asked)
+        let settled = try settled(request, of: job, asked, since: since)
         if settled.hasListedScenes { asked = try parts.scenes.owners(of: settled, since: since) }
         let (plan, sources) = try JobPlanner(
             settled, owners: asked, signer: parts.scenes.services
@@ -379,7 +338,7 @@ final class JobShell: Sendable {
     /// Remembers what a header says of the job's contents; an ended job needs nothing more.
     private func note(_ header: JobHeader) {
         needs.withLock { $0.note(header) }
-        if let plan = header.reign.plan { formerPlans.withLock { $0[header.id] = plan } }
+        if let plan = header.reign.plan, !header.isDeleted { formerPlans.withLock { $0[header.id] = plan } }
         guard header.isLive else { return ended(header.id) }
         state.withLock { $0[header.id, default: Work()].request = header.request }
     }

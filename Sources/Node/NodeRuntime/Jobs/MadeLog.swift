@@ -50,7 +50,7 @@ final class MadeLog: Sendable {
         queue.sync { state.withLock { known(job, $0)?.tasks ?? TaskSet() } }
     }
 
-    /// The job was folded away.
+    /// The job was deleted.
     func forget(_ job: JobID) {
         queue.async { [self] in
             state.withLock { state in
@@ -96,5 +96,5 @@ final class MadeLog: Sendable {
         }
     }
 
-    private static func name(_ job: JobID) -> String { "made-\(job)" }
+    static func name(_ job: JobID) -> String { "made-\(job)" }
 }

@@ -10,6 +10,13 @@ final class PlanningReports: Sendable {
 
     private let state = Mutex((next: ContinuousClock.now + firstPause, pause: firstPause))
 
+    private let steps = Atomic(0)
+
+    /// How many files and scenes planning has come past.
+    var count: Int { steps.load(ordering: .relaxed) }
+
+    func advanced() { steps.add(1, ordering: .relaxed) }
+
     func isDue() -> Bool {
         state.withLock { state in
             guard .now >= state.next else { return false }

@@ -19,8 +19,7 @@ struct SceneAbsentees: Sendable {
     func sharing(
         _ file: String, listedBy holders: [NodeID], since: Instant?
     ) -> (all: [NodeID], awaited: [NodeID]) {
-        let above = file.indices.filter { file[$0] == "/" }.map { file[..<$0] } + ["/", file[...]]
-        let folders = Set(above.map(Self.hash))
+        let folders = Self.folders(above: file)
         let sharing = absentees.filter { node in
             holders.contains(node.id) || node.engine?.sceneRoots?.contains(where: folders.contains) ?? true
         }
@@ -30,6 +29,22 @@ struct SceneAbsentees: Sendable {
             return holders.contains(node.id) || node.isSuspect || isRecent || !isSharedStill
         }
         return (sharing.map(\.id), awaited.map(\.id))
+    }
+
+    /// Whether a node's scenes seem to lie on a shared disk: nodes that are there have each of its folders,
+    /// and all of them list the same scenes in it.
+    ///
+    /// - Parameter listed: the paths of the scenes, each with the nodes that list it.
+    func isMirrored(_ node: Absentee, listed: [(path: String, nodes: [String])]) -> Bool {
+        node.engine?.sceneRoots?.allSatisfy { root in
+            let holders = listed.filter { Self.folders(above: $0.path).contains(root) }.map(\.nodes)
+            return liveRoots.contains(root) && Set(holders).count == 1
+        } ?? false
+    }
+
+    private static func folders(above file: String) -> Set<UInt32> {
+        let above = file.indices.filter { file[$0] == "/" }.map { file[..<$0] } + ["/", file[...]]
+        return Set(above.map(hash))
     }
 }
 

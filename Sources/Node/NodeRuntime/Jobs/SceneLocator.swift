@@ -27,6 +27,8 @@ struct SceneLocator: Sendable {
     let source: UInt64
     /// Looks for scenes in catalogues, and signs their files.
     let services: ClusterServices
+    /// The scenes that the nodes list.
+    var lists: @Sendable () -> NodesScenes = { NodesScenes() }
 
     /// What jobs may read on this node's own disk.
     var fence: SceneFence { SceneFence(roots.roots) }
@@ -129,18 +131,44 @@ struct SceneLocator: Sendable {
         }
     }
 
-    /// Whether planning can succeed later: an owner of scenes, or of the request, is away.
+    /// Whether planning can succeed later: a node, server or disk with scenes, or the request, is away.
     func mayPass(_ error: any Error, asking owners: SceneOwners, since began: ContinuousClock.Instant) -> Bool
     {
         switch error {
         case let absent as SceneAbsent: absent.mayCome
-        case is ContentAbsent, is SearchDelay: true
+        case is ContentAbsent, is SearchDelay, is ScenesUnlisted: true
+        case let error as RasterError where error.failure?.passes == true: true
         default:
             services.lackedCredentials(since: began)
                 || files.trouble(
                     with: Set(owners.nodes.values.compactMap { NodeID($0.node) }), since: began
                 )?.passes ?? false
         }
+    }
+
+    /// Makes sure that a search of the nodes sees the scenes of all that are there, or were when the job
+    /// came.
+    ///
+    /// - Returns: nodes with scenes that have been away for longer, or whose folders others have too.
+    /// - Throws: `ScenesUnlisted`.
+    func checkLists(since: Instant?) throws -> [NodeID] {
+        let known = lists()
+        guard let missing = missing() else {
+            throw ScenesUnlisted(description: "node \(own) is busy", nodes: [], listed: known.scenes.count)
+        }
+        let away = missing.absentees.filter { $0.engine?.sceneRoots?.isEmpty != true }
+        let listed = known.scenes.map { ($0.address ?? "", $0.nodes ?? []) }
+        let awaited = away.filter { node in
+            let isRecent = since.flatMap { since in node.silentSince.map { $0 >= since } } == true
+            return (node.isSuspect || isRecent) && !missing.isMirrored(node, listed: listed)
+        }
+        let notes = known.notes + awaited.map { "node \($0.id) has scenes, and is away; start it" }
+        let nodes = known.pending.compactMap { NodeID($0) } + awaited.map(\.id)
+        guard nodes.isEmpty else {
+            throw ScenesUnlisted(
+                description: notes.joined(separator: "; "), nodes: nodes, listed: known.scenes.count)
+        }
+        return away.map(\.id).sorted()
     }
 
     /// Says in the log which of our own files the others may not read.

@@ -77,16 +77,20 @@ extension ClusterNode: JobService {
     }
 
     /// Every job that the cluster knows, by id.
-    public func jobs() async -> [JobView] { await jobs(includingSheets: false) }
+    public func jobs() async -> [JobView] { await jobs(matching: JobQuery()).jobs }
 
-    /// For people, sheets belong to the job of the whole mosaic.
-    func jobs(includingSheets: Bool) async -> [JobView] {
-        await look { node in
-            guard let jobs = node.jobs else { return [] }
-            return jobs.book.all.filter { header in
-                !header.isDeleted && (includingSheets || jobs.book.whole(of: header) == nil)
-            }.map { JobView($0.seen(in: jobs.view)) }
-        }
+    /// Some of them, by id, and how many there are without the query's limit. Sheets belong to their mosaic.
+    public func jobs(matching query: JobQuery) async -> (jobs: [JobView], matched: Int) {
+        // A long book is searched beside the protocol's thread.
+        guard let (book, view) = await look({ $0.jobs.map { ($0.book, $0.view) } }) else { return ([], 0) }
+        let found = query.select(from: book, now: MonotonicClock().now, clock: Date().timeIntervalSince1970)
+        return (found.jobs.map { JobView($0.seen(in: view)) }, found.matched)
+    }
+
+    /// The headers of all jobs and sheets that have outputs.
+    func headersWithOutputs() async -> [JobHeader] {
+        guard let (book, view) = await look({ $0.jobs.map { ($0.book, $0.view) } }) else { return [] }
+        return book.headers.filter { $0.files?.outputs != nil }.map { $0.seen(in: view) }
     }
 
     /// One job; nil when this node has not heard of it, or it was deleted.

@@ -105,6 +105,7 @@ extension ClusterNode.Setup {
                 own: own, folder: data, peers: shell.parts.peers, members: loop.liveMembers, logger: logger))
         let (name, limits) = (self.name, self.limits)
         let histories = JobHistories(shell.parts, contents: shell.contents, name: name)
+        shell.histories.withLock { $0 = histories }
         let live = LiveJobs(contents: shell.contents, histories: histories) { loop.ask($0) }
         let pictures = MosaicPictures(
             contents: shell.contents, store: shell.parts.store, outputs: shell.parts.outputs,
@@ -142,13 +143,15 @@ extension ClusterNode.Setup {
 }
 
 /// What a node has on its disk, opened.
-struct NodeStorage {
+final class NodeStorage: Sendable {
     let folder: DataFolder
     let identity: NodeIdentity
     let keyFile: NodeKeyFile
     let journal: NodeJournal
     let store: BlobStore
     let outputs: OutputStore
+    /// What each job had in the folder of mosaics; the start takes it away.
+    let owned = Mutex<[JobID: Set<ContentHash>]>([:])
     /// What names the node's engine.
     let fingerprint: String
     /// The key file's key.
@@ -176,10 +179,12 @@ struct NodeStorage {
         journal = NodeJournal(journal: opened, logger: logger)
         store = try BlobStore(folder: setup.blobs ?? folder.path("store"), limit: setup.storeLimit)
         outputs = try Self.outputs(setup, node: identity.id, opened)
-        try FoundOutputs(outputs: outputs, journal: opened, own: identity.id, logger: logger).restore()
+        let found = try FoundOutputs(outputs: outputs, journal: opened, own: identity.id, logger: logger)
+            .restore()
         fingerprint = try setup.fingerprint()
         keys = KeyTable(first: SealingKeys.name(of: setup.secret), secret: setup.secret)
         persisted = try journal.persisted(firstKey: keys)
+        owned.withLock { $0 = found }
     }
 
     /// Opens the folder of mosaics, unless it lies on a share that is not there.

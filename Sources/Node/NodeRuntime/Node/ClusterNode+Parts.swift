@@ -17,6 +17,9 @@ extension ClusterNode {
     /// Renders tasks again, and compares them.
     public var verifier: TaskVerifier { TaskVerifier(node: self) }
 
+    /// Checks and repairs the copies of outputs.
+    public var checker: CopyChecker { CopyChecker(node: self) }
+
     /// Scenes and estimates before a job.
     public var previews: JobPreviews { JobPreviews(node: self) }
 
@@ -44,7 +47,9 @@ extension ClusterNode {
     public var sheets: JobSheets { JobSheets(id: id, loop: loop, plans: plans) }
 
     /// The files of finished jobs.
-    public var files: JobOutputs { JobOutputs(id: id, shell: shell, outputs: outputs, questions: questions) }
+    public var files: JobOutputs {
+        JobOutputs(id: id, shell: shell, outputs: outputs, scrubber: scrubber, questions: questions)
+    }
 
     /// Times and sizes of jobs.
     public var facts: JobFacts {

@@ -47,6 +47,7 @@ extension ClusterNode {
             if order != .cancel { logger.notice("node \(peer) forwarded a request to remove this node") }
             try Self.wait { try await self.drains.obey(order) }
             return Array("{}".utf8)
+        case .check(let job): return Array(try JSONEncoder().encode(scrubber.status(of: job)))
         case .made(let job): return madeLog.tasks(of: job).encoded
         case .render(let job, let plan, let task):
             return Array(try JSONEncoder().encode(recomputations.status(job, plan, task, from: peer)))

@@ -63,6 +63,8 @@ public final class ClusterNode: Sendable {
         public var childCommand = TaskIsolation.ownCommand
         /// Whether this node looks for a scene file on its own disk. For tests, in which nodes share one.
         var sees: @Sendable (String) -> Bool = { _ in true }
+        /// Whether it reads its mosaics through in the background. For tests, which damage them on purpose.
+        package var scrubs = true
         /// Free bytes where a folder lies. For tests, in which a disk is small.
         var free: @Sendable (String) -> Int = DiskSurvey.free
         /// What names this node's engine. For tests, in which nodes share one.
@@ -111,6 +113,7 @@ public final class ClusterNode: Sendable {
     let madeLog: MadeLog
     let beginnings: JobBeginnings
     let recomputations: Recomputations
+    let scrubber: Scrubber
     let nodeLog: NodeLog
     /// A key of the key file that the journal does not know: installed at the start.
     private let keyAtStart: KeyRequest?
@@ -162,11 +165,12 @@ public final class ClusterNode: Sendable {
         let (scenes, services) = try setup.sceneServices(own: own, bulk, loop)
         let finder = SceneLocator(
             own: own, roots: roots, sees: setup.sees, peers: bulk, members: loop.liveMembers,
-            missing: loop.missingMembers, files: files, source: source, services: services)
+            missing: loop.missingMembers, files: files, source: source, services: services,
+            lists: { scenes.all() })
         engine = setup.engine(storage.fingerprint, roots)
         let room = setup.room(storage.store, engine, loop)
         let madeLog = MadeLog(journal: storage.journal.journal, room: room, logger: logger)
-        beginnings = JobBeginnings(journal: storage.journal.journal, logger: logger)
+        beginnings = JobBeginnings(own: own, loop: loop)
         let work = JobShell.Parts(
             own: own, journal: storage.journal.journal, store: storage.store, outputs: outputs, peers: bulk,
             limits: setup.limits, fingerprint: storage.fingerprint, scenes: finder,
@@ -181,6 +185,7 @@ public final class ClusterNode: Sendable {
         }
         self.madeLog = madeLog
         recomputations = Recomputations(shell, folder: storage.folder.path("verify"))
+        scrubber = Scrubber(shell) { job in loop.lookNow(within: .seconds(30)) { $0.jobs?.book[job] } ?? nil }
         let answers = try setup.answers(own: own, shell, scenes, endpoints, loop)
         self.answers = answers
         items = LocalItems(
@@ -202,27 +207,27 @@ public final class ClusterNode: Sendable {
     /// - Returns: the port of TCP and UDP.
     /// - Throws: `ListenFailure` as a sentence.
     public func start() async throws -> Int {
+        let owned = storage.owned.withLock { exchange(&$0, with: [:]) }
+        let kept = try restoredJobs(from: storage.journal, owned: owned).map(Input.job)
         let port = try await transport.open()
         wires.listens(at: port)
         let advertised = setup.advertise.map { $0.text.hasSuffix(":0") ? $0.with(port: port) : $0 }
         let own = advertised ?? setup.listen.specific(port: port) ?? Address("")
         instructions.begin { [weak self] in try self?.obey($0, from: $1) }
         shell.maxRoom.withLock { $0 = { [weak self] in self?.maxRoom(enough: $0) ?? .max } }
-        loop.start(setup.node(id, startID, at: own, engine, storage.persisted))
+        shell.suspect.withLock { suspect in
+            suspect = { [weak self] id in
+                Task { if let self, let job = await self.job(id) { _ = await self.checker.check(job) } }
+            }
+        }
+        loop.start(setup.node(id, startID, at: own, engine, storage.persisted), first: kept)
         if !setup.seeds.isEmpty { lookUp(SeedNames(setup.seeds), after: .zero) }
         answers.live.start()
         answers.part?.start()
         answers.scenes.disk.start { [weak shell] in shell.map { $0.pool.count > 0 } ?? false }
         if let keyAtStart { loop.post(.keys(keyAtStart)) }
-        let kept = try storage.journal.restored(
-            { [shell] in shell.restored($0, of: $1) },
-            hasOutputs: { [outputs] digest, job in
-                if (try? outputs.take(digest.hash, for: job)) == true {
-                    return true
-                }
-                return outputs.manifest(digest.hash) != nil
-            })
-        for event in kept { loop.post(.job(event)) }
+        if setup.owner == nil, setup.scrubs { scrubber.start() }
+        shell.purgeJournal()
         if let seconds = setup.keepJobs { loop.post(.job(.keepEnded(.seconds(seconds)))) }
         for deaths in shell.parts.ledger.count() {
             logger.warning(
@@ -232,8 +237,9 @@ public final class ClusterNode: Sendable {
         }
         answers.copies?.start(
             StoreCopies.Snapshot(
-                jobs: { [weak self] in await self?.jobs(includingSheets: true).map(\.header) ?? [] },
-                standing: { [weak self] in await self?.copies.standing(of: $0, from: $1) }))
+                jobs: { [weak self] in await self?.headersWithOutputs() ?? [] },
+                standing: { [weak self] in await self?.copies.standing(of: $0, from: $1) },
+                suspect: { [scrubber] in _ = scrubber.status(of: $0) }))
         return port
     }
 
@@ -243,6 +249,7 @@ public final class ClusterNode: Sendable {
         await waiters.ended(within: .seconds(3))
         await answers.copies?.shutDown()
         answers.live.stop()
+        scrubber.stop()
         loop.stop()
         bulk.shutDown()
         answers.histories.shutDown()
@@ -253,6 +260,7 @@ public final class ClusterNode: Sendable {
         recomputations.shutDown()
         answers.scenes.disk.shutDown()
         shell.shutDown()
+        scrubber.shutDown()
         PeerFileSystem.end(source)
         madeLog.flush()
         serving.shutDown()
@@ -414,13 +422,8 @@ public final class ClusterNode: Sendable {
             shell.perform(action)
             jobChanges.tell(header)
         case .erase(let header):
+            guard shell.needs.withLock({ $0.erased.remove(header.id) == nil }) else { return }
             madeLog.forget(header.id)
-            beginnings.forget(header.id)
-            shell.perform(action)
-        case .forget(let job):
-            nodeLog.forgot(job)
-            madeLog.forget(job)
-            beginnings.forget(job)
             shell.perform(action)
         default: shell.perform(action)
         }

@@ -9,6 +9,9 @@ struct NodeJournal: Sendable {
     let journal: Journal
     let logger: Logger
 
+    /// The plan of a job that ended so many seconds ago is read only when somebody resumes it.
+    private static let resting = 90 * 86_400.0
+
     /// What a start reads. Bytes that cannot be read are said and left out: the other nodes know the rest.
     ///
     /// - Parameter firstKey: the key of a node that has none yet.
@@ -50,9 +53,15 @@ struct NodeJournal: Sendable {
         }
         // A sheet stays as long as its whole, which the protocol has to know by then.
         let ordered = jobs.filter { $0.header.sheet == nil } + jobs.filter { $0.header.sheet != nil }
-        return try ordered.map { job, header in
+        let dates = try JobBeginnings.stored(in: journal)
+        return try ordered.map { job, stored in
+            var header = stored
+            if !header.isDeleted { header.dates = .merged(header.dates, dates[header.id]) }
+            let age = job.finished.map { max(0, Date().timeIntervalSince1970 - $0) } ?? 0
             // The protocol needs the header alone of a complete job, and a plan takes long to read.
-            let found = header.isComplete ? nil : header.reign.plan.flatMap { known($0, header) }
+            let found =
+                header.isComplete || age > Self.resting
+                ? nil : header.reign.plan.flatMap { known($0, header) }
             let done = try found.map { found in
                 try journal.results(plan: found.plan.digest.bytes).compactMap { result -> TaskResult? in
                     guard result.digest.count == 32, (0..<found.plan.count).contains(result.task) else {
@@ -61,7 +70,6 @@ struct NodeJournal: Sendable {
                     return TaskResult(task: TaskID(result.task), digest: Digest(bytes: result.digest))
                 }
             }
-            let age = job.finished.map { max(0, Date().timeIntervalSince1970 - $0) } ?? 0
             return .restore(
                 header, plan: found?.plan, done: done ?? [], blobs: found?.blobs ?? [],
                 hasOutputs: header.state.manifest.outputs.map { hasOutputs($0, header.id) } ?? false,

@@ -11,7 +11,10 @@ final class NodeLog: Sendable {
         var members: [NodeID: MemberChange] = [:]
         var guests: Set<NodeID> = []
         var engines: [NodeID: Digest] = [:]
+        /// Those that run.
         var jobs: [JobID: JobHeader] = [:]
+        /// Of the others, which are many, unless they are deleted.
+        var titles: [JobID: String] = [:]
         /// When a complaint was written last.
         var complaints: [String: ContinuousClock.Instant] = [:]
         /// How often a seed was dialled and nobody answered.
@@ -91,23 +94,25 @@ final class NodeLog: Sendable {
 
     /// A header is new or changed.
     func job(_ header: JobHeader) {
-        let old = state.withLock { $0.jobs.updateValue(header, forKey: header.id) }
+        let (old, title) = state.withLock { state in
+            let known = (state.jobs[header.id], state.jobs[header.id]?.title ?? state.titles[header.id])
+            state.jobs[header.id] = header.isLive ? header : nil
+            state.titles[header.id] = header.isLive || header.isDeleted ? nil : header.title
+            return known
+        }
+        if header.isDeleted, let title {
+            logger.notice("job deleted", metadata: ["job": "\(header.id)", "title": "\(title)"])
+        }
+        guard !header.isDeleted, header.isLive || old != nil else { return }
         var facts: Logger.Metadata = [
             "job": "\(header.id)", "state": "\(header.jobState)", "coordinator": "\(header.term.node)",
         ]
         if header.state.run.number > 1 { facts["run"] = "\(header.state.run.number)" }
         if !header.reason.isEmpty { facts["reason"] = "\(header.reason)" }
-        if header.isDeleted {
-            if old?.isDeleted == false {
-                logger.notice(
-                    "job deleted", metadata: ["job": "\(header.id)", "title": "\(header.title)"])
-            }
-            return
-        }
         guard let old else {
+            guard title == nil else { return logger.notice("job resumed", metadata: facts) }
             facts["title"] = "\(header.title)"
-            return logger.log(
-                level: header.isLive ? .info : .debug, "new job", metadata: facts)
+            return logger.info("new job", metadata: facts)
         }
         if header.request != old.request {
             logger.warning(
@@ -130,9 +135,6 @@ final class NodeLog: Sendable {
             logger.notice(header.reason.hinders ? "job is waiting" : "job continues", metadata: facts)
         }
     }
-
-    /// A job was folded away.
-    func forgot(_ job: JobID) { state.withLock { $0.jobs[job] = nil } }
 
     // MARK: Keys
 

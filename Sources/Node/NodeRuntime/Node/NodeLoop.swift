@@ -18,6 +18,7 @@ public final class NodeLoop: Sendable {
     private let perform: @Sendable (Effect, NodeLoop) -> Void
 
     private struct State {
+        var first: [Input] = []
         var waiting: [Input] = []
         var questions: [@Sendable (Node) -> Void] = []
         var isRunning = false
@@ -30,10 +31,13 @@ public final class NodeLoop: Sendable {
     public init(perform: @escaping @Sendable (Effect, NodeLoop) -> Void) { self.perform = perform }
 
     /// Starts the thread. The node's first input is `.start`; what was posted before comes after it.
-    public func start(_ node: Node) {
+    ///
+    /// - Parameter first: follows `.start`, however long it is. A node that heard others before it knew its
+    ///   own disk would tell them that it has lost their mosaics.
+    public func start(_ node: Node, first: [Input] = []) {
         state.withLock { state in
             state.isRunning = true
-            state.waiting.insert(.start, at: 0)
+            state.first = [.start] + first
         }
         let thread = Thread { [self] in
             run(node)
@@ -77,6 +81,7 @@ public final class NodeLoop: Sendable {
 
     private func run(_ start: Node) {
         var node = start
+        for input in state.withLock({ exchange(&$0.first, with: []) }) { step(&node, input) }
         while let (inputs, asked) = next(before: node.nextDeadline) {
             for input in inputs { step(&node, input) }
             if let deadline = node.nextDeadline, deadline <= clock.now { step(&node, .timer) }

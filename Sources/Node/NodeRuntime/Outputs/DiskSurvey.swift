@@ -3,7 +3,8 @@ import Blobs
 import Foundation
 import Synchronization
 
-/// Counts what lies on the disks, in the background when somebody asks: each 15 s at most.
+/// Counts what lies on the disks, in the background when somebody asks: each 15 s at most, and less
+/// often where that takes long.
 final class DiskSurvey: Sendable {
     private struct State {
         var room: NodeRoom?
@@ -27,10 +28,12 @@ final class DiskSurvey: Sendable {
     var room: NodeRoom? {
         state.withLock { state in
             if state.next <= .now {
-                state.next = .now + .seconds(15)
+                state.next = .now + .seconds(86_400)
                 queue.async { [self] in
+                    let began = ContinuousClock.now
                     let room = look()
-                    self.state.withLock { $0.room = room }
+                    let pause = max(.seconds(15), (.now - began) * 20)
+                    self.state.withLock { $0 = State(room: room, next: .now + pause) }
                 }
             }
             return state.room

@@ -7,8 +7,9 @@ import Logging
 import Mosaic
 import Wire
 
-/// Finished mosaics that lie on the disk and that no job of the journal has: the journal was lost, or a
-/// backup brought the mosaics alone. They get their jobs back, as far as the files tell of them.
+/// Finished mosaics that lie on the disk and that no job of the journal has: the journal was lost, a backup
+/// brought the mosaics alone, or an earlier release forgot their jobs. They get their jobs back, as far as
+/// the files tell of them.
 struct FoundOutputs {
     let outputs: OutputStore
     let journal: Journal
@@ -22,68 +23,81 @@ struct FoundOutputs {
         let tasks: [Task]
     }
 
-    /// Finished jobs are forgotten after 90 days, and their mosaics stay. Those that a lost journal may have
-    /// known are shown once more.
-    private static let longest = 89 * 86_400.0
-
     /// Writes the missing jobs into the journal, from which the node then reads all.
     ///
+    /// For `jobs.keep` they end now, so that nobody loses a mosaic on the day on which it is back.
+    ///
+    /// - Returns: what each job has in the folder.
     /// - Throws: `JournalError` when its disk fails.
-    func restore() throws {
+    func restore() throws -> [JobID: Set<ContentHash>] {
         let jobs = try journal.jobs()
-        let isLost = jobs.isEmpty || journal.recovery != nil
-        let known = Set(jobs.map(\.id))
-        var found = outputs.owned().filter { !known.contains($0.key.bytes) }
-        if isLost { found.merge(try unowned(beside: jobs)) { $0.union($1) } }
+        let (known, owned) = (Set(jobs.compactMap { JobID(bytes: $0.id) }), outputs.owned())
+        var found = owned.filter { !known.contains($0.key) }
+        found.merge(try unowned(beside: jobs, owned).filter { !known.contains($0.key) }) { $0.union($1) }
+        let dates = found.isEmpty ? [:] : try JobBeginnings.stored(in: journal)
+        var rows: [(job: Journal.Job, contents: [(digest: [UInt8], bytes: [UInt8])])] = []
         var count = 0
         for (job, all) in found.sorted(by: { $0.key < $1.key }) {
             let latest = all.compactMap { digest in outputs.published(digest).map { (digest, $0) } }
                 .max { ($0.1, "\($0.0)") < ($1.1, "\($1.0)") }
             guard let (digest, time) = latest else { continue }
-            let age = Date().timeIntervalSince1970 - time
-            guard isLost || age < Self.longest else { continue }
             do {
-                try restore(job, digest, finished: time + max(0, age - Self.longest))
+                var (header, contents) = try record(of: job, digest)
+                let end = JobDates(created: nil, run: header.state.run, finished: UInt32(seconds: time))
+                header.dates = .merged(.merged(header.dates, dates[job]), end)
+                let now = Date().timeIntervalSince1970
+                rows.append(
+                    (Journal.Job(id: job.bytes, header: WireHeader.encode(header), finished: now), contents))
                 count += 1
+                // One sync of the disk serves many jobs.
+                if rows.count == 100 { try journal.setJobs(exchange(&rows, with: [])) }
             } catch let error as JournalError { throw error } catch {
                 logger.warning("cannot list the mosaic \(digest) in \(outputs.folder): \(error)")
             }
         }
-        guard count > 0 else { return }
+        guard count > 0 else { return owned }
+        try journal.setJobs(rows)
         logger.notice(
             "found mosaics on the disk that the journal did not know; their jobs are listed again",
             metadata: ["jobs": "\(count)", "folder": "\(outputs.folder)"])
+        return owned
     }
 
     /// Outputs of version 77899a3, which kept no note of their jobs: each gets a job of its own.
-    private func unowned(beside jobs: [Journal.Job]) throws -> [JobID: Set<ContentHash>] {
-        let noted = Set(outputs.owned().values.flatMap(\.self))
-        let named = jobs.compactMap { job in
-            let header = Result { try WireHeader.decode(job.header) }
-            return if case .success(let header) = header { header.state.manifest.outputs?.hash } else { nil }
+    private func unowned(beside jobs: [Journal.Job], _ owned: [JobID: Set<ContentHash>]) throws
+        -> [JobID: Set<ContentHash>]
+    {
+        var others = Set(try outputs.manifests()).subtracting(owned.values.joined())
+        for job in jobs where !others.isEmpty {
+            // A header that cannot be read names nothing; the start says so.
+            if let named = try? WireHeader.decode(job.header).state.manifest.outputs {
+                others.remove(named.hash)
+            }
         }
-        let others = try outputs.manifests().filter { !noted.contains($0) && !named.contains($0) }
         return others.reduce(into: [:]) { found, digest in
             if let job = JobID(bytes: Array(digest.bytes.prefix(16))) { found[job] = [digest] }
         }
     }
 
-    private func restore(_ job: JobID, _ digest: ContentHash, finished: Double) throws {
+    /// A job's header, with its request and its plan.
+    private typealias Record = (header: JobHeader, contents: [(digest: [UInt8], bytes: [UInt8])])
+
+    private func record(of job: JobID, _ digest: ContentHash) throws -> Record {
         guard let kept = outputs.records.header(of: job), let files = kept.files,
             files.outputs?.hash == digest
-        else { return try restoreFromProvenance(job, digest, finished: finished) }
-        let header = JobHeader(
+        else { return try recordFromProvenance(job, digest) }
+        var header = JobHeader(
             id: job, title: kept.title, request: kept.request, reign: kept.reign, state: kept.state,
             note: kept.note, outputHolders: [own], sheet: kept.sheet)
-        try journal.setJob(
-            Journal.Job(id: job.bytes, header: WireHeader.encode(header), finished: finished),
-            contents: files.contents.compactMap { content in
-                outputs.records.content(content, of: job).map { (content.bytes, $0) }
-            })
+        header.dates = kept.dates
+        let contents = files.contents.compactMap { content in
+            outputs.records.content(content, of: job).map { (content.bytes, $0) }
+        }
+        return (header, contents)
     }
 
     /// Release 0.3.0 and earlier ones kept no record with the outputs: the job has no plan then, so no map.
-    private func restoreFromProvenance(_ job: JobID, _ digest: ContentHash, finished: Double) throws {
+    private func recordFromProvenance(_ job: JobID, _ digest: ContentHash) throws -> Record {
         guard let manifest = outputs.manifest(digest),
             let file = manifest.files.first(where: { $0.name == "provenance.json" }),
             let hash = ContentHash(hexadecimal: file.digest),
@@ -110,9 +124,7 @@ struct FoundOutputs {
                 manifest: done == provenance.tasks.count
                     ? .complete(outputs: outputs) : .partial(done: done, outputs: outputs),
                 author: term), outputHolders: [own], sheet: SheetOrigin(legacy: job, title: title))
-        try journal.setJob(
-            Journal.Job(id: job.bytes, header: WireHeader.encode(header), finished: finished),
-            contents: [(header.request.bytes, request)])
+        return (header, [(header.request.bytes, request)])
     }
 }
 

@@ -21,6 +21,9 @@ extension OutputStore {
         close(file)
     }
 
+    /// Whether a note says that a job has these outputs.
+    func owns(_ job: JobID, _ outputs: ContentHash) -> Bool { access(note(job, outputs), F_OK) == 0 }
+
     /// Whether these outputs are here; if so, the job has them from now on.
     ///
     /// - Throws: the system's error, as a sentence.
@@ -36,9 +39,9 @@ extension OutputStore {
     func owned() -> [JobID: Set<ContentHash>] {
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: notes) else { return [:] }
         return names.reduce(into: [:]) { owned, name in
-            let parts = name.split(separator: "-", omittingEmptySubsequences: false).map(String.init)
-            guard parts.count == 2, let job = JobID(parts[0]),
-                let outputs = ContentHash(hexadecimal: parts[1])
+            let parts = name.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
+            guard parts.count == 2, let job = JobID(String(Substring(parts[0]))),
+                let outputs = ContentHash(hexadecimal: Substring(parts[1]))
             else { return }
             owned[job, default: []].insert(outputs)
         }
@@ -55,20 +58,28 @@ extension OutputStore {
             guard !left.isEmpty else { return }
             let kept = Set(all.filter { !jobs.contains($0.key) }.values.flatMap(\.self))
             let gone = Set(left.values.flatMap(\.self)).subtracting(kept)
-            let old = Set(gone.flatMap { files(of: $0) })
-            // Also outputs without a note: of an older version, or of a forgotten job. A manifest that cannot
-            // be read may name any file.
-            let named = Set(
-                try manifests().filter { !gone.contains($0) }.flatMap { other in
-                    guard manifestBytes(other) != nil else {
-                        throw failure("\(folder)/manifests/\(other).json")
-                    }
-                    return files(of: other)
-                })
-            for file in old.subtracting(named) { try remove(path(of: file)) }
+            for file in try unshared(Set(gone.flatMap { files(of: $0) }), besides: gone) {
+                try remove(path(of: file))
+                try remove(asidePath(of: file))
+            }
             for outputs in gone { try remove("\(folder)/manifests/\(outputs).json") }
             for (job, outputs) in left { for digest in outputs { try remove(note(job, digest)) } }
         }
+    }
+
+    /// Those of the files that no other manifest names, also none without a note, as an older version left
+    /// it.
+    private func unshared(_ files: Set<ContentHash>, besides gone: Set<ContentHash>) throws -> [ContentHash] {
+        var left = Set(files.map { Array($0.description.utf8)[...] })
+        for other in try manifests() where !left.isEmpty && !gone.contains(other) {
+            // A manifest that cannot be read may name any file.
+            guard let bytes = manifestBytes(other) else { throw failure("\(folder)/manifests/\(other).json") }
+            // Decoding all manifests would take ten times as long.
+            for text in Array(bytes).split(separator: UInt8(ascii: "\"")) where text.count == 64 {
+                left.remove(text)
+            }
+        }
+        return left.compactMap { ContentHash(hexadecimal: String(decoding: $0, as: UTF8.self)) }
     }
 
     /// Bytes of some outputs; nil when they are not here.

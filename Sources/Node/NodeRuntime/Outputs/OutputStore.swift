@@ -83,12 +83,18 @@ struct OutputStore {
         FileManager.default.contents(atPath: "\(folder)/manifests/\(digest).json")
     }
 
-    /// The manifest of these outputs, when it and all of its files are here.
-    func manifest(_ digest: ContentHash) -> OutputManifest? {
+    /// The manifest of these outputs, whether their files are here or not.
+    func listed(_ digest: ContentHash) -> OutputManifest? {
         guard let bytes = manifestBytes(digest),
             let manifest = try? JSONDecoder().decode(OutputManifest.self, from: bytes), manifest.isSound,
             manifest.digest == digest
         else { return nil }
+        return manifest
+    }
+
+    /// The same, when all of the files are here.
+    func manifest(_ digest: ContentHash) -> OutputManifest? {
+        guard let manifest = listed(digest) else { return nil }
         let areHere = manifest.files.allSatisfy { file in
             guard let hash = ContentHash(hexadecimal: file.digest) else { return false }
             var facts = stat()
@@ -105,16 +111,15 @@ struct OutputStore {
         let manifest = OutputManifest(files: files)
         return try alone {
             try own(manifest.digest, by: job)
-            let former = self.files(of: manifest.digest)
-            let digest = try publish(manifest, from: work)
-            // Of equal outputs, provenance.json alone differs.
-            for file in Set(former).subtracting(self.files(of: digest)) { unlink(path(of: file)) }
-            return digest
+            try publish(files, in: manifest, from: work)
+            return manifest.digest
         }
     }
 
-    private func publish(_ manifest: OutputManifest, from work: String) throws -> ContentHash {
-        for file in manifest.files {
+    /// Takes over some files of a manifest, whose others are here, and publishes it. Only while `alone`.
+    func publish(_ files: [JobAssembler.File], in manifest: OutputManifest, from work: String) throws {
+        let former = self.files(of: manifest.digest)
+        for file in files {
             guard let hash = ContentHash(hexadecimal: file.digest) else {
                 throw RuntimeError("output \(file.name) has an invalid digest \(file.digest)")
             }
@@ -132,7 +137,12 @@ struct OutputStore {
         guard written == bytes.count, fsync(file) == 0 else { throw failure(part) }
         try move(part, to: "\(folder)/manifests/\(manifest.digest).json")
         try sync("\(folder)/manifests")
-        return manifest.digest
+        // Of equal outputs, provenance.json alone differs.
+        let replaced = Set(former).subtracting(self.files(of: manifest.digest))
+        for file in replaced { unlink(path(of: file)) }
+        for file in Array(replaced) + files.compactMap({ ContentHash(hexadecimal: $0.digest) }) {
+            unlink(asidePath(of: file))
+        }
     }
 
     private func move(_ source: String, to target: String) throws {

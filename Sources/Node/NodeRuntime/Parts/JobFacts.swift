@@ -18,24 +18,25 @@ public struct JobFacts: Sendable {
             ids.map { id in node.jobs?.book.age(ofEnded: id, now: clock).map(\.seconds) }
         }
         var known: [JobID: JobTimes] = [:]
-        for (id, age) in zip(ids, ages) {
-            var times = beginnings.times(of: id)
-            times.finished = age.map { now - $0 }
-            known[id] = times
+        for (job, age) in zip(jobs, ages) {
+            let dates = job.header.dates
+            let ofRun = dates?.run == job.header.state.run ? dates : nil
+            known[job.id] = JobTimes(
+                created: dates?.created.map(Double.init), started: ofRun?.started.map(Double.init),
+                finished: ofRun?.finished.map(Double.init) ?? age.map { now - $0 })
         }
         learnBeginnings(of: jobs.filter { known[$0.id]?.created == nil })
         return known
     }
 
-    /// Jobs that began while this node was away have histories, which other nodes may have.
+    /// Jobs that nodes of an earlier release coordinated have their dates in their histories.
     private func learnBeginnings(of jobs: [JobView]) {
         let unknown = beginnings.toLearn(jobs)
         guard !unknown.isEmpty else { return }
         Task {
             for job in unknown {
                 guard let history = try? await monitor.history(of: job, fromAll: false) else { continue }
-                let story = JobStory(history, of: job, now: Date().timeIntervalSince1970)
-                beginnings.learned(job, created: story.begin, started: story.timeline?.begin)
+                beginnings.learned(job, from: history)
             }
         }
     }

@@ -9,6 +9,7 @@ public struct JobOutputs: Sendable {
     let id: NodeID
     let shell: JobShell
     let outputs: OutputStore
+    let scrubber: Scrubber
     let questions: PeerQuestions
 
     /// The outputs of a finished job, wherever they are.
@@ -16,7 +17,10 @@ public struct JobOutputs: Sendable {
         guard let digest = job.outputs else { throw RuntimeError(job.lackOfOutputs) }
         let here = local(of: job)
         guard here.isEmpty else { return here }
+        if job.holders.contains(id) { _ = scrubber.status(of: job.id) }
         let holders = job.holders.filter { $0 != id }
+        // What is whole of a damaged copy is still given, also where no other node has one.
+        if let listed = outputs.listed(digest.hash) { return listed.files.map(located) }
         let manifest = try await questions.blocking { [shell] in try shell.manifest(digest, from: holders) }
         guard let manifest else {
             throw RuntimeError(
@@ -29,10 +33,15 @@ public struct JobOutputs: Sendable {
     /// The outputs that are on this node's disk.
     func local(of job: JobView) -> [JobOutput] {
         let manifest = job.outputs.flatMap { outputs.manifest($0.hash) }
-        return (manifest?.files ?? []).map { file in
-            let path = ContentHash(hexadecimal: file.digest).map { outputs.path(of: $0) }
-            return JobOutput(name: file.name, bytes: file.bytes, digest: file.digest, path: path)
-        }
+        return (manifest?.files ?? []).map(located)
+    }
+
+    /// A file with its path, if it is on this node's disk in its whole length.
+    private func located(_ file: JobAssembler.File) -> JobOutput {
+        var facts = stat()
+        let path = ContentHash(hexadecimal: file.digest).map { outputs.path(of: $0) }
+        let isHere = path.map { stat($0, &facts) == 0 && facts.st_size == off_t(file.bytes) } ?? false
+        return JobOutput(name: file.name, bytes: file.bytes, digest: file.digest, path: isHere ? path : nil)
     }
 
     /// Some bytes of an output that other nodes have.
@@ -42,7 +51,9 @@ public struct JobOutputs: Sendable {
     public func bytes(_ range: Range<Int>, of file: JobOutput, of job: JobView) async throws -> [UInt8] {
         let holders = job.holders.filter { $0 != id }
         guard let hash = ContentHash(hexadecimal: file.digest), !holders.isEmpty else {
-            throw RuntimeError("no other node has \(file.name) of job \(job.id); resume the job")
+            throw RuntimeError(
+                "no node that answers has a whole \(file.name) of job \(job.id); run arbutus verify \(job.id)"
+            )
         }
         return try await questions.blocking { [shell] in
             var bytes: [UInt8] = []
@@ -59,8 +70,8 @@ public struct JobOutputs: Sendable {
     func small(_ name: String, of job: JobView) async throws -> [UInt8]? {
         guard let digest = job.outputs else { return nil }
         let holders = job.holders.filter { $0 != id }
-        return try await questions.blocking { [shell, outputs] in
-            try shell.smallOutput(name, digest, outputs, holders)
+        return try await questions.blocking { [shell, outputs, scrubber] in
+            try shell.smallOutput(name, digest, outputs, holders) { _ = scrubber.status(of: job.id) }
         }
     }
 }

@@ -16,6 +16,8 @@ public struct NodeMeter: Sendable {
         var jobs: [String: Int] = [:]
         var coordinates = 0
         var keeps = 0
+        var waiting: [String: Int] = [:]
+        var mosaics = [0, 0, 0]
         var tally: WorkTally
 
         init(_ node: Node) {
@@ -27,10 +29,14 @@ public struct NodeMeter: Sendable {
             }
             tally = node.workTally
             guard let known = node.jobs else { return }
-            for header in known.book.all where !header.isDeleted {
-                jobs[header.jobState.rawValue, default: 0] += 1
-                if header.isLive, header.reign.keepers.contains(known.me) { keeps += 1 }
-            }
+            let counts = known.book.counts
+            jobs = [
+                "running": counts.running, "complete": counts.complete, "partial": counts.partial,
+                "failed": counts.failed, "cancelled": counts.cancelled,
+            ]
+            (waiting, mosaics, keeps) = (
+                counts.waiting, counts.mosaicsByCopies(in: known.view), known.keptCount
+            )
             coordinates = known.coordinators.values.count { !$0.isOver }
         }
     }
@@ -39,7 +45,7 @@ public struct NodeMeter: Sendable {
     public func figures() async -> NodeFigures {
         let sight = await node.loop.look { Snapshot($0) }
         let network = await node.transport.counts()
-        let counts = node.tally.counts
+        let (counts, checks) = (node.tally.counts, node.scrubber.findings)
         let solitude = await node.cluster.solitude()
         let warnings = await node.loop.look { [missed = node.wires.missed] in
             ClusterMembers.warnings(of: $0.membership, missed)
@@ -56,7 +62,9 @@ public struct NodeMeter: Sendable {
             disks: [DiskFigures("data", node.dataFolder), DiskFigures("mosaics", node.outputs.folder)]
                 .compactMap(
                     \.self),
-            members: sight.members, jobs: sight.jobs,
+            members: sight.members, jobs: sight.jobs, waiting: sight.waiting, mosaics: sight.mosaics,
+            checkedBytes: checks.bytes,
+            damagedCopies: ["repaired": checks.repaired, "unrepaired": checks.unrepaired],
             coordinates: sight.coordinates, keeps: sight.keeps, tasksAtWork: node.shell.pool.count,
             slots: node.shell.parts.limits.threads, tasks: counts.tasks, assemblies: counts.assemblies,
             work: sight.tally, stealsOut: counts.stealsOut,

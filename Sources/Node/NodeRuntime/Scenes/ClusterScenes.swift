@@ -13,6 +13,8 @@ final class ClusterScenes: Sendable {
     private struct Copy {
         var list: SceneList?
         var note: String?
+        /// It may give its list later.
+        var isSilent = false
         var asked: ContinuousClock.Instant
     }
 
@@ -65,11 +67,13 @@ final class ClusterScenes: Sendable {
             }
             if !list.isWhole {
                 all.isWhole = false
+                all.pending.append("\(node)")
                 all.notes.append(
                     "node \(list.name ?? "\(node)") is still reading its folders; more scenes may follow")
             }
         }
         all.notes += others.compactMap { copies[$0]?.note }
+        all.pending += others.filter { copies[$0]?.isSilent == true }.map { "\($0)" }
         all.scenes = merged(lists)
         return all
     }
@@ -100,7 +104,7 @@ final class ClusterScenes: Sendable {
             if list.scenes == nil { (list.scenes, list.problems) = (before?.scenes, before?.problems) }
             return Copy(list: list, asked: .now)
         } catch {
-            return Copy(note: "the scenes of node \(node) are missing: \(error)", asked: .now)
+            return Copy(note: "the scenes of node \(node) are missing: \(error)", isSilent: true, asked: .now)
         }
     }
 

@@ -33,6 +33,10 @@ public struct NodesScenes: Codable, Sendable {
     public var notes: [String] = []
     /// Whether all nodes that answer have read all their folders.
     public var isWhole = true
+    /// The ids of the members that are still reading, or did not answer.
+    var pending: [String] = []
+
+    enum CodingKeys: CodingKey { case scenes, names, problems, notes, isWhole }
 
     /// No node lists anything.
     public init() {}

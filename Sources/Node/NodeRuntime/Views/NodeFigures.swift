@@ -30,6 +30,13 @@ public struct NodeFigures: Sendable {
     public let members: [String: Int]
     /// Jobs by state.
     public let jobs: [String: Int]
+    /// Running jobs by what they wait for.
+    public let waiting: [String: Int]
+    /// Mosaics with no copy on a node that may answer, with one, and with more.
+    public let mosaics: [Int]
+    /// What this node has read of its copies to check them, and the damaged ones by what came of them.
+    public let checkedBytes: Int
+    public let damagedCopies: [String: Int]
     /// Jobs that this node coordinates, and that it keeps the record of.
     public let coordinates: Int
     public let keeps: Int

@@ -137,7 +137,7 @@ async function begin() {
   // Its code comes meanwhile; what fails is told when it is shown.
   pageOf(location.hash).page.load().catch(() => {});
   try {
-    await ask('/jobs');
+    await ask('/jobs?limit=1');
   } catch (error) {
     if (error.status === 401) {
       fill(

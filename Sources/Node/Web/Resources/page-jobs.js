@@ -9,6 +9,9 @@ export { chip };
 /** Milliseconds between two questions: while jobs run, and while none does. */
 const pauses = { busy: 2000, calm: 6000 };
 
+/** The page lists so many jobs, the newest. The node searches the others. */
+const maxShown = 500;
+
 /**
  * A job as `/jobs` tells it.
  * @typedef {object} JobAnswer
@@ -85,6 +88,9 @@ class Row {
 class JobList {
   /** @type {JobAnswer[]} */
   #jobs = [];
+  /** How many jobs the cluster has, and how many match the search that the node was asked. */
+  #all = 0;
+  #matched = 0;
   /** @type {Map<string, Row>} */
   #rows = new Map();
   #list = h('ul', { class: 'joblist panel' });
@@ -94,18 +100,32 @@ class JobList {
     type: 'search',
     placeholder: 'Title, id or state',
     'aria-label': 'Search jobs by title, id or state',
-    oninput: () => this.#draw(),
+    oninput: () => {
+      this.#draw();
+      if (this.#all > maxShown) this.reload();
+    },
   });
   #bar = h('div', { class: 'row search', hidden: true }, this.#search, this.#count);
   element = h('div', { class: 'stack' }, this.#bar, this.#list, this.#none);
 
-  /** @param {() => void} deleted called when the reader has deleted a job */
-  constructor(deleted) {
-    this.deleted = deleted;
+  /** @param {() => void} reload called when the reader has deleted a job, or searches a long list */
+  constructor(reload) {
+    this.reload = reload;
   }
 
-  /** @param {JobAnswer[]} jobs */
-  show(jobs) {
+  /** What the node is to search for: nothing while the page has all jobs. */
+  get words() {
+    return this.#all > maxShown ? this.#search.value.trim() : '';
+  }
+
+  /**
+   * @param {JobAnswer[]} jobs
+   * @param {number} matched how many there are without the limit
+   * @param {string} words what the node was asked
+   */
+  show(jobs, matched, words) {
+    if (!words) this.#all = matched;
+    this.#matched = matched;
     this.#jobs = [...jobs].sort(byAge);
     this.#draw();
   }
@@ -124,11 +144,13 @@ class JobList {
   }
 
   #draw() {
-    const all = this.#jobs.length;
+    const all = this.#all;
     const text = this.#search.value.trim();
     const found = this.#jobs.filter((job) => matches(job, text.toLowerCase().split(/\s+/)));
     this.#bar.hidden = all === 0;
-    say(this.#count, text ? `${found.length} of ${count(all, 'job')}` : count(all, 'job'));
+    const isCut = this.#matched > this.#jobs.length;
+    const shown = text ? `${isCut ? this.#matched : found.length} of ${count(all, 'job')}` : count(all, 'job');
+    say(this.#count, isCut ? `${shown}; the newest ${this.#jobs.length} are shown` : shown);
     if (!all) {
       const first = h('a', { class: 'button main', href: '#/new' }, 'Create the first mosaic');
       const about =
@@ -148,7 +170,7 @@ class JobList {
   /** Puts the rows into their order; those that stay where they are keep the focus. */
   #place(jobs) {
     const rows = jobs.map((job) => {
-      const row = this.#rows.get(job.jobID) ?? new Row(job, this.deleted);
+      const row = this.#rows.get(job.jobID) ?? new Row(job, this.reload);
       this.#rows.set(job.jobID, row);
       row.show(job);
       return row.element;
@@ -172,8 +194,11 @@ export async function show(main) {
     clearTimeout(timer);
     let isBusy = true;
     try {
-      const { jobs } = await ask('/jobs');
-      list.show(jobs);
+      const { words } = list;
+      const { jobs, numberMatched } = await ask(`/jobs?limit=${maxShown}&q=${encodeURIComponent(words)}`);
+      // The reader has typed on, and a later answer is on its way.
+      if (words !== list.words) return;
+      list.show(jobs, numberMatched, words);
       isBusy = jobs.some((job) => job.state === 'running');
     } catch (error) {
       list.fail(error);

@@ -67,7 +67,11 @@ class MapPage {
    * @param {URLSearchParams} [view] what else the link says
    */
   async begin(wanted, other, view) {
-    const { jobs } = await ask('/jobs');
+    const linked = [wanted, other].filter(Boolean).map((id) => `id=${encodeURIComponent(id)}&limit=1`);
+    const lists = await Promise.all(
+      ['state=complete,partial&limit=1000', ...linked].map((query) => ask(`/jobs?${query}`)),
+    );
+    const jobs = [...new Map(lists.flatMap((list) => list.jobs).map((job) => [job.jobID, job])).values()];
     await this.#try(async () => {
       this.jobs = mosaicsOf(jobs, wanted);
       this.list.show(this.jobs);

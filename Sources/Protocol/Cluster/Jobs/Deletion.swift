@@ -19,19 +19,21 @@ extension JobHeader {
         isDeleted ? settled : with(RunState(run: .deleted, manifest: .cancelled, author: term))
     }
 
-    /// The same header, unless an older node resumed a deleted job: then its run is cancelled, or outranked
-    /// if it ended.
+    /// The same header, unless it is that of a deleted job and says more than that. A run that an older node
+    /// began by a resume is cancelled, or outranked if it ended.
     var settled: JobHeader {
-        guard isDeleted, state.manifest != .cancelled || !outputHolders.isEmpty else { return self }
+        guard isDeleted else { return self }
         let hasEnded = state.manifest != .running && state.manifest != .cancelled
         return with(
             RunState(run: hasEnded ? state.run.next : state.run, manifest: .cancelled, author: state.author))
     }
 
+    /// A deletion is kept for good, so it holds nothing that people wrote.
     private func with(_ state: RunState) -> JobHeader {
         var new = self
         (new.state, new.note) = (state, Self.deletionNote)
         (new.outputHolders, new.holderChanges) = ([], 0)
+        (new.title, new.dates, new.reign.reason) = ("", nil, .none)
         return new
     }
 }
@@ -59,7 +61,7 @@ extension NodeJobs {
         let id = header.id
         let awaited = coordinators[id].flatMap { $0.diskCount == 0 ? $0.header.request : nil }
         (records[id], watches[id], coordinators[id]) = (nil, nil, nil)
-        outputCopies.folded(id)
+        outputCopies.deleted(id)
         contentCopies.forget(id)
         return work(worker.end(id), now) + [.erase(header)]
             + (awaited.map { [.refused(id, request: $0, .deleted(id))] } ?? [])

@@ -48,6 +48,8 @@ public struct Drain: Sendable {
     /// Questions in one look.
     static let maxAsked = 200
     static let askAgain = Span.seconds(1)
+    /// A look takes time for each record. For so many, the pause and the questions double.
+    static let manyRecords = 4000
 
     /// A node's word that it stays and has the files.
     struct Promise: Hashable, Sendable {
@@ -135,7 +137,8 @@ extension NodeJobs {
         let duties = duties(now: now)
         var actions: [JobAction] = []
         var count = 0
-        for id in duties.held where count < Drain.maxAsked {
+        let scale = 1 + records.count / Drain.manyRecords
+        for id in duties.held where count < Drain.maxAsked * scale {
             let asked = askForPromises(id, now)
             count += asked.isEmpty ? 0 : 1
             actions += asked
@@ -148,7 +151,7 @@ extension NodeJobs {
             !duties.hasSuccessor || duties.isBlocked && duties.coordinated + duties.tasks == 0
             || now - own.since >= Drain.timeout
         guard isDone || own.isForced && isHopeless else {
-            own.nextLook = now + Drain.lookEvery
+            own.nextLook = now + Drain.lookEvery * scale
             return actions
         }
         own.nextLook = nil

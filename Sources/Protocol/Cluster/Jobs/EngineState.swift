@@ -18,6 +18,8 @@ public struct EngineState: Hashable, Sendable {
     public var isGuest = false
     /// False: it runs a release that takes guests for ordinary nodes.
     public var knowsGuests = true
+    /// False: it runs release 0.4.0 or an earlier one, which forgets old jobs and checks no copies.
+    public var keepsJobs = true
     /// Hashes of the folders whose scenes it shares; nil: unknown, or more than `maxSceneRoots`.
     public var sceneRoots: [UInt32]?
 

@@ -53,8 +53,6 @@ public enum JobAction: Equatable, Sendable {
     case answered(JobID, number: UInt64, UserAnswer)
     /// A header is new or changed.
     case changed(JobHeader)
-    /// The job is folded away: forget what is stored for it. Outputs stay.
-    case forget(JobID)
     /// The job is deleted: keep this header in place of all that is stored for it, and delete its outputs and
     /// the blobs that no other job needs. No answer; what comes later of its work goes the same way.
     case erase(JobHeader)

@@ -32,6 +32,8 @@ public enum JobEvent: Equatable, Sendable {
     case assembled(JobID, RunID, outputs: Digest)
     case assemblyFailed(JobID, RunID, reason: String)
     case outputsStored(JobID, outputs: Digest)
+    case outputsLost(JobID, outputs: Digest)
+    case dated(JobID, JobDates)
     case contentsKept(JobID, RunFiles, missing: [Digest])
     case sheetPrepared(JobID, SheetOrigin, title: String, request: Digest)
     case saturated(Bool)
@@ -51,7 +53,8 @@ public enum JobEvent: Equatable, Sendable {
             .planKnown(let id, _, _), .progressed(let id, _, _), .finished(let id, _, _),
             .failed(let id, _, _, _), .foundNoRoom(let id, _), .pulled(let id, _, _, _, _),
             .lostBlob(let id, _, _), .assembled(let id, _, _), .assemblyFailed(let id, _, _),
-            .outputsStored(let id, _), .contentsKept(let id, _, _), .sheetPrepared(let id, _, _, _):
+            .outputsStored(let id, _), .contentsKept(let id, _, _), .sheetPrepared(let id, _, _, _),
+            .outputsLost(let id, _), .dated(let id, _):
             id
         case .persisted(let header, _), .persistFailed(let header, _): header.id
         }

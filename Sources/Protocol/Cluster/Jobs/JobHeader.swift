@@ -69,6 +69,8 @@ public struct JobHeader: Hashable, Sendable {
     public internal(set) var holderChanges: UInt32
     /// Of which mosaic the job makes a sheet; nil for a job of a user.
     public internal(set) var sheet: SheetOrigin?
+    /// When it ran; nil where nobody has said so. Books do not compare it, because older releases drop it.
+    public var dates: JobDates?
 
     /// A new job, accepted by `term`'s coordinator.
     public init(id: JobID, title: String, request: Digest, term: Term) {
@@ -126,6 +128,7 @@ public struct JobHeader: Hashable, Sendable {
         let nodes = 2 * 2 + 8 * (reign.keepers.count + outputHolders.count)
         let sheets = (sheet == nil ? 2 : 66) + (reign.sheets == nil ? 0 : 10)
         return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
+            + (dates == nil ? 0 : JobDates.encodedSize)
     }
 
     /// Nil, or why a peer's header is refused (S11).
@@ -158,6 +161,7 @@ public struct JobHeader: Hashable, Sendable {
             return settled.merged(with: other.settled)
         }
         var result = self
+        result.dates = .merged(dates, other.dates)
         if other.reign.isNewer(than: reign) {
             (result.reign, result.title, result.request) = (other.reign, other.title, other.request)
             result.sheet = other.sheet
@@ -178,7 +182,7 @@ public struct JobHeader: Hashable, Sendable {
             }
             result.note = .fuller(note, other.note)
         }
-        return result
+        return result.settled
     }
 
     /// The lowest four of both lists, sorted.

@@ -147,7 +147,6 @@ extension NodeJobs {
     public var bounds: [JobBound] {
         var bounds = [
             JobBound(what: "live jobs", count: book.live, limit: JobTable.liveLimit),
-            JobBound(what: "finished jobs", count: book.foldable, limit: JobTable.finishedLimit),
             JobBound(what: "jobs watched", count: watches.count, limit: book.live),
             JobBound(
                 what: "records", count: records.keys.count { book[$0] == nil && coordinators[$0] == nil },

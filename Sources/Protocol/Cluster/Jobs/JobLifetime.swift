@@ -56,10 +56,12 @@ struct JobLifetime: Sendable {
         // A job that was resumed meanwhile is young again.
         questions = questions.filter { question in ends[question.key].map { $0 + span <= now } ?? false }
         var verdict = Verdict()
-        for (job, end) in ends.sorted(by: { $0.key < $1.key }) {
-            if end + span > now {
-                wake(at: max(end + span, from))
-            } else if let question = questions[job], question.asked + Self.answersWithin > now {
+        var old: [(job: JobID, end: Instant)] = []
+        for (job, end) in ends {
+            if end + span > now { wake(at: max(end + span, from)) } else { old.append((job, end)) }
+        }
+        for (job, end) in old.sorted(by: { $0.job < $1.job }) {
+            if let question = questions[job], question.asked + Self.answersWithin > now {
                 wake(at: question.asked + Self.answersWithin)
             } else if let question = questions[job], question.isAnswered || isAlone {
                 questions[job] = nil

@@ -64,6 +64,7 @@ extension JobTableMessage {
         switch self {
         case .root: 20
         case .buckets(let digests, _): 9 + 8 * digests.count
+        case .slices(_, let digests, _): 12 + 8 * digests.count
         case .headers(let headers): headers.reduce(4) { $0 + $1.header.encodedSize + 15 }
         case .want(let jobs): 8 + 16 * jobs.count
         }

@@ -1,12 +1,11 @@
 // Every node knows every job by its header. Changes travel as rumours, the headers themselves are pulled, and
-// what the rumours miss is found by comparing digests. Finished jobs are folded away in the end (Jobs.md).
+// what the rumours miss is found by comparing digests. No job is ever forgotten (Jobs.md).
 
 /// A header on its way to another node.
 public struct AgedHeader: Hashable, Sendable {
     /// The header.
     public let header: JobHeader
-    /// How long ago the sender saw the job end; zero for a live one. Ages travel, so that a folded job stays
-    /// folded.
+    /// How long ago the sender saw the job end; zero for a live one.
     public let finishedFor: Span
 
     /// `header`, which ended `finishedFor` ago.
@@ -22,6 +21,8 @@ public enum JobTableMessage: Equatable, Sendable {
     case root(UInt64, UInt64)
     /// The digests of the 256 buckets, after the roots differed; `answer` asks for the receiver's.
     case buckets([UInt64], answer: Bool)
+    /// The digests of the slices of one large bucket, after its digests differed. Release 0.4.0 gets none.
+    case slices(UInt8, [UInt64], answer: Bool)
     /// Headers, at most `JobTable.chunk` in one message; the receiver merges them.
     case headers([AgedHeader])
     /// "Send me these", after a rumour; at most `JobTable.chunk`.
@@ -32,8 +33,6 @@ public enum JobTableMessage: Equatable, Sendable {
 public struct JobTable: Sendable {
     /// The most headers in one message: with 4 KiB each, well under 1 MiB.
     public static let chunk = 200
-    static let keptFor = Span.seconds(90 * 24 * 3600)
-    static let finishedLimit = 10_000
     static let liveLimit = 10_000
     /// After this time another node is asked for a header.
     static let answerTime = Span.seconds(1)
@@ -46,8 +45,6 @@ public struct JobTable: Sendable {
         case rumour(JobRumour)
         /// Send this message.
         case send(JobTableMessage, to: NodeID)
-        /// The job was folded away: forget what is kept for it; outputs stay.
-        case folded(JobID)
         /// A peer broke the rules.
         case drop(NodeID, reason: String)
     }
@@ -58,16 +55,24 @@ public struct JobTable: Sendable {
         var later: (peer: NodeID, news: JobRumour?)?
     }
 
-    private var headers: [JobID: JobHeader] = [:]
+    /// All headers, in the order in which they came.
+    public private(set) var headers: [JobHeader] = []
+    /// Where each job is in `headers`. A dictionary of headers would take three times the memory.
+    private var places: [JobID: Int] = [:]
+    /// How the jobs stand.
+    public private(set) var counts = JobCounts()
     /// The jobs that make sheets, by the job of their whole.
     private var sheetIDs: [JobID: Set<JobID>] = [:]
     private var sheetCount = 0
     private var asked: [JobID: Asked] = [:]
-    private var finishedAt: [JobID: Instant] = [:]
+    private(set) var finishedAt: [JobID: Instant] = [:]
     /// Ended jobs of which nobody has said yet when that was: those who know better are believed.
     private var guesses: Set<JobID> = []
-    private var bucketSums = [UInt64](repeating: 0, count: 256)
-    private var earliestFolding: Instant?
+    private(set) var bucketSums = [UInt64](repeating: 0, count: JobTable.bucketCount)
+    /// The jobs of each bucket.
+    private(set) var buckets = [[JobID]](repeating: [], count: JobTable.bucketCount)
+    /// The next exchange begins with this bucket, so that each has its turn.
+    var nextBucket = 0
     private var lifetime: JobLifetime?
     /// The protocol fault that is switched on: for tests only.
     var fault: DeliberateFault?
@@ -76,17 +81,17 @@ public struct JobTable: Sendable {
     public init() {}
 
     /// The header of a job.
-    public subscript(id: JobID) -> JobHeader? { headers[id] }
+    public subscript(id: JobID) -> JobHeader? { places[id].map { headers[$0] } }
 
     /// How many jobs the book knows.
     public var count: Int { headers.count }
 
     /// All headers, by id.
-    public var all: [JobHeader] { headers.keys.sorted().compactMap { headers[$0] } }
+    public var all: [JobHeader] { places.keys.sorted().compactMap { self[$0] } }
 
     /// The jobs that make or made sheets of a mosaic, by id.
     public func sheets(of whole: JobID, includingDeleted: Bool = false) -> [JobHeader] {
-        sheetIDs[whole]?.sorted().compactMap { headers[$0] }.filter { includingDeleted || !$0.isDeleted }
+        sheetIDs[whole]?.sorted().compactMap { self[$0] }.filter { includingDeleted || !$0.isDeleted }
             ?? []
     }
 
@@ -95,14 +100,11 @@ public struct JobTable: Sendable {
 
     /// The job of the mosaic that a job makes a sheet of; nil for other jobs, and while that one is unknown.
     public func whole(of header: JobHeader) -> JobHeader? {
-        header.sheet.flatMap { headers[$0.whole] }.flatMap { $0.sheet == nil ? $0 : nil }
+        header.sheet.flatMap { self[$0.whole] }.flatMap { $0.sheet == nil ? $0 : nil }
     }
 
-    /// Ended jobs that count towards `finishedLimit`, at least: a mosaic counts once.
-    var foldable: Int { finishedAt.count - sheetCount }
-
-    /// When `advance` has something to fold or to delete.
-    public var nextDeadline: Instant? { [earliestFolding, lifetime?.due].compactMap(\.self).min() }
+    /// When `advance` has something to delete.
+    public var nextDeadline: Instant? { lifetime?.due }
 
     /// How many of them have not ended.
     public var live: Int { headers.count - finishedAt.count }
@@ -117,7 +119,7 @@ public struct JobTable: Sendable {
 
     /// Our own coordinator changed a header, or the disk told what it held at the start.
     public mutating func update(_ header: JobHeader, finishedFor: Span = .zero, now: Instant) -> [Action] {
-        let isGuess = finishedFor == .zero && headers[header.id] == nil
+        let isGuess = finishedFor == .zero && self[header.id] == nil
         guard let merged = merge(header, finishedFor: finishedFor, isGuess: isGuess, now: now) else {
             return []
         }
@@ -126,7 +128,7 @@ public struct JobTable: Sendable {
 
     /// A rumour came in with gossip from `peer`.
     public mutating func heard(_ rumour: JobRumour, from peer: NodeID, now: Instant) -> [Action] {
-        rumour.tellsNews(to: headers[rumour.job]) ? wants(rumour.job, of: peer, rumour, now: now) : []
+        rumour.tellsNews(to: self[rumour.job]) ? wants(rumour.job, of: peer, rumour, now: now) : []
     }
 
     /// Asks for a header, one node at a time: while its answer is on the way, others would send the same.
@@ -143,42 +145,13 @@ public struct JobTable: Sendable {
     /// A header came. What was heard meanwhile may tell of a newer one.
     private mutating func answered(_ job: JobID, now: Instant) -> [Action] {
         guard let asked = asked.removeValue(forKey: job), let (peer, news) = asked.later else { return [] }
-        return news?.tellsNews(to: headers[job]) ?? false ? wants(job, of: peer, news, now: now) : []
+        return news?.tellsNews(to: self[job]) ?? false ? wants(job, of: peer, news, now: now) : []
     }
 
-    /// The start of an exchange with `peer`, every 10 s with a random member.
-    public func compare(with peer: NodeID) -> [Action] {
-        fault.is.booksNeverCompared ? [] : [.send(root, to: peer)]
-    }
-
-    /// A message of the exchange.
-    public mutating func received(_ message: JobTableMessage, from peer: NodeID, now: Instant) -> [Action] {
-        switch message {
-        case .root(let high, let low):
-            return root == .root(high, low) ? [] : [.send(.buckets(bucketSums, answer: true), to: peer)]
-        case .buckets(let theirs, let answer):
-            guard theirs.count == 256 else {
-                return [.drop(peer, reason: "\(theirs.count) buckets instead of 256")]
-            }
-            let differing = headers.keys.filter { bucketSums[bucket($0)] != theirs[bucket($0)] }
-            let mine: [Action] = answer ? [.send(.buckets(bucketSums, answer: false), to: peer)] : []
-            return mine + send(differing.sorted(), to: peer, now)
-        case .want(let jobs):
-            guard jobs.count <= Self.chunk else {
-                return [.drop(peer, reason: "asks for \(jobs.count) headers at once")]
-            }
-            return send(jobs, to: peer, now)
-        case .headers(let aged):
-            guard aged.count <= Self.chunk else {
-                return [.drop(peer, reason: "\(aged.count) headers at once")]
-            }
-            return aged.flatMap { aged in
-                if let known = headers[aged.header.id], aged.header.state.run == known.state.run {
-                    lifetime?.heard(aged.finishedFor, of: known.id, now: now)
-                }
-                return received(aged, from: peer, now: now)
-            }
-        }
+    /// A header came in an exchange, perhaps because this node asked how old its job is.
+    mutating func noteAnswer(_ aged: AgedHeader, now: Instant) {
+        guard aged.header.state.run == self[aged.header.id]?.state.run else { return }
+        lifetime?.heard(aged.finishedFor, of: aged.header.id, now: now)
     }
 
     /// A header from `peer`, in an exchange or with any message.
@@ -187,7 +160,7 @@ public struct JobTable: Sendable {
         guard aged.finishedFor >= .zero else {
             return [.drop(peer, reason: "a job that ended in the future")]
         }
-        if headers[aged.header.id] == nil, aged.header.isLive, isFull {
+        if self[aged.header.id] == nil, aged.header.isLive, isFull {
             return [.drop(peer, reason: "more than \(Self.liveLimit) running jobs")]
         }
         let (age, isGuess) = (aged.finishedFor, aged.finishedFor == .zero)
@@ -197,20 +170,18 @@ public struct JobTable: Sendable {
         return announce(merged, now) + answered(merged.id, now: now)
     }
 
-    /// Folds away what was kept long enough, and deletes what has had its time.
+    /// Deletes what has had its time.
     ///
     /// - Parameter view: who can be asked how old a job is; nil: this node is alone.
     public mutating func advance(now: Instant, view: PeerView? = nil) -> [Action] {
-        let ended = lifetime?.due.map { $0 <= now } == true ? deleteTheOld(now, view) : []
-        guard let due = earliestFolding, due <= now else { return ended }
-        return ended + fold(now)
+        lifetime?.due.map { $0 <= now } == true ? deleteTheOld(now, view) : []
     }
 
     // MARK: Deleting
 
     /// The job is deleted: whatever anybody says of it from now on, it stays so.
     public mutating func delete(_ id: JobID, now: Instant) -> [Action] {
-        guard let header = headers[id], !header.isDeleted else { return [] }
+        guard let header = self[id], !header.isDeleted else { return [] }
         return update(header.deleted, now: now)
     }
 
@@ -218,16 +189,16 @@ public struct JobTable: Sendable {
     /// deleted the whole never heard of.
     private mutating func announce(_ header: JobHeader, _ now: Instant) -> [Action] {
         let news: [Action] = [.changed(header), .rumour(header.rumour)]
-        guard !fault.is.sheetsOutliveDeletion else { return news + fold(now) }
+        guard !fault.is.sheetsOutliveDeletion else { return news }
         if header.isDeleted {
-            return news + sheets(of: header.id).flatMap { delete($0.id, now: now) } + fold(now)
+            return news + sheets(of: header.id).flatMap { delete($0.id, now: now) }
         }
-        return whole(of: header)?.isDeleted == true ? delete(header.id, now: now) : news + fold(now)
+        return whole(of: header)?.isDeleted == true ? delete(header.id, now: now) : news
     }
 
     /// A sheet stays as long as its whole, however long ago it ended itself.
-    private func agesWithItsWhole(_ id: JobID) -> Bool {
-        headers[id].map { !$0.isDeleted && whole(of: $0) != nil } ?? false
+    func agesWithItsWhole(_ id: JobID) -> Bool {
+        self[id].map { !$0.isDeleted && whole(of: $0) != nil } ?? false
     }
 
     /// From now on jobs are deleted when they ended so long ago: in the whole cluster, by the first node that
@@ -235,7 +206,9 @@ public struct JobTable: Sendable {
     public mutating func keepEnded(for span: Span, now: Instant) { lifetime = JobLifetime(span, now: now) }
 
     private mutating func deleteTheOld(_ now: Instant, _ view: PeerView?) -> [Action] {
-        let ends = finishedAt.filter { headers[$0.key]?.isDeleted == false && !agesWithItsWhole($0.key) }
+        let ends = finishedAt.filter { id, _ in
+            places[id].map { !headers[$0].isDeleted && whole(of: headers[$0]) == nil } ?? false
+        }
         let isAlone = (view?.peers.count ?? 1) == 1
         guard let verdict = lifetime?.judge(ends, most: Self.chunk, isAlone: isAlone, now: now) else {
             return []
@@ -254,36 +227,11 @@ public struct JobTable: Sendable {
 
     // MARK: Helpers
 
-    private var root: JobTableMessage {
-        var (high, low): (UInt64, UInt64) = (0, 0)
-        for (index, sum) in bucketSums.enumerated() {
-            high = scrambled(high ^ sum)
-            low = low &+ scrambled(sum ^ UInt64(index))
-        }
-        return .root(high, low)
-    }
-
-    private func bucket(_ id: JobID) -> Int { Int(scrambled(id.high ^ scrambled(id.low)) >> 56) }
-
-    private func send(_ jobs: [JobID], to peer: NodeID, _ now: Instant) -> [Action] {
-        let aged = jobs.compactMap { id in
-            headers[id].map { header in
-                AgedHeader(header: header, finishedFor: finishedAt[id].map { now - $0 } ?? .zero)
-            }
-        }
-        return stride(from: 0, to: aged.count, by: Self.chunk).map {
-            .send(.headers(Array(aged[$0..<min($0 + Self.chunk, aged.count)])), to: peer)
-        }
-    }
-
     /// The merged header if it differs from what was known.
     private mutating func merge(
         _ header: JobHeader, finishedFor age: Span, isGuess: Bool, now: Instant
     ) -> JobHeader? {
-        let old = headers[header.id]
-        if old == nil, !header.isLive, age >= Self.keptFor, header.isDeleted || whole(of: header) == nil {
-            return nil
-        }
+        let old = self[header.id]
         var merged = old?.merged(with: header) ?? header.settled
         if fault.is.termsByCounter, let old, old.term.counter == header.term.counter, old.term != header.term
         {
@@ -300,12 +248,7 @@ public struct JobTable: Sendable {
             guard old != merged else { return nil }
             unlist(old)
         }
-        headers[header.id] = merged
-        bucketSums[bucket(merged.id)] &+= merged.word
-        if let whole = merged.sheet?.whole {
-            sheetIDs[whole, default: []].insert(merged.id)
-            sheetCount += 1
-        }
+        list(merged)
         if merged.isLive {
             forgetEnd(of: merged.id)
         } else if isSameEnd {
@@ -314,9 +257,26 @@ public struct JobTable: Sendable {
         return merged
     }
 
+    /// Puts a header into the book, its sums and its lists of sheets.
+    private mutating func list(_ header: JobHeader) {
+        if let place = places[header.id] {
+            headers[place] = header
+        } else {
+            places[header.id] = headers.count
+            headers.append(header)
+            buckets[Self.bucket(header.id)].append(header.id)
+        }
+        bucketSums[Self.bucket(header.id)] &+= header.word
+        counts.add(header, 1)
+        guard let whole = header.sheet?.whole else { return }
+        sheetIDs[whole, default: []].insert(header.id)
+        sheetCount += 1
+    }
+
     /// Takes a header out of the sums and the lists of sheets.
     private mutating func unlist(_ header: JobHeader) {
-        bucketSums[bucket(header.id)] &-= header.word
+        bucketSums[Self.bucket(header.id)] &-= header.word
+        counts.add(header, -1)
         guard let whole = header.sheet?.whole else { return }
         sheetIDs[whole]?.remove(header.id)
         if sheetIDs[whole]?.isEmpty == true { sheetIDs[whole] = nil }
@@ -334,27 +294,6 @@ public struct JobTable: Sendable {
         if let known = finishedAt[id], isGuess || !guesses.contains(id) || known <= time { return }
         if isGuess { guesses.insert(id) } else { guesses.remove(id) }
         finishedAt[id] = time
-        earliestFolding = min(earliestFolding ?? time + Self.keptFor, time + Self.keptFor)
         if !header.isDeleted { lifetime?.ended(id, at: time) }
-    }
-
-    private mutating func fold(_ now: Instant) -> [Action] {
-        let excess = foldable - Self.finishedLimit
-        guard excess > 0 || earliestFolding.map({ $0 <= now }) == true else { return [] }
-        let oldestFirst = finishedAt.filter { !agesWithItsWhole($0.key) }.sorted {
-            ($0.value, $0.key) < ($1.value, $1.key)
-        }
-        let folded = oldestFirst.enumerated()
-            .filter { $0.offset < excess || $0.element.value + Self.keptFor <= now }.flatMap {
-                [$0.element.key] + sheets(of: $0.element.key).filter { !$0.isLive }.map(\.id)
-            }
-        for id in folded {
-            if let old = headers.removeValue(forKey: id) { unlist(old) }
-            forgetEnd(of: id)
-        }
-        earliestFolding = finishedAt.filter { !agesWithItsWhole($0.key) }.values.min().map {
-            $0 + Self.keptFor
-        }
-        return folded.map { .folded($0) }
     }
 }

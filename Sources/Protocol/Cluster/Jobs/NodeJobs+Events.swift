@@ -15,7 +15,6 @@ extension NodeJobs {
             case .rumour(let rumour): actions.append(.rumour(rumour))
             case .send(let message, let peer): actions.append(.exchange(message, to: peer))
             case .drop(let peer, let reason): actions.append(.drop(peer, reason: reason))
-            case .folded(let id): actions += fold(id)
             }
         }
         return actions
@@ -101,20 +100,6 @@ extension NodeJobs {
         }
         records[header.id] = record
         return actions
-    }
-
-    private mutating func fold(_ id: JobID) -> [JobAction] {
-        records[id] = nil
-        watches[id] = nil
-        coordinators[id] = nil
-        outputCopies.folded(id)
-        contentCopies.forget(id)
-        return worker.end(id).map { step in
-            guard case .stop(let id, let task) = step else {
-                preconditionFailure("ending a job asks for \(step)")
-            }
-            return .stop(id, task)
-        } + [.forget(id)]
     }
 
     // MARK: Coordinators come and go
@@ -342,6 +327,20 @@ extension NodeJobs {
         coordinate(id, now) { coordinator, _ in
             coordinator.assemblyFailed(reason, run: run, now: now)
         }
+    }
+
+    /// The shell has a clock or a history, and tells when a job ran.
+    public mutating func dated(_ id: JobID, _ dates: JobDates, now: Instant) -> [JobAction] {
+        guard var header = book[id] else { return [] }
+        guard coordinators[id] == nil else {
+            return coordinate(id, now) { coordinator, _ in
+                coordinator.record.change { $0.dates = .merged($0.dates, dates) }
+            }
+        }
+        header.dates = dates
+        let actions = map(book.update(header, now: now), now)
+        guard !actions.isEmpty, let new = book[id], new.outputHolders.contains(me) else { return actions }
+        return actions + [.persist(new, contentFrom: nil)]
     }
 
     /// Our link is full, or not any more: nothing more is given away.

@@ -38,6 +38,8 @@ extension NodeJobs {
         case .assemblyFailed(let id, let run, let reason):
             return assemblyFailed(id, run: run, reason: reason, now: now)
         case .outputsStored(let id, let outputs): return outputsStored(id, outputs: outputs, now: now)
+        case .outputsLost(let id, let outputs): return outputsLost(id, outputs: outputs, now: now)
+        case .dated(let id, let dates): return dated(id, dates, now: now)
         case .contentsKept(let id, let files, let missing):
             return contentsKept(id, files, missing: missing, now: now)
         case .sheetPrepared(let id, let sheet, let title, let request):

@@ -14,6 +14,16 @@ extension NodeJobs {
         return settle([receipt], now) + nameOurselves(header, now)
     }
 
+    /// Our copy of a run's outputs is damaged, and the shell cannot repair it. This node is no holder any
+    /// more, so the other one has a new copy made.
+    public mutating func outputsLost(_ id: JobID, outputs: Digest, now: Instant) -> [JobAction] {
+        guard let header = book[id], records[id]?.outputs == outputs, !fault.is.damagedCopiesCount else {
+            return []
+        }
+        records[id]?.outputs = nil
+        return reviewHolding(header, now)
+    }
+
     /// The request and the plan of an ended run are on our disk, but for those that are `missing`.
     public mutating func contentsKept(
         _ id: JobID, _ files: RunFiles, missing: [Digest], now: Instant

@@ -41,7 +41,7 @@ extension NodeJobs {
     /// A message of the header exchange.
     public mutating func received(_ exchange: JobTableMessage, from peer: NodeID, now: Instant) -> [JobAction]
     {
-        map(book.received(exchange, from: peer, now: now), now)
+        map(book.received(exchange, from: peer, forgets: view[peer]?.keepsJobs == false, now: now), now)
     }
 
     /// A rumour about a header.
@@ -51,7 +51,7 @@ extension NodeJobs {
 
     /// The 10 s exchange with a random member.
     public mutating func compareBooks(with peer: NodeID, now: Instant) -> [JobAction] {
-        map(book.compare(with: peer), now)
+        map(book.compare(with: peer, forgets: view[peer]?.keepsJobs == false, now: now), now)
     }
 
     // MARK: To the coordinator

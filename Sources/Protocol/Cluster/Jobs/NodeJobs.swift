@@ -86,6 +86,9 @@ public struct NodeJobs: Sendable {
     /// The results that this node knows of a job, as its coordinator or keeper.
     public func done(of job: JobID) -> DoneLog? { coordinators[job]?.done ?? records[job]?.done }
 
+    /// Running jobs whose record this node keeps for their coordinators.
+    public var keptCount: Int { watches.keys.count { book[$0]?.reign.keepers.contains(me) == true } }
+
     /// When `advance` has something to do.
     public var nextDeadline: Instant? {
         var times: [Instant?] = [
@@ -93,11 +96,14 @@ public struct NodeJobs: Sendable {
             contentCopies.nextDeadline, drain?.nextLook,
         ]
         times += coordinators.values.map(\.nextDeadline)
-        times += records.values.map(\.nextDeadline)
+        times += liveJobs.map { records[$0]?.nextDeadline }
         times += requests.values.map(\.next)
         times += watches.map { deadline(of: $0.value, $0.key) }
         return times.compactMap { $0 }.min()
     }
+
+    /// The jobs that may have something to report. Ended ones, which are many, cost a step nothing.
+    private var liveJobs: [JobID] { Array(watches.keys) + coordinators.keys }
 
     private func deadline(of watch: TakeOver, _ id: JobID) -> Instant? {
         guard let header = book[id] else { return nil }
@@ -138,7 +144,7 @@ public struct NodeJobs: Sendable {
         actions += giveTurns(now)
         actions += repeatRequests(now)
         actions += work(worker.advance(now: now), now)
-        for id in records.keys.sorted() where isDue(records[id]?.nextDeadline, now) {
+        for id in liveJobs.sorted() where isDue(records[id]?.nextDeadline, now) {
             actions += report(id, now)
         }
         return actions + advanceDrain(now) + copyFiles(now) + steal(now, using: &generator)
@@ -250,6 +256,7 @@ public struct NodeJobs: Sendable {
         finishedFor: Span, now: Instant
     ) -> [JobAction] {
         if let known = book[header.id], known.isDeleted { return [.erase(known)] }
+        if fault.is.oldJobsForgotten, finishedFor >= JobTable.formerLifetime { return [] }
         var record = JobRecord()
         if hasOutputs { record.outputs = header.state.manifest.outputs }
         let isWrong = !hasOutputs && header.state.manifest.outputs != nil && header.outputHolders.contains(me)
@@ -293,7 +300,7 @@ public struct NodeJobs: Sendable {
             case .plan: result += remakeRequest(ofSheet: id) + [action]
             case .send, .exchange, .rumour, .persist, .persistResults, .fetchPlan, .start, .stop,
                 .pull, .discard, .assemble, .copyOutputs, .keepContents, .prepareSheet, .drained,
-                .acknowledged, .refused, .answered, .forget,
+                .acknowledged, .refused, .answered,
                 .erase, .conflict, .drop:
                 result += settle([action], now)
             }

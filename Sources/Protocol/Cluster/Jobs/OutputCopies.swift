@@ -37,6 +37,13 @@ struct OutputCopies: Sendable {
     /// Those that lack a copy and are ours to look after.
     private var scarce: [JobID: Scarce] = [:]
     private var asked: [JobID: Asked] = [:]
+    /// Scarce jobs for which nobody is asked, in the order of their turns. Some may have a copy by now.
+    private var queue: ArraySlice<JobID> = []
+    /// Those that had their turn too early, or found no node. They get the next one at `requeueAt`.
+    private var passed: Set<JobID> = []
+    private var requeueAt: Instant?
+    /// What the last review of all jobs went by.
+    private var reviewedFor: [Peer] = []
     /// Nodes that were asked in vain.
     private var vain: [JobID: Set<NodeID>] = [:]
 
@@ -53,16 +60,28 @@ struct OutputCopies: Sendable {
         }
     }
 
-    /// The job is folded away.
-    mutating func folded(_ id: JobID) {
+    /// The job is deleted.
+    mutating func deleted(_ id: JobID) {
         kept.remove(id)
         forget(id)
     }
 
     /// Nodes came or went.
     mutating func viewChanged(_ book: JobTable, _ view: PeerView, now: Instant) {
-        for id in kept { if let header = book[id] { review(header, view, now) } }
-        if !scarce.isEmpty { nextDeadline = min(nextDeadline ?? now, now) }
+        // Most changes of a view leave each node what it was to the copies, and a review takes long.
+        let present = view.peers.filter { view.mayAnswer($0.id) }.map { peer in
+            var plain = Peer(id: peer.id, start: 0)
+            (plain.isDraining, plain.isLegacy) = (peer.isDraining, peer.isLegacy)
+            plain.onlyRenders = peer.onlyRenders
+            return plain
+        }
+        if present != reviewedFor {
+            reviewedFor = present
+            for id in kept.sorted() { if let header = book[id] { review(header, view, now) } }
+        }
+        guard !scarce.isEmpty else { return }
+        requeueAt = now
+        nextDeadline = min(nextDeadline ?? now, now)
     }
 
     private mutating func review(_ header: JobHeader, _ view: PeerView, _ now: Instant) {
@@ -80,6 +99,7 @@ struct OutputCopies: Sendable {
         let hasCopy = asked[header.id].map { header.outputHolders.contains($0.node) } ?? false
         if hasCopy { asked[header.id] = nil }
         if hasCopy || scarce[header.id]?.holders != header.outputHolders {
+            queue.append(header.id)
             nextDeadline = min(nextDeadline ?? .never, max(due, now))
         }
         scarce[header.id] = Scarce(
@@ -90,32 +110,41 @@ struct OutputCopies: Sendable {
         // Its turn goes to the next job at once.
         if let ask = asked[id], scarce.count > 1 { nextDeadline = min(nextDeadline ?? .never, ask.last) }
         (scarce[id], asked[id], vain[id]) = (nil, nil, nil)
+        passed.remove(id)
     }
 
     /// Which nodes are to copy the outputs of which jobs from this one now.
     mutating func advance(_ view: PeerView, now: Instant) -> [(job: JobID, node: NodeID)] {
         guard let due = nextDeadline, due <= now else { return [] }
-        for (id, ask) in asked {
+        var copies: [(job: JobID, node: NodeID)] = []
+        for (id, ask) in asked.sorted(by: { $0.key < $1.key }) {
             if now - ask.since >= Self.timeout { vain[id, default: []].insert(ask.node) }
             let isFit = view.isAlive(ask.node) && view[ask.node]?.takesRoles == true
-            if !isFit || now - ask.since >= Self.timeout { asked[id] = nil }
-        }
-        var copies: [(job: JobID, node: NodeID)] = []
-        let isAnyoneThere = view.others.contains { $0.takesRoles }
-        for id in scarce.keys.sorted() where isAnyoneThere {
-            if let ask = asked[id] {
-                guard now - ask.last >= Self.repetition else { continue }
+            if !isFit || now - ask.since >= Self.timeout {
+                asked[id] = nil
+                queue.append(id)
+            } else if now - ask.last >= Self.repetition {
                 asked[id]?.last = now
                 copies.append((id, ask.node))
-            } else if asked.count < Self.atOnce, let job = scarce[id], job.due <= now,
-                let node = candidate(for: id, job, view)
-            {
-                asked[id] = Asked(node: node, since: now, last: now)
-                copies.append((id, node))
             }
         }
-        let waiting = scarce.values.map(\.due).filter { $0 > now }
-        nextDeadline = (asked.values.map { $0.last + Self.repetition } + waiting).min()
+        if let time = requeueAt, time <= now {
+            queue += passed.sorted()
+            (passed, requeueAt) = ([], nil)
+        }
+        let isAnyoneThere = view.others.contains { $0.takesRoles }
+        while isAnyoneThere, asked.count < Self.atOnce, let id = queue.popFirst() {
+            guard asked[id] == nil, let job = scarce[id] else { continue }
+            guard job.due <= now, let node = candidate(for: id, job, view) else {
+                passed.insert(id)
+                if job.due > now { requeueAt = min(requeueAt ?? .never, job.due) }
+                continue
+            }
+            asked[id] = Asked(node: node, since: now, last: now)
+            copies.append((id, node))
+        }
+        if queue.isEmpty { queue = [] }
+        nextDeadline = (asked.values.map { $0.last + Self.repetition } + [requeueAt].compactMap(\.self)).min()
         return copies
     }
 
@@ -131,9 +160,6 @@ struct OutputCopies: Sendable {
     /// Our own stall is no delay of the others.
     mutating func stalled(_ length: Span) {
         asked = asked.mapValues { Asked(node: $0.node, since: $0.since + length, last: $0.last + length) }
-        scarce = scarce.mapValues {
-            Scarce(due: $0.due + length, holders: $0.holders, needsCurrent: $0.needsCurrent)
-        }
         nextDeadline = nextDeadline.map { $0 + length }
     }
 }

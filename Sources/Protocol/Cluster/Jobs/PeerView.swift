@@ -24,6 +24,8 @@ public struct Peer: Hashable, Sendable {
     public var isGuest = false
     /// False: it takes guests for ordinary nodes, so they cannot leave their roles to it.
     public var knowsGuests = true
+    /// False: it forgets old jobs (`EngineState.keepsJobs`).
+    public var keepsJobs = true
     /// It is a guest, and the view has a node that is none.
     public internal(set) var onlyRenders = false
 
@@ -56,6 +58,7 @@ public struct Peer: Hashable, Sendable {
             slots: engine?.slots ?? 1, hasRoom: engine?.takesWork ?? true, memory: engine?.memory ?? .max)
         (isDraining, isLegacy) = (engine?.isDraining ?? false, engine?.isLegacy ?? false)
         (isGuest, knowsGuests) = (engine?.isGuest ?? false, engine?.knowsGuests ?? true)
+        keepsJobs = engine?.keepsJobs ?? true
     }
 }
 

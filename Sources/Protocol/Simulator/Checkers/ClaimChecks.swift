@@ -234,7 +234,7 @@ extension Checks {
             .died, .persistFailed, .planned,
             .planWaits,
             .planFailed, .planKnown, .progressed, .pulled, .lostBlob, .assembled, .assemblyFailed,
-            .outputsStored, .saturated, .linkMeasured, .engineChanged:
+            .outputsStored, .outputsLost, .dated, .saturated, .linkMeasured, .engineChanged:
             break
         }
     }

@@ -18,7 +18,7 @@ extension Checks {
         case .drained(let isWhole): if isWhole { checkLeaving(machine, world) }
         case .send, .exchange, .rumour, .persist, .persistResults, .plan, .fetchPlan, .discard, .copyOutputs,
             .keepContents, .prepareSheet, .pin,
-            .refused, .answered, .changed, .forget, .erase, .conflict, .drop:
+            .refused, .answered, .changed, .erase, .conflict, .drop:
             break
         }
     }

@@ -75,6 +75,10 @@ public enum Fault: Equatable, Sendable {
     case replace(Int)
     /// An operator removes the node of this machine at that of `by`, if it is dead there.
     case remove(Int, by: Int)
+    /// All running machines are off for so many days.
+    case days(Int)
+    /// This machine finds its copy of the job's outputs damaged.
+    case damage(job: Int, Int)
 }
 
 /// A fault and its moment, counted from the start of the run.

@@ -146,6 +146,20 @@ extension Draw {
         }
     }
 
+    /// The cluster is off for months or years, some machines for longer; copies go bad now and then.
+    mutating func years() {
+        for _ in 0..<1 + chance.below(2) {
+            let at = chance.span(from: span * 0.3, to: span)
+            if chance.chance(0.5) {
+                let away = machine()
+                add(at * chance.unit(), .crash(away))
+                add(at + chance.span(from: .seconds(1), to: .seconds(30)), .start(away))
+            }
+            add(at, .days(91 + chance.below(3000)))
+        }
+        for _ in 0..<chance.below(2 + nodes) { add(moment(), .damage(job: job(), machine())) }
+    }
+
     mutating func requests() {
         for _ in 0..<1 + chance.below(5) {
             let job = job()

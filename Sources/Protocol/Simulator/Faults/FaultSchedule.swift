@@ -54,9 +54,11 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case sheets
     /// Two thirds of the machines are guests, which vanish all at once and come back empty.
     case guests
+    /// Years pass, and copies of mosaics decay.
+    case years
 
     /// What is deleted is looked at no longer, and the others change the whole run: these happen less often.
-    private static let rare: [ScheduleKind] = [.deletions, .drains, .replacements, .sheets, .guests]
+    private static let rare: [ScheduleKind] = [.deletions, .drains, .replacements, .sheets, .guests, .years]
 
     /// These change how the run is set up, which no list of faults can say.
     static let shaping: [ScheduleKind] = [.firstMinutes, .sheets, .guests]
@@ -97,6 +99,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         case .replacements: draw.replacements()
         case .sheets: break  // `RunOptions.cut`
         case .guests: draw.guests()
+        case .years: draw.years()
         }
         return draw.faults
     }

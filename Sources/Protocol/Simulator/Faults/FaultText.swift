@@ -90,6 +90,8 @@ extension Fault {
         case .undrain(let index): ["undrain", "\(index)"]
         case .replace(let index): ["replace", "\(index)"]
         case .remove(let index, let by): ["remove", "\(index)", "\(by)"]
+        case .days(let days): ["days", "\(days)"]
+        case .damage(let job, let index): ["damage", "\(job)", "\(index)"]
         default: preconditionFailure("\(self) has no words")
         }
     }
@@ -141,6 +143,7 @@ private struct Reading {
         case "slow": return real(1).map { .slow(index, $0) }
         case "engine": return number(1).map { .engine(index, $0) }
         case "drain": return .drain(index, isReplaced: flag(1))
+        case "days": return .days(index)
         case "undrain": return .undrain(index)
         case "replace": return .replace(index)
         case "remove": return number(1).flatMap { $0 < 0 ? nil : .remove(index, by: $0) }
@@ -205,6 +208,7 @@ private struct Reading {
             guard let index = number(1), let request, let after = span(3) else { return nil }
             return .ambush(job: job, index, request, after: after)
         case "submitAgain": return number(1).map { .submitAgain(job: job, $0) }
+        case "damage": return number(1).map { .damage(job: job, $0) }
         case "delete": return number(1).map { .delete(job: job, $0) }
         default: return nil
         }
@@ -252,10 +256,11 @@ extension Fault {
             .hostile(let index, _), .hostileJobs(let index, _), .flood(let index, _), .suspend(let index, _),
             .clock(let index, _), .slow(let index, _), .engine(let index, _), .release(let index, _),
             .ask(_, let index, _), .ambush(_, let index, _, _), .submitAgain(_, let index),
-            .delete(_, let index), .drain(let index, _), .undrain(let index), .replace(let index):
+            .damage(_, let index), .delete(_, let index), .drain(let index, _), .undrain(let index),
+            .replace(let index):
             index
         case .deny(let index, let by, _), .remove(let index, let by): max(index, by)
-        case .network, .partition, .spoil, .trouble, .endBearer, .endHolders: -1
+        case .network, .partition, .spoil, .trouble, .endBearer, .endHolders, .days: -1
         }
     }
 }

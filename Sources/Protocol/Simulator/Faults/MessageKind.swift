@@ -56,7 +56,7 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .entries: .entries
             case .keys: .keys
             case .book(.root): .bookRoot
-            case .book(.buckets): .bookBuckets
+            case .book(.buckets), .book(.slices): .bookBuckets
             case .book(.headers): .bookHeaders
             case .book(.want): .bookWant
             case .job(let message): MessageKind(message.body)

@@ -3,6 +3,8 @@ import Cluster
 /// What a machine's disk holds for jobs.
 struct WorkDisk {
     var headers: [JobID: JobHeader] = [:]
+    /// When jobs ended, by the calendar.
+    var ends: [JobID: Int64] = [:]
     var requests: Set<Digest> = []
     var plans: Set<Digest> = []
     var done: [Digest: [TaskResult]] = [:]

@@ -37,6 +37,7 @@ extension World {
     func erase(_ header: JobHeader, _ machine: Machine) {
         work(machine, after: machine.disk.isFull ? .seconds(5) : VirtualDisk.writeSpan) { world, machine in
             guard !machine.disk.isFull else { return world.erase(header, machine) }
+            if !machine.work.isDeleted(header.id) { machine.work.ends[header.id] = world.calendar }
             machine.work.headers[header.id] = header
             machine.work.requests.remove(header.request)
             machine.work.outputsByJob[header.id] = nil
@@ -45,6 +46,32 @@ extension World {
                 (machine.work.blobs[plan], machine.work.done[plan]) = (nil, nil)
             }
         }
+    }
+
+    /// A running holder finds its copy of a job's outputs damaged beyond repair. The last whole one is
+    /// spared.
+    func damage(_ id: JobID, on machine: Machine) {
+        guard machine.isRunning, let outputs = machine.node.jobs?.book[id]?.files?.outputs,
+            machine.work.outputsByJob[id]?.contains(outputs) == true,
+            machines.contains(where: { $0 !== machine && $0.isRunning && $0.work.hasOutputs(outputs) })
+        else { return }
+        checks.watch.diskLost = time
+        machine.work.outputsByJob[id]?.remove(outputs)
+        deliver(machine, .job(.outputsLost(id, outputs: outputs)))
+    }
+
+    // MARK: Time
+
+    /// The time on the wall, in nanoseconds.
+    var calendar: Int64 { time + skipped }
+
+    /// All processes end, so many days pass, and they start again. Machines that are down stay so.
+    func pass(days: Int) {
+        let running = machines.filter(\.isRunning)
+        for machine in running { kill(machine) }
+        skipped = min(
+            skipped + Span.seconds(Double(days) * 86_400).nanoseconds, Span.seconds(1e9).nanoseconds)
+        for machine in running { startProcess(machine) }
     }
 
     // MARK: Operators

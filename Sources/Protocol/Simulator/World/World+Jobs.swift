@@ -43,12 +43,13 @@ extension World {
             let blobs = plan.flatMap { machine.work.blobs[$0.digest] } ?? [:]
             let held = blobs.values.sorted { $0.task < $1.task }
             let hasOutputs = header.state.manifest.outputs.map(machine.work.hasOutputs) ?? false
+            let age = machine.work.ends[id].map { Span(nanoseconds: max(0, calendar - $0)) } ?? .zero
             deliver(
                 machine,
                 .job(
                     .restore(
                         header, plan: plan, done: done, blobs: held, hasOutputs: hasOutputs,
-                        finishedFor: .zero)))
+                        finishedFor: header.isLive ? .zero : age)))
             if let plan, let deaths = machine.work.deaths[plan.digest] {
                 deliver(machine, .job(.died(id, plan: plan.digest, deaths)))
             }
@@ -59,7 +60,9 @@ extension World {
     func perform(_ action: JobAction, of machine: Machine) {
         checks.acted(action, by: machine, self)
         switch action {
-        case .persist(let header, let source, _): persist(header, from: source, machine)
+        case .persist(let header, let source, let age):
+            machine.work.ends[header.id] = header.isLive ? nil : calendar - age.nanoseconds
+            persist(header, from: source, machine)
         case .persistResults(_, let plan, let results):
             if !machine.disk.isFull { machine.work.done[plan, default: []] += results }
             checks.facts(results, of: plan, self)
@@ -80,7 +83,6 @@ extension World {
         case .changed(let header): checks.headerChanged(header, by: machine, self)
         case .conflict(let id, let task, let a, let b):
             checks.fail("S6", "job \(id): task \(task) has the digests \(a) and \(b)", time)
-        case .forget(let id): machine.work.headers[id] = nil
         case .erase(let header): erase(header, machine)
         case .answered(_, let number, _): requests.answered(number)
         case .stop(let id, let task): stop(task, id, machine)

@@ -42,6 +42,8 @@ extension World {
             if !checks.watch.drained.contains(machines[index].identity.id) { checks.watch.diskLost = time }
             replace(machines[index])
         case .remove(let index, let by): remove(machines[index], at: machines[by])
+        case .days(let days): pass(days: days)
+        case .damage(let job, let index): damage(Workload.id(job), on: machines[index])
         default: preconditionFailure("\(fault) is not about work")
         }
     }

@@ -13,6 +13,8 @@ final class World {
     }
 
     var time: Int64 = 0
+    /// What has passed while all machines were off.
+    var skipped: Int64 = 0
     var queue = EventQueue()
     var network: VirtualNetwork
     var machines: [Machine] = []

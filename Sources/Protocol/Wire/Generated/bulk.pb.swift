@@ -190,6 +190,16 @@ nonisolated struct ProtoInstruction: Sendable {
     set {does = .stay(newValue)}
   }
 
+  /// Read your copy of this job's (16 bytes) outputs through, and repair it. Asked again until it is done; the answer is
+  /// JSON. Not for releases up to 0.4.0.
+  var check: Data {
+    get {
+      if case .check(let v)? = does {return v}
+      return Data()
+    }
+    set {does = .check(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Does: Equatable, Sendable {
@@ -200,6 +210,9 @@ nonisolated struct ProtoInstruction: Sendable {
     case render(ProtoRendering)
     /// Call a drain off.
     case stay(Bool)
+    /// Read your copy of this job's (16 bytes) outputs through, and repair it. Asked again until it is done; the answer is
+    /// JSON. Not for releases up to 0.4.0.
+    case check(Data)
 
   }
 
@@ -761,7 +774,7 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoInstruction: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Instruction"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}drain\0\u{1}made\0\u{1}render\0\u{2}\u{2}stay\0\u{c}\u{4}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}drain\0\u{1}made\0\u{1}render\0\u{2}\u{2}stay\0\u{1}check\0\u{c}\u{4}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -806,6 +819,14 @@ nonisolated extension ProtoInstruction: SwiftProtobuf.Message, SwiftProtobuf._Me
           self.does = .stay(v)
         }
       }()
+      case 6: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.does != nil {try decoder.handleConflictingOneOf()}
+          self.does = .check(v)
+        }
+      }()
       default: break
       }
     }
@@ -832,6 +853,10 @@ nonisolated extension ProtoInstruction: SwiftProtobuf.Message, SwiftProtobuf._Me
     case .stay?: try {
       guard case .stay(let v)? = self.does else { preconditionFailure() }
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    }()
+    case .check?: try {
+      guard case .check(let v)? = self.does else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 6)
     }()
     case nil: break
     }

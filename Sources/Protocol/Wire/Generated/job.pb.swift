@@ -348,11 +348,41 @@ nonisolated struct ProtoJobHeader: @unchecked Sendable {
   /// Clears the value of `cause`. Subsequent reads from it will return its default value.
   mutating func clearCause() {_uniqueStorage()._cause = nil}
 
+  /// For people. Releases up to 0.4.0 drop them.
+  var dates: ProtoJobDates {
+    get {_storage._dates ?? ProtoJobDates()}
+    set {_uniqueStorage()._dates = newValue}
+  }
+  /// Returns true if `dates` has been explicitly set.
+  var hasDates: Bool {_storage._dates != nil}
+  /// Clears the value of `dates`. Subsequent reads from it will return its default value.
+  mutating func clearDates() {_uniqueStorage()._dates = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Seconds since 1970; 0: unknown.
+nonisolated struct ProtoJobDates: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var created: UInt32 = 0
+
+  /// The run of which the others speak.
+  var run: UInt32 = 0
+
+  var started: UInt32 = 0
+
+  var finished: UInt32 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 /// The code and the values of a sentence that says why. Releases up to 0.3.0 drop it.
@@ -563,6 +593,15 @@ nonisolated struct ProtoJobTableMessage: Sendable {
     set {says = .want(newValue)}
   }
 
+  /// Not for releases up to 0.4.0.
+  var slices: ProtoBookSlices {
+    get {
+      if case .slices(let v)? = says {return v}
+      return ProtoBookSlices()
+    }
+    set {says = .slices(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Says: Equatable, Sendable {
@@ -570,6 +609,8 @@ nonisolated struct ProtoJobTableMessage: Sendable {
     case buckets(ProtoBookBuckets)
     case headers(ProtoBookHeaders)
     case want(ProtoBookWant)
+    /// Not for releases up to 0.4.0.
+    case slices(ProtoBookSlices)
 
   }
 
@@ -596,6 +637,25 @@ nonisolated struct ProtoBookBuckets: Sendable {
   // methods supported on all messages.
 
   /// 256 of them.
+  var digests: [UInt64] = []
+
+  /// Send me yours.
+  var answer: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct ProtoBookSlices: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 0 to 255.
+  var bucket: UInt32 = 0
+
+  /// 64 of them.
   var digests: [UInt64] = []
 
   /// Send me yours.
@@ -1615,7 +1675,7 @@ nonisolated extension ProtoTerm: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".JobHeader"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}title\0\u{1}request\0\u{1}reign\0\u{1}state\0\u{1}note\0\u{3}output_holders\0\u{3}holder_changes\0\u{3}full_title\0\u{1}sheet\0\u{3}is_no_sheet\0\u{1}cause\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}title\0\u{1}request\0\u{1}reign\0\u{1}state\0\u{1}note\0\u{3}output_holders\0\u{3}holder_changes\0\u{3}full_title\0\u{1}sheet\0\u{3}is_no_sheet\0\u{1}cause\0\u{1}dates\0")
 
   fileprivate class _StorageClass {
     var _id: Data = Data()
@@ -1630,6 +1690,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
     var _sheet: ProtoSheetOrigin? = nil
     var _isNoSheet: Bool = false
     var _cause: ProtoCause? = nil
+    var _dates: ProtoJobDates? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1652,6 +1713,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
       _sheet = source._sheet
       _isNoSheet = source._isNoSheet
       _cause = source._cause
+      _dates = source._dates
     }
   }
 
@@ -1682,6 +1744,7 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._sheet) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._isNoSheet) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._cause) }()
+        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._dates) }()
         default: break
         }
       }
@@ -1730,6 +1793,9 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
       try { if let v = _storage._cause {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
       } }()
+      try { if let v = _storage._dates {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1751,10 +1817,56 @@ nonisolated extension ProtoJobHeader: SwiftProtobuf.Message, SwiftProtobuf._Mess
         if _storage._sheet != rhs_storage._sheet {return false}
         if _storage._isNoSheet != rhs_storage._isNoSheet {return false}
         if _storage._cause != rhs_storage._cause {return false}
+        if _storage._dates != rhs_storage._dates {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoJobDates: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".JobDates"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}created\0\u{1}run\0\u{1}started\0\u{1}finished\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.created) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.run) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.started) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.finished) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.created != 0 {
+      try visitor.visitSingularUInt32Field(value: self.created, fieldNumber: 1)
+    }
+    if self.run != 0 {
+      try visitor.visitSingularUInt32Field(value: self.run, fieldNumber: 2)
+    }
+    if self.started != 0 {
+      try visitor.visitSingularUInt32Field(value: self.started, fieldNumber: 3)
+    }
+    if self.finished != 0 {
+      try visitor.visitSingularUInt32Field(value: self.finished, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoJobDates, rhs: ProtoJobDates) -> Bool {
+    if lhs.created != rhs.created {return false}
+    if lhs.run != rhs.run {return false}
+    if lhs.started != rhs.started {return false}
+    if lhs.finished != rhs.finished {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1994,7 +2106,7 @@ nonisolated extension ProtoRunState: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoJobTableMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".JobTableMessage"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}root\0\u{1}buckets\0\u{1}headers\0\u{1}want\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}root\0\u{1}buckets\0\u{1}headers\0\u{1}want\0\u{1}slices\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2054,6 +2166,19 @@ nonisolated extension ProtoJobTableMessage: SwiftProtobuf.Message, SwiftProtobuf
           self.says = .want(v)
         }
       }()
+      case 5: try {
+        var v: ProtoBookSlices?
+        var hadOneofValue = false
+        if let current = self.says {
+          hadOneofValue = true
+          if case .slices(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.says = .slices(v)
+        }
+      }()
       default: break
       }
     }
@@ -2080,6 +2205,10 @@ nonisolated extension ProtoJobTableMessage: SwiftProtobuf.Message, SwiftProtobuf
     case .want?: try {
       guard case .want(let v)? = self.says else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .slices?: try {
+      guard case .slices(let v)? = self.says else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     }()
     case nil: break
     }
@@ -2156,6 +2285,46 @@ nonisolated extension ProtoBookBuckets: SwiftProtobuf.Message, SwiftProtobuf._Me
   }
 
   static func ==(lhs: ProtoBookBuckets, rhs: ProtoBookBuckets) -> Bool {
+    if lhs.digests != rhs.digests {return false}
+    if lhs.answer != rhs.answer {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoBookSlices: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".BookSlices"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bucket\0\u{1}digests\0\u{1}answer\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.bucket) }()
+      case 2: try { try decoder.decodeRepeatedFixed64Field(value: &self.digests) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.answer) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.bucket != 0 {
+      try visitor.visitSingularUInt32Field(value: self.bucket, fieldNumber: 1)
+    }
+    if !self.digests.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.digests, fieldNumber: 2)
+    }
+    if self.answer != false {
+      try visitor.visitSingularBoolField(value: self.answer, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoBookSlices, rhs: ProtoBookSlices) -> Bool {
+    if lhs.bucket != rhs.bucket {return false}
     if lhs.digests != rhs.digests {return false}
     if lhs.answer != rhs.answer {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

@@ -1,0 +1,145 @@
+// Two nodes make their books equal by digests: of the whole, of 256 buckets, and of 64 slices of a large
+// bucket. So what they send grows with the difference, and hardly with the book (Jobs.md, The job book).
+
+extension JobTable {
+    static let bucketCount = 256
+    /// The digests in a `slices` message.
+    public static let sliceCount = 64
+    /// A bucket with more headers is compared by slices.
+    static let smallBucket = 8
+    /// Large buckets that one exchange looks into. A new node gets a long book in several exchanges.
+    static let bucketsAtOnce = 16
+    /// Release 0.4.0 forgets ended jobs after this time, and beyond this number.
+    static let formerLifetime = Span.seconds(90 * 24 * 3600)
+    static let formerLimit = 10_000
+
+    /// The start of an exchange with `peer`, every 10 s with a random member.
+    ///
+    /// - Parameter forgets: the peer runs a release that forgets old jobs.
+    public func compare(with peer: NodeID, forgets: Bool = false, now: Instant = .zero) -> [Action] {
+        guard !fault.is.booksNeverCompared else { return [] }
+        return [.send(Self.root(of: forgets ? sums(of: recent(now)) : bucketSums), to: peer)]
+    }
+
+    /// A message of the exchange.
+    ///
+    /// - Parameter forgets: as for `compare`.
+    public mutating func received(
+        _ message: JobTableMessage, from peer: NodeID, forgets: Bool = false, now: Instant
+    ) -> [Action] {
+        switch message {
+        case .root:
+            let sums = forgets ? sums(of: recent(now)) : bucketSums
+            return Self.root(of: sums) == message ? [] : [.send(.buckets(sums, answer: true), to: peer)]
+        case .buckets(let theirs, let answer):
+            guard theirs.count == Self.bucketCount else {
+                return [.drop(peer, reason: "\(theirs.count) buckets instead of 256")]
+            }
+            return forgets
+                ? compareRecent(theirs, answer: answer, peer, now)
+                : compare(theirs, answer: answer, peer, now)
+        case .slices(let bucket, let theirs, let answer):
+            guard theirs.count == Self.sliceCount else {
+                return [.drop(peer, reason: "\(theirs.count) slices instead of \(Self.sliceCount)")]
+            }
+            let ours = sliceSums(Int(bucket))
+            let differing = buckets[Int(bucket)].filter { ours[Self.slice($0)] != theirs[Self.slice($0)] }
+            let mine: [Action] = answer ? [.send(.slices(bucket, ours, answer: false), to: peer)] : []
+            return mine + send(differing.sorted(), to: peer, now)
+        case .want(let jobs):
+            guard jobs.count <= Self.chunk else {
+                return [.drop(peer, reason: "asks for \(jobs.count) headers at once")]
+            }
+            return send(jobs, to: peer, now)
+        case .headers(let aged):
+            guard aged.count <= Self.chunk else {
+                return [.drop(peer, reason: "\(aged.count) headers at once")]
+            }
+            return aged.flatMap { aged in
+                noteAnswer(aged, now: now)
+                return received(aged, from: peer, now: now)
+            }
+        }
+    }
+
+    /// Sends the headers of small buckets that differ, and the slices of some large ones.
+    private mutating func compare(_ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ now: Instant)
+        -> [Action]
+    {
+        var (told, differing, slices) = (bucketSums, [JobID](), [Action]())
+        let first = nextBucket
+        for step in 0..<Self.bucketCount {
+            let bucket = (first + step) % Self.bucketCount
+            guard bucketSums[bucket] != theirs[bucket] else { continue }
+            guard buckets[bucket].count > Self.smallBucket else {
+                differing += buckets[bucket]
+                continue
+            }
+            // The peer is not to begin with this bucket, too.
+            told[bucket] = theirs[bucket]
+            guard slices.count < Self.bucketsAtOnce else { continue }
+            slices.append(.send(.slices(UInt8(bucket), sliceSums(bucket), answer: true), to: peer))
+            nextBucket = (bucket + 1) % Self.bucketCount
+        }
+        let mine: [Action] = answer ? [.send(.buckets(told, answer: false), to: peer)] : []
+        return mine + slices + send(differing.sorted(), to: peer, now)
+    }
+
+    /// The same with a node that forgets: it would be sent all that it has forgotten, in each exchange.
+    private func compareRecent(_ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ now: Instant) -> [Action] {
+        let jobs = recent(now)
+        let ours = sums(of: jobs)
+        let differing = jobs.filter { ours[Self.bucket($0)] != theirs[Self.bucket($0)] }
+        let mine: [Action] = answer ? [.send(.buckets(ours, answer: false), to: peer)] : []
+        return mine + send(differing.sorted(), to: peer, now)
+    }
+
+    /// The jobs that release 0.4.0 keeps.
+    private func recent(_ now: Instant) -> [JobID] {
+        var young = finishedAt.filter { now - $0.value < Self.formerLifetime && !agesWithItsWhole($0.key) }
+            .map { (end: $0.value, id: $0.key) }
+        if young.count > Self.formerLimit {
+            young = Array(young.sorted { ($0.end, $0.id) > ($1.end, $1.id) }.prefix(Self.formerLimit))
+        }
+        let jobs = young.map(\.id) + buckets.joined().filter { finishedAt[$0] == nil }
+        return jobs + jobs.flatMap { sheets(of: $0).filter { !$0.isLive }.map(\.id) }
+    }
+
+    // MARK: Digests
+
+    private static func hash(_ id: JobID) -> UInt64 { scrambled(id.high ^ scrambled(id.low)) }
+
+    static func bucket(_ id: JobID) -> Int { Int(hash(id) >> 56) }
+
+    private static func slice(_ id: JobID) -> Int { Int(hash(id) >> 50) % sliceCount }
+
+    private static func root(of sums: [UInt64]) -> JobTableMessage {
+        var (high, low): (UInt64, UInt64) = (0, 0)
+        for (index, sum) in sums.enumerated() {
+            high = scrambled(high ^ sum)
+            low = low &+ scrambled(sum ^ UInt64(index))
+        }
+        return .root(high, low)
+    }
+
+    private func sums(of jobs: [JobID]) -> [UInt64] {
+        var sums = [UInt64](repeating: 0, count: Self.bucketCount)
+        for id in jobs { sums[Self.bucket(id)] &+= self[id]?.word ?? 0 }
+        return sums
+    }
+
+    private func sliceSums(_ bucket: Int) -> [UInt64] {
+        var sums = [UInt64](repeating: 0, count: Self.sliceCount)
+        for id in buckets[bucket] { sums[Self.slice(id)] &+= self[id]?.word ?? 0 }
+        return sums
+    }
+
+    private func send(_ jobs: [JobID], to peer: NodeID, _ now: Instant) -> [Action] {
+        let aged = jobs.compactMap { id in
+            self[id].map { AgedHeader(header: $0, finishedFor: age(ofEnded: id, now: now) ?? .zero) }
+        }
+        return stride(from: 0, to: aged.count, by: Self.chunk).map {
+            .send(.headers(Array(aged[$0..<min($0 + Self.chunk, aged.count)])), to: peer)
+        }
+    }
+}
