@@ -31,7 +31,7 @@ extension JobShell {
             let first = settled.request.found?.first
         {
             let warning =
-                "node \(away) is away, so the search lacks scenes that only it has; start it, and submit again"
+                "node \(away) is away: the search lacks scenes that only it has; start it, and submit again"
             settled.request.found?[0].warnings = [warning] + (first.warnings ?? [])
         }
         for note in settled.notes { parts.logger.info("job \(job): \(note)") }
