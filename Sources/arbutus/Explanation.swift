@@ -74,9 +74,9 @@ struct Explanation: Codable {
             periods.flatMap { period in plan.indices.map { $0.during(period).name } }
         }
         let observed = plan.observed(allInputs: true)
-        inputs = plan.isOverTime ? observed.indices.map(\.name) : nil
+        inputs = plan.hasTimeFormulas ? observed.indices.map(\.name) : nil
         statistics = try plan.statistics.map { try Self.statistics(of: $0, at: pixel, from: sources) }
-        let ofScenes = plan.isOverTime ? try PixelProbe(plan: observed, sources: sources) : probe
+        let ofScenes = plan.hasTimeFormulas ? try PixelProbe(plan: observed, sources: sources) : probe
         scenes = try ofScenes.findings(column: column, row: row).map { finding in
             let scene = plan.scenes[finding.scene]
             let used = Set(plan.usedBands)
@@ -87,7 +87,7 @@ struct Explanation: Codable {
                     "offset \(Self.shown(radiometry.offset)): \(reason)"
                 })
         }
-        if plan.isOverTime {
+        if plan.hasTimeFormulas {
             scenes.sort { ($0.date ?? "", $0.finding.scene) < ($1.date ?? "", $1.finding.scene) }
         }
         decision = (0..<plan.mosaicCount).flatMap {
@@ -166,7 +166,7 @@ struct Explanation: Codable {
             return "no value: \(Self.words[verdict.reason] ?? verdict.reason)"
                 + (isHidden ? ", or by --where" : "")
         }
-        guard inputs == nil else { return value }
+        guard inputs == nil || verdict.scene != nil else { return value }
         let origin = verdict.scene.flatMap { number in scenes.first { $0.finding.scene == number }?.id }
         return "\(value), " + (origin.map { "from \(Terminal.printable($0)) " } ?? "") + "by --select "
             + select.rawValue

@@ -46,7 +46,7 @@ struct PlanReport: Codable {
     init(_ job: RenderPlan, finished: Set<ContentHash>, limits: MachineLimits) throws {
         let plan = job.plan
         let need = MemoryNeed(plan, png: job.request.png)
-        let isShared = plan.reducer.pick != .first && plan.tasks.contains { $0.scenes.count > 1 }
+        let isShared = !plan.stopsEarly && plan.tasks.contains { $0.scenes.count > 1 }
         threads = min(try need.threads(within: limits), isShared ? .max : max(1, plan.tasks.count))
         memory = need.bytes(within: limits, threads: threads)
         grid = plan.grid
@@ -57,7 +57,7 @@ struct PlanReport: Codable {
         periods = plan.periods
         time = plan.rules.time.flatMap { $0.sentence.isEmpty ? nil : $0.sentence }
         brackets = plan.brackets.isEmpty ? nil : plan.brackets
-        outputs = plan.isOverTime ? plan.indices.map(Self.shown) : nil
+        outputs = plan.hasTimeFormulas ? plan.indices.map(Self.shown) : nil
         tasks = job.parts.reduce(0) { $0 + $1.plan.tasks.count }
         tasksFinished = finished.count
         taskEdge = plan.taskEdge

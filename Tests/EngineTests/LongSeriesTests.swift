@@ -20,7 +20,7 @@ import Threads
         return withExtendedLifetime(renderer) { Array(rendered.blob.bytes.prefix(rendered.blob.count)) }
     }
 
-    /// Without memory to borrow, the median of a block takes two sweeps.
+    /// Without memory to borrow, the series of a block goes to the disk.
     @Test(arguments: [
         (SelectionRule.median, true), (.median, false), (.medoid, false), (.mean, false), (.max, false),
     ])
@@ -32,47 +32,37 @@ import Threads
         #expect(try blob(job, cores: 1, bytes: 0) == blob(job, cores: 3, bytes: 1 << 28))
     }
 
-    /// Days from the first scene to the highest value, and that value.
-    private struct Peak: SeriesReducer {
-        let name = "peak"
-        let needsDates = true
-        let outputs = [ReducerOutput("day", unit: .count), ReducerOutput("height", unit: .input)]
-
-        func scratchBytes(dates: Int, bands: Int) -> Int { 0 }
-
-        func reduce(_ series: PixelSeries, scratch: UnsafeMutableRawPointer, into result: ReducerResult) {
-            for (plane, date) in zip(series.values, series.dates) {
-                for pixel in 0..<result.count
-                where !plane![pixel].isNaN && !(plane![pixel] <= result.values[1][pixel]) {
-                    result.values[0][pixel] = Float((date - 1_577_872_800) / 86_400)
-                    result.values[1][pixel] = plane![pixel]
-                }
-            }
+    @Test(arguments: [false, true]) func aSeriesOnTheDiskIsDecodedOnce(hasSteps: Bool) throws {
+        let trial = try Trial.series(dates: Self.dates, images: 3, columns: Self.columns, rows: Self.rows)
+        (trial.request.select, trial.request.step) = (.median, hasSteps ? .date : nil)
+        let job = try trial.job(edge: 1024)
+        func renderer(spillingTo folder: String) throws -> (RenderContext, TaskRenderer) {
+            let context = RenderContext(
+                plan: job.plan, cache: BlockCache(limit: 1 << 22), sources: job.sources,
+                resources: RenderResources(spillFolder: folder))
+            return (context, try TaskRenderer(context))
         }
+        let (context, spilling) = try renderer(spillingTo: trial.folder)
+        let before = try trial.names(in: "")
+        #expect(try spilling.render(job.plan.tasks[0])?.blob.array == blob(job, cores: 2, bytes: 1 << 28))
+        #expect(context.resources.spill.size > 0 && context.cache.decoded == Self.dates * 3 * 6)
+        #expect(try trial.names(in: "") == before)
+        let failed = try #require(
+            try renderer(spillingTo: trial.folder + "/gone").1.render(job.plan.tasks[0]))
+        #expect(failed.counts[0][.readFailed] >= 512 * Self.rows)
+        #expect(failed.failures.map { $0.description.hasSuffix("or raise `memory`") } == [true])
     }
 
-    @Test func aNewStatisticGetsValuesAndDatesAndFillsItsOutputs() throws {
-        let trial = try Trial.series(dates: 20, columns: 30, rows: 10)
-        trial.request.select = .median
-        let job = try trial.job()
-        let context = RenderContext(
-            plan: job.plan, by: Peak(), cache: BlockCache(limit: 1 << 24), sources: job.sources,
-            resources: RenderResources())
-        let task = job.plan.tasks[0]
-        let picture = try BlockRenderer(context).render(task.window, of: task, rows: 0..<10)
-        defer { picture.giveBack() }
-        #expect(picture.planes.map(\.depth) == [2])
-        for pixel in 0..<300 {
-            let seen = (0..<20).compactMap { date -> (day: Float, ndvi: Float)? in
-                let noise = (0..<3).map { Trial.noise(pixel % 30, pixel / 30, date: date, band: $0) }
-                let (red, nir) = (Float(1100 + noise[0]), Float(1100 + noise[1]))
-                return noise[2] % 5 == 0 ? nil : (Float(date), (nir - red) / (nir + red))
-            }
-            let peak = try #require(seen.max { $0.ndvi < $1.ndvi })
-            #expect(
-                picture.planes[0].values[pixel] == peak.day
-                    && picture.planes[0].values[300 + pixel] == peak.ndvi)
-        }
+    @Test func aStepThatFailedIsReadAgain() throws {
+        let trial = try Trial.series(dates: 25, images: 2, columns: 30, rows: 10)
+        (trial.request.each, trial.request.fill) = (.tenDays, .linear(30))
+        let (job, file) = (try trial.job(), trial.folder + "/d7/B08.tif")
+        let renderer = try TaskRenderer(
+            plan: job.plan, cache: BlockCache(limit: 1 << 24), sources: job.sources)
+        try FileManager.default.moveItem(atPath: file, toPath: file + ".away")
+        #expect(renderer.render(job.plan.tasks[1])?.counts[0][.readFailed] == 300)
+        try FileManager.default.moveItem(atPath: file + ".away", toPath: file)
+        #expect(renderer.render(job.plan.tasks[1])?.failures == [])
     }
 
     @Test func aFileThatIsGoneMarksItsPixelsAndIsNamed() throws {

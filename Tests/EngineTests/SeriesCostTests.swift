@@ -57,6 +57,17 @@ import Testing
         }
     }
 
+    @Test(arguments: [Job.median, .table]) func theFilledPeriodsOfAPlaceReadEachSceneOnce(job: Job) throws {
+        let trial = try Trial.series(dates: 60, images: 3, columns: 1040, rows: 16, tile: (1024, 16))
+        job.ask(&trial.request)
+        (trial.request.each, trial.request.fill) = (.tenDays, .linear(30))
+        let runner = JobRunner(
+            job: try trial.job(), store: try trial.store(), limits: MachineLimits(threads: 1, memory: 1 << 30)
+        )
+        let (summary, places) = (try runner.run(into: trial.folder + "/out"), job == .table ? 1 : 2)
+        #expect(summary.blocksDecoded == 180 * places && runner.progress.filesOpened == 180 * places)
+    }
+
     /// The source blocks reach beyond the grid, and beyond the field.
     @Test(arguments: [false, true]) func aSweepKeepsNoDecodedBlock(isTable: Bool) throws {
         let trial = try trial(.mean, dates: 18)

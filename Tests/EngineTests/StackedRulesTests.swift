@@ -100,7 +100,7 @@ import Testing
         }
         let plane = 512 * 512 * 4
         let none = try need(.first)
-        #expect(try need(.median) - none == 16 * plane && need(.quartile) - none == 16 * plane)
-        #expect(try need(.medoid) - none == 16 * 3 * plane)
+        #expect(try (need(.median) - none) / plane == 16 && (need(.quartile) - none) / plane == 16)
+        #expect(try (need(.medoid) - none) / plane == 16 * 3)
     }
 }

@@ -120,11 +120,11 @@ import Testing
         #expect(whole.outputs.map(\.name) == ["ndvi_2024-07", "ndvi_2024-08"])
         for (number, members) in [[0, 2], [1]].enumerated() {
             let alone = try plan(members.map { scenes[$0] }, each: nil, grid)
-            let (mosaic, first) = whole.mosaic(number)
-            #expect(mosaic.tasks == alone.tasks && mosaic.scenes == alone.scenes && first == number * 6)
+            let (mosaic, tasks) = whole.mosaic(number)
+            #expect(mosaic.tasks == alone.tasks && mosaic.scenes == alone.scenes && tasks[0] == number * 6)
             #expect(mosaic.period?.name == "2024-0\(7 + number)" && mosaic.mosaicCount == 1)
             for task in alone.tasks {
-                let same = whole.description(of: whole.tasks[first + task.number]).bytes
+                let same = whole.description(of: whole.tasks[tasks[task.number]]).bytes
                 #expect(same == alone.description(of: task).bytes)
             }
         }

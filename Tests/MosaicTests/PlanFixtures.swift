@@ -34,6 +34,49 @@ enum TinyPlan {
             indices: try SpectralIndex.resolve(MosaicRequest()), rules: RenderRules(), taskEdge: edge)
     }
 
+    /// The plan of a request over scenes of these times, each a pass of its own.
+    static func plan(
+        _ request: MosaicRequest, times: [Double], on grid: Grid = grid(1024, 1024), edge: Int = 1024
+    ) throws -> MosaicPlan {
+        let scenes = times.enumerated().map { number, time in
+            var scene = scene("d\(number)", grid)
+            (scene.sensor, scene.acquired, scene.cloudCover) = (.plain, time, Double((number + 4) * 3 % 7))
+            return scene
+        }
+        var rules = RenderRules(select: request.select)
+        let indices = try SpectralIndex.resolve(request)
+        rules.time = request.timeRules(for: indices)
+        return MosaicPlan(
+            grid: grid, scenes: scenes, extents: scenes.map { _ in grid.bounds }, indices: indices,
+            rules: rules,
+            taskEdge: edge, periods: try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices))
+    }
+
+    /// The first output of a request that names bands, from their series.
+    static func evaluate(
+        _ request: MosaicRequest, times: [Double], values: (_ band: String, _ date: Int) -> [Float]
+    ) throws -> [Float] {
+        let plan = try plan(request, times: times)
+        let sweep = PlanGraph(plan).graph(of: plan.tasks[0], []).sweeps[0].sweep
+        var planes: [UnsafeMutableBufferPointer<Float>] = []
+        defer { for plane in planes { plane.deallocate() } }
+        func plane(_ values: [Float]) -> UnsafeMutablePointer<Float> {
+            planes.append(.allocate(capacity: values.count))
+            _ = planes.last!.initialize(from: values)
+            return planes.last!.baseAddress!
+        }
+        let rows = sweep.stage.sources.map { source in
+            let input = sweep.planes.first { $1.contains { $0.node == source.node } }!.key
+            let band = plan.choices.all[sweep.graph.inputs[input].choice].bands[0]
+            return sweep.runs.map { RowValues(plane(values(band, $0.scenes[0].scene.number))) }
+        }
+        let blank = values("red", 0).map { _ in Float(-7) }
+        let results = sweep.stage.targets.map { _ in plane(blank) }
+        sweep.stage.compute(blank.indices, from: rows, into: results)
+        let own = results[sweep.stage.targets.firstIndex(of: sweep.graph.outputs[0].planes[0])!]
+        return blank.indices.map { own[$0] }
+    }
+
     static func placement(_ grid: Grid) -> Placement {
         Placement(
             extent: grid.bounds, finest: grid, pixelWidth: grid.pixelWidth, pixelHeight: grid.pixelHeight)

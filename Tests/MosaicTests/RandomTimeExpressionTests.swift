@@ -111,24 +111,8 @@ import Testing
     private static func evaluate(_ text: String, _ pixels: [Pixel]) throws -> [Float] {
         var request = MosaicRequest()
         request.expressions = [NamedExpression(name: "x", formula: text)]
-        let formulas = try SpectralIndex.resolve(request).map(\.formula)
-        let (graph, times) = (try #require(TimeGraph(formulas)), pixels[0].times)
-        let evaluator = TimeEvaluator(
-            graph, on: Timeline(TimeRules(), formulas: formulas, times: times),
-            passes: times.map { TimeEvaluator.Pass(time: $0) }, period: nil)
-        let values = graph.inputs.flatMap { input in
-            times.indices.flatMap { date in pixels.map { $0.bands[input.formula.bands[0]]![date] } }
-        }
-        return values.withUnsafeBufferPointer { all in
-            [Float](unsafeUninitializedCapacity: pixels.count) { result, count in
-                let planes = graph.inputs.indices.map { input in
-                    times.indices.map {
-                        all.baseAddress! + (input * times.count + $0) * pixels.count as UnsafePointer<Float>?
-                    }
-                }
-                evaluator.compute(pixels.count, inputs: planes, into: [[result.baseAddress!]])
-                count = pixels.count
-            }
+        return try TinyPlan.evaluate(request, times: pixels[0].times) { band, date in
+            pixels.map { $0.bands[band]![date] }
         }
     }
 

@@ -130,7 +130,7 @@ import Testing
             var plan = try TinyPlan.plan(TinyPlan.grid(1536, 512), [TinyPlan.scene("a", scene)])
             plan.rules.resampling = resampling
             return plan.tasks.sorted { $0.window.x < $1.window.x }.map {
-                plan.hasCornerPixels(of: 0, in: $0.window)
+                plan.hasCornerPixels(of: 0, in: $0.window, bands: plan.usedBands)
             }
         }
         #expect(try marks(TinyPlan.grid(1536, 512)) == [false, false, false], "the same lattice")

@@ -82,7 +82,7 @@ import Testing
     @Test func severalRulesNameTheirFilesAndShareTheirInputs() throws {
         let indices = try SpectralIndex.resolve(request(#""select": "p10, median,std""#))
         #expect(indices.map(\.name) == ["ndvi_p10", "ndvi_median", "ndvi_std"])
-        #expect(TimeGraph(indices.map(\.formula))?.inputs.count == 1)
+        #expect(SceneChoices(indices, pick: nil, guide: nil).all.count == 1)
         #expect(try SpectralIndex.resolve(request(#""select": "p90""#)).map(\.name) == ["ndvi"])
         #expect(try request(#""step": "year""#).select == .median)
     }

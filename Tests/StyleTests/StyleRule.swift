@@ -107,9 +107,12 @@ enum StyleRule {
         }
     }
 
-    /// Where events, messages and effects are decided about: what a switch does not name there is lost in
-    /// silence.
-    private static let deciding = ["Protocol/Cluster", "Protocol/Wire", "Protocol/Simulator/Checkers"]
+    /// Where events, messages, effects and statistics are decided about: what a switch does not name there is
+    /// lost in silence.
+    private static let deciding = [
+        "Protocol/Cluster", "Protocol/Wire", "Protocol/Simulator/Checkers", "Pixels/Mosaic/Graph",
+        "Pixels/Mosaic/Statistics", "Pixels/Mosaic/Time",
+    ]
 
     private static func openSwitches(_ source: SourceText, path: String) -> [Violation] {
         guard deciding.contains(where: { path.hasPrefix("Sources/\($0)/") }) else { return [] }

@@ -145,9 +145,9 @@ import Testing
         "plan in a cluster": JobContent.byteLimit, "clip near the scenes, as GeoJSON": VectorFile.maxBytes,
         "fields on a node": FieldLimit.ofNodes.rows, "their corners": FieldLimit.ofNodes.corners,
         "entries in it": EntryLimits.entries, "points of an entry": Entry.pointLimit,
-        "XML of a scene": MetadataElement.sizeLimit, "dates of Sen's slope": TimeGraph.maxSenValues,
-        "steps of arithmetic for a pixel": PlanOverTime.maxCost,
-        "their working memory on a thread": PlanOverTime.maxBytes,
+        "XML of a scene": MetadataElement.sizeLimit, "dates of Sen's slope": Statistic.maxSenValues,
+        "steps of arithmetic for a pixel": PlanGraph.maxCost,
+        "their working memory on a thread": PlanGraph.maxBytes,
     ]
 
     @Test(.timeLimit(.minutes(5))) func pastEachLimitIsARefusalThatNamesIt() async throws {

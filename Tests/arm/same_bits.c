@@ -51,9 +51,10 @@ static void samples(void) {
     FLOATS("direct_difference", arb_direct_difference(a, b, 1, NULL, out, reason, W, W - 3, H));
     show("its reasons", reason, N);
     FLOATS("normalised_difference", arb_normalised_difference(p[0], p[1], out, reason, N, -1000, -1000, 1, 1, 1));
-    SHOW("accumulate", arb_accumulate(out, reason, wide, ODD), wide);
-    SHOW("count", arb_count(reason, chosen, ODD), chosen);
-    FLOATS("extreme", arb_extreme(p[0], reason, out, chosen, 3, ODD, -1));
+    SHOW("accumulate", arb_accumulate(out, wide, xs, ODD), wide);
+    arb_finish_sums(wide, 1, xs, ODD), show_floats("finish_sums", xs, N);
+    FLOATS("count", arb_count(p[0], out, ODD));
+    FLOATS("keep_best", (arb_keep_best(p[0], 3, -1, out, ys, ODD), arb_keep_best(p[1], 2, -1, out, ys, ODD)));
 }
 
 static void resampling(void) {
@@ -79,6 +80,7 @@ static void over_time(void) {
     for (int k = 0; k < PLANES; k++) years[k] = 2020 + k * k / 37.;
     FLOATS("median", arb_median(planes, PLANES, out, ODD, scratch));
     FLOATS("quartile", arb_quartile(planes, PLANES, out, ODD, scratch));
+    FLOATS("select_percentile", arb_select_percentile(planes, PLANES, 37, out, ODD, scratch));
     FLOATS("medoid", arb_medoid(planes, planes, PLANES / 2, 2, 1, out, chosen, ODD, scratch));
     for (int operation = ARB_ADD; operation <= ARB_IF_KNOWN; operation++) {
         memcpy(out, xs, sizeof out);
@@ -87,15 +89,21 @@ static void over_time(void) {
     }
     for (int statistic = ARB_FIRST; statistic <= ARB_SLOPE; statistic++)
         FLOATS("summarise", arb_summarise(statistic, planes, years, PLANES, out, N));
-    FLOATS("guided", arb_guided(planes, planes + PLANES / 2, PLANES / 2, -1, out, N));
+    FLOATS("guided", arb_guided(planes, planes + PLANES / 2, PLANES / 2, -1, out, chosen, N));
     arb_sort_rows(planes, PLANES, rows, N);
     FLOATS("percentile", arb_percentile(rows, PLANES, 37, out, N));
     FLOATS("sen", arb_sen(planes, years, PLANES, out, 8 * W, scratch));
     float *const centre[] = {out, out + N / 2};
     FLOATS("geomedian", arb_geomedian(planes, PLANES / 2, 2, centre, 8 * W, scratch));
-    arb_gather_rows(planes, PLANES, 0, N, rows, N);
-    FLOATS("smooth", arb_smooth(rows, years, PLANES, 4, out, N));
-    arb_fill_linear(rows, years, PLANES, 1, N), show_floats("fill_linear", rows, PLANES * N);
+    FLOATS("smooth", arb_smooth(p[0], years, PLANES, 4, out, N));
+    float days[PLANES], since[PLANES * ARB_TIME_LANES];
+    for (int k = 0; k < PLANES; k++) days[k] = k * k / 2.f;
+    arb_fill_linear(p[0], days, PLANES, 15, 0, PLANES, rows, N, since), show_floats("fill_linear", rows, PLANES * N);
+    static uint64_t present[N / ARB_GROUP / 64 + 1];
+    static _Alignas(64) float groups[N];
+    arb_mark_groups(p[0], 32, ODD, present), arb_pack_groups(p[0], present, ODD, groups, 1);
+    struct arb_row row = {groups, present, NAN};
+    FLOATS("packing", arb_gather_rows(&row, 1, 0, ODD, out, N));
 }
 
 static void fields(void) {

@@ -15,7 +15,7 @@ extension WebServer {
                     indices: SpectralIndex.resolve(request).map { IndexAnswer($0) },
                     reflectances: Self.reflectances(),
                     selections: SelectionRule.offered.map {
-                        .init(name: $0.rawValue, title: $0.facts.title, hint: $0.facts.hint)
+                        .init(name: $0.rawValue, title: $0.title, hint: $0.hint)
                     },
                     periods: PeriodRule.allCases.map { .init(name: $0.rawValue, title: $0.title) },
                     classes: CloudMask.classTitles.enumerated().map { .init(name: "\($0)", title: $1) },

@@ -1,6 +1,5 @@
 // The steps of expressions, on planes.
 #include <math.h>
-#include <string.h>
 
 #include "dispatch.h"
 #include "over_time.h"
@@ -41,36 +40,45 @@ ARB_BODY void arb_operate_body(arb_operation operation, float *restrict a, const
 ARB_KERNEL(void, arb_operate, (arb_operation operation, float *a, const float *b, const float *c, size_t n),
            (operation, a, b, c, n))
 
-void arb_gather_rows(const float *const *planes, size_t rows, size_t start, size_t count, float *out, size_t n) {
-  for (size_t row = 0; row < rows; row++, out += n) {
-    size_t known = planes[row] ? count : 0;
-    if (known) {
-      // No processor foresees hundreds of planes that are read in turn.
-      for (size_t i = 0; i < n; i += ARB_TIME_LANES) __builtin_prefetch(planes[row] + start + n + i, 0, 2);
-      memcpy(out, planes[row] + start, known * sizeof *out);
-    }
-    for (size_t i = known; i < n; i++) out[i] = NAN;
-  }
-}
-
 enum { VALID, OUTSIDE, NODATA, MASKED, UNDEFINED, FAILED };
 
 void arb_unmet(const float *restrict values, uint8_t *restrict reason, size_t n) {
   for (size_t i = 0; i < n; i++) reason[i] = (reason[i] != VALID) | (values[i] == 0);
 }
 
+// What explains a missing value best: outside, valid, undefined, nodata, masked, failed. An input that has values
+// leaves only the formula to blame.
+ARB_BODY uint8_t weight(uint8_t reason) { return reason == VALID ? 5 : reason == UNDEFINED ? 6 : (uint8_t)(4 * reason); }
+
 void arb_join_reasons(const uint8_t *restrict given, uint8_t *restrict reason, size_t n) {
-  // What explains a missing value best. An input that has values leaves only the formula to blame.
-  static const uint8_t weight[] = {[OUTSIDE] = 0, [VALID] = 1, [UNDEFINED] = 2, [NODATA] = 3, [MASKED] = 4, [FAILED] = 5};
-  for (size_t i = 0; i < n; i++)
-    if (weight[given[i]] > weight[reason[i]]) reason[i] = given[i];
+  for (size_t i = 0; i < n; i++) reason[i] ^= (reason[i] ^ given[i]) & -(weight(given[i]) > weight(reason[i]));
 }
 
-void arb_settle_reasons(float *restrict values, size_t depth, uint8_t *restrict reason, size_t n) {
+ARB_BODY void arb_settle_reasons_body(const float *const *planes, size_t depth, uint8_t *restrict reason, size_t n) {
+  // There is one plane, or three.
+  const float *a = planes[0], *b = planes[depth / 2], *c = planes[depth - 1];
   for (size_t i = 0; i < n; i++) {
-    int is_valid = reason[i] != OUTSIDE && reason[i] != FAILED;
-    for (size_t plane = 0; plane < depth; plane++) is_valid &= KNOWN(values[plane * n + i]);
-    reason[i] = is_valid ? VALID : reason[i] == VALID ? UNDEFINED : reason[i];
-    for (size_t plane = 0; plane < depth && !is_valid; plane++) values[plane * n + i] = NAN;
+    const uint8_t had = reason[i];
+    const uint8_t is_valid = (had != OUTSIDE) & (had != FAILED) & KNOWN(a[i]) & KNOWN(b[i]) & KNOWN(c[i]);
+    reason[i] = (had + UNDEFINED * (had == VALID)) & (uint8_t)(is_valid - 1);
+  }
+}
+ARB_KERNEL(void, arb_settle_reasons, (const float *const *planes, size_t depth, uint8_t *reason, size_t n),
+           (planes, depth, reason, n))
+
+ARB_BODY void arb_require_plane_body(const float *restrict values, const uint8_t *restrict given,
+                                     uint8_t *restrict reason, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    const uint8_t own = given[i] + UNDEFINED * ((given[i] == VALID) & (values[i] != values[i]));
+    reason[i] |= own & -(reason[i] == VALID);
+  }
+}
+ARB_KERNEL(void, arb_require_plane, (const float *values, const uint8_t *given, uint8_t *reason, size_t n),
+           (values, given, reason, n))
+
+void arb_whole_numbers(const float *restrict numbers, const uint8_t *restrict reason, uint16_t *restrict out, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    const float number = ((reason[i] == VALID) & (numbers[i] > 0)) ? numbers[i] : 0;
+    out[i] = (uint16_t)(number < UINT16_MAX ? number : UINT16_MAX);
   }
 }

@@ -71,21 +71,25 @@ ARB_KERNEL(void, arb_summarise,
            (statistic, planes, years, count, out, n))
 
 ARB_BODY void arb_guided_body(const float *const *planes, const float *const *guides, size_t count, float sign,
-                              float *out, size_t n) {
+                              float *out, uint16_t *chosen, size_t n) {
   for (size_t base = 0; base < n; base += LANES) {
     first_value(planes, count, out, base);
     floats best = INFINITY, found = AT(out);
+    keys number = 0;
     for (size_t p = 0; p < count; p++) {
       floats guide = AT(guides[p]) * sign;
       found = guide < best ? AT(planes[p]) : found;
+      number = guide < best ? (int32_t)p + 1 : number;
       best = guide < best ? guide : best;
     }
     AT(out) = found;
+    for (size_t lane = 0; lane < LANES; lane++) chosen[base + lane] = (uint16_t)number[lane];
   }
 }
 ARB_KERNEL(void, arb_guided,
-           (const float *const *planes, const float *const *guides, size_t count, float sign, float *out, size_t n),
-           (planes, guides, count, sign, out, n))
+           (const float *const *planes, const float *const *guides, size_t count, float sign, float *out,
+            uint16_t *chosen, size_t n),
+           (planes, guides, count, sign, out, chosen, n))
 
 // The bits of floats as whole numbers of the same order, and back.
 #define ORDERED(BITS) ((BITS) < 0 ? (BITS) ^ INT32_MAX : (BITS))
@@ -165,18 +169,35 @@ ARB_KERNEL(void, arb_sen,
            (const float *const *planes, const double *years, size_t count, float *out, size_t n, void *scratch),
            (planes, years, count, out, n, scratch))
 
-void arb_fill_linear(float *rows, const double *days, size_t count, double gap, size_t n) {
-  for (float *pixel = rows; pixel < rows + n; pixel++)
-    for (size_t next = 0, last = count; next < count; next++) {
-      double high = pixel[next * n];
-      if (high != high) continue;
-      if (last + 1 < next && days[next] - days[last] <= gap) {
-        double low = pixel[last * n], rise = (high - low) / (days[next] - days[last]);
-        for (size_t row = last + 1; row < next; row++) pixel[row * n] = (float)(low + rise * (days[row] - days[last]));
-      }
-      last = next;
+// Going forward, each row gets the last value and its day. Going back, it meets the next one.
+ARB_BODY void arb_fill_linear_body(const float *rows, const float *days, size_t count, double gap, size_t first,
+                                   size_t end, float *out, size_t n, float *scratch) {
+  floats *since = (floats *)(void *)scratch;
+  // Days are whole or half ones.
+  const float longest = (float)(int)(2 * gap) / 2;
+  for (size_t base = 0; base < n; base += LANES) {
+    floats value = NAN, day = NAN;
+    for (size_t row = 0; row < end; row++) {
+      const floats own = AT(rows + row * n);
+      value = own == own ? own : value, day = own == own ? days[row] : day;
+      if (row >= first) AT(out + row * n) = value, since[row - first] = day;
     }
+    value = NAN, day = NAN;
+    for (size_t row = count; row-- > first;) {
+      const floats own = AT(rows + row * n);
+      value = own == own ? own : value, day = own == own ? days[row] : day;
+      if (row >= end || !__builtin_reduce_or(own != own)) continue;
+      const floats span = day - since[row - first];
+      const doubles low = WIDE(AT(out + row * n)), rise = (WIDE(value) - low) / WIDE(span);
+      const floats filled = NARROW(low + rise * WIDE(days[row] - since[row - first]));
+      AT(out + row * n) = ((own != own) & (span <= longest)) ? filled : own;
+    }
+  }
 }
+ARB_KERNEL(void, arb_fill_linear,
+           (const float *rows, const float *days, size_t count, double gap, size_t first, size_t end, float *out,
+            size_t n, float *scratch),
+           (rows, days, count, gap, first, end, out, n, scratch))
 
 ARB_BODY void arb_smooth_body(const float *rows, const double *weights, size_t count, size_t own, float *out, size_t n) {
   for (size_t base = 0; base < n; base += LANES) {

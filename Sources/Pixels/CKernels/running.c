@@ -1,4 +1,5 @@
-// Reducers that take one scene after the other.
+// Statistics that take one date after the other.
+#include <math.h>
 #include <string.h>
 
 #include "dispatch.h"
@@ -14,44 +15,54 @@ ARB_BODY float either(uint32_t takes, float a, float b) {
   return b;
 }
 
-// With a sign of 0 no value is better than one that is there.
-ARB_BODY uint32_t is_better(float value, uint8_t reason, float had, float sign) {
-  return (reason == 0) & ((had != had) | (sign != 0 && value * sign < had * sign));
+ARB_BODY void arb_fill_gaps_body(const float *restrict value, float *restrict out, size_t n) {
+  for (size_t i = 0; i < n; i++) out[i] = either(out[i] != out[i], value[i], out[i]);
 }
+ARB_KERNEL(void, arb_fill_gaps, (const float *value, float *out, size_t n), (value, out, n))
 
-ARB_BODY void arb_extreme_body(const float *restrict value, const uint8_t *restrict reason, float *restrict out,
-                               uint16_t *restrict scene, uint16_t number, size_t n, float sign) {
-  if (scene)
-    for (size_t i = 0; i < n; i++) scene[i] ^= (scene[i] ^ number) & -is_better(value[i], reason[i], out[i], sign);
-  for (size_t i = 0; i < n; i++) out[i] = either(is_better(value[i], reason[i], out[i], sign), value[i], out[i]);
+ARB_BODY void arb_keep_best_body(const float *restrict value, float rank, float sign, float *restrict out,
+                                 float *restrict ranks, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    const float new = value[i] * sign, had = out[i] * sign;
+    const uint32_t takes = (value[i] == value[i]) & ((ranks[i] == 0) | (new < had) | ((new == had) & (rank < ranks[i])));
+    out[i] = either(takes, value[i], out[i]);
+    ranks[i] = either(takes, rank, ranks[i]);
+  }
 }
-ARB_KERNEL(void, arb_extreme,
-      (const float *value, const uint8_t *reason, float *out, uint16_t *scene, uint16_t number, size_t n, float sign),
-      (value, reason, out, scene, number, n, sign))
+ARB_KERNEL(void, arb_keep_best, (const float *value, float rank, float sign, float *out, float *ranks, size_t n),
+      (value, rank, sign, out, ranks, n))
 
-ARB_BODY void arb_first_body(const float *value, const uint8_t *reason, float *out, uint16_t *scene, uint16_t number,
-                             size_t n) {
-  arb_extreme_body(value, reason, out, scene, number, n, 0);
-}
-ARB_KERNEL(void, arb_first,
-      (const float *value, const uint8_t *reason, float *out, uint16_t *scene, uint16_t number, size_t n),
-      (value, reason, out, scene, number, n))
-
-ARB_BODY void arb_follow_body(const float *restrict value, const uint16_t *restrict scene, uint16_t number,
+ARB_BODY void arb_follow_body(const float *restrict value, const float *restrict ranks, float rank,
                               float *restrict out, size_t n) {
-  for (size_t i = 0; i < n; i++) out[i] = either(scene[i] == number, value[i], out[i]);
+  for (size_t i = 0; i < n; i++) out[i] = either(ranks[i] == rank, value[i], out[i]);
 }
-ARB_KERNEL(void, arb_follow, (const float *value, const uint16_t *scene, uint16_t number, float *out, size_t n),
-      (value, scene, number, out, n))
+ARB_KERNEL(void, arb_follow, (const float *value, const float *ranks, float rank, float *out, size_t n),
+      (value, ranks, rank, out, n))
 
-ARB_BODY void arb_accumulate_body(const float *restrict value, const uint8_t *restrict reason, double *restrict sum,
-                                  size_t n) {
-  for (size_t i = 0; i < n; i++) sum[i] += (double)either(reason[i] == 0, value[i], 0);
+ARB_BODY void arb_count_body(const float *restrict value, float *restrict count, size_t n) {
+  for (size_t i = 0; i < n; i++) count[i] += either(value[i] == value[i], 1, 0);
 }
-ARB_KERNEL(void, arb_accumulate, (const float *value, const uint8_t *reason, double *sum, size_t n),
-      (value, reason, sum, n))
+ARB_KERNEL(void, arb_count, (const float *value, float *count, size_t n), (value, count, n))
 
-ARB_BODY void arb_count_body(const uint8_t *restrict reason, uint16_t *restrict count, size_t n) {
-  for (size_t i = 0; i < n; i++) count[i] += reason[i] == 0;
+ARB_BODY void arb_accumulate_body(const float *restrict value, double *restrict sum, float *restrict count, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    sum[i] += (double)either(value[i] == value[i], value[i], 0);
+    count[i] += either(value[i] == value[i], 1, 0);
+  }
 }
-ARB_KERNEL(void, arb_count, (const uint8_t *reason, uint16_t *count, size_t n), (reason, count, n))
+ARB_KERNEL(void, arb_accumulate, (const float *value, double *sum, float *count, size_t n), (value, sum, count, n))
+
+void arb_finish_sums(const double *restrict sum, int is_mean, float *restrict count, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    const float result = (float)(is_mean ? sum[i] / count[i] : sum[i]);
+    count[i] = either((count[i] > 0) & (fabsf(result) < INFINITY), result, NAN);
+  }
+}
+
+void arb_take_chosen(const float *const *planes, const uint16_t *chosen, float *out, size_t n) {
+  for (size_t i = 0; i < n; i++) out[i] = chosen[i] ? planes[chosen[i] - 1][i] : NAN;
+}
+
+void arb_name_chosen(const float *numbers, const uint16_t *chosen, float *out, size_t n) {
+  for (size_t i = 0; i < n; i++) out[i] = chosen[i] ? numbers[chosen[i] - 1] : 0;
+}

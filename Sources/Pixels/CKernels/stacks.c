@@ -1,4 +1,4 @@
-// Reducers that look at the values of all scenes at a pixel together. They take sixteen pixels at a time, one cache
+// Statistics that look at the values of all scenes at a pixel together. They take sixteen pixels at a time, one cache
 // line of each plane, and leave out the planes without a value there: clouds are larger than that.
 #include <math.h>
 #include <string.h>
@@ -12,10 +12,9 @@ typedef int32_t keys __attribute__((ext_vector_type(LANES), aligned(4), may_alia
 typedef int16_t digits __attribute__((ext_vector_type(LANES), aligned(4), may_alias));
 typedef uint16_t counts __attribute__((ext_vector_type(LANES)));
 
-// Loads sixteen pixels, or the last few and NaN. No processor foresees hundreds of planes that are read in turn.
+// Loads sixteen pixels, or the last few and NaN. 
 ARB_BODY void load(floats *values, const float *plane, size_t base, size_t n) {
   if (n - base >= LANES) {
-    __builtin_prefetch(plane + base + 2 * LANES, 0, 2);
     memcpy(values, plane + base, sizeof *values);
   } else {
     *values = NAN;
@@ -45,7 +44,7 @@ ARB_BODY void gather(struct series *s, const float *const *planes, size_t count,
     floats values;
     load(&values, planes[p], base, n);
     keys has = values == values;
-    rows[kept] = ORDERED((keys)values);
+    rows[kept] = has ? ORDERED((keys)values) : INT32_MAX;
     valid -= has;
     kept += (size_t)(__builtin_reduce_min(has) < 0);
   }
@@ -139,6 +138,26 @@ ARB_BODY void arb_quartile_body(const float *const *planes, size_t count, float 
 ARB_KERNEL(void, arb_quartile,
       (const float *const *planes, size_t count, float *out, size_t n, void *scratch),
       (planes, count, out, n, scratch))
+
+ARB_BODY void arb_select_percentile_body(const float *const *planes, size_t count, int percent, float *out, size_t n,
+                                         void *scratch) {
+  typedef double doubles __attribute__((ext_vector_type(LANES)));
+  for (size_t base = 0; base < n; base += LANES) {
+    struct series s;
+    gather(&s, planes, count, base, n, scratch);
+    keys place = (s.valid - 1) * percent, rank = place / 100, rest = place % 100, key, next;
+    select_key(&s, &rank, &key);
+    next_key(&s, &rank, &key, &next);
+    floats low = (floats)ORDERED(key), high = (floats)ORDERED(next);
+    doubles from = __builtin_convertvector(low, doubles), rise = __builtin_convertvector(high, doubles) - from;
+    floats between = __builtin_convertvector(from + rise * __builtin_convertvector(rest, doubles) / 100, floats);
+    floats value = rest == 0 ? low : rest == 50 ? (low + high) * 0.5f : between;
+    store(&s, &value, out, base, n);
+  }
+}
+ARB_KERNEL(void, arb_select_percentile,
+      (const float *const *planes, size_t count, int percent, float *out, size_t n, void *scratch),
+      (planes, count, percent, out, n, scratch))
 
 // Added and taken away again, it leaves the nearest whole number of 0 ... 2^22; larger ones stay about as they are.
 #define WHOLE 12582912.0f

@@ -45,8 +45,8 @@ extension MosaicPlan {
 /// One mosaic of a part of a job whose tasks are done.
 struct RenderedPart: Sendable {
     let job: RenderPlan
-    /// The number that the first task has in the whole part.
-    let firstTask: Int
+    /// The numbers that its tasks have in the whole part.
+    let tasks: [Int]
     /// In task order.
     let results: [StoredTask]
     let blobs: TaskBlobs
@@ -56,10 +56,10 @@ struct RenderedPart: Sendable {
     /// - Parameter results: of all its tasks.
     static func all(of part: RenderPlan, _ results: [StoredTask], in store: BlobStore) -> [RenderedPart] {
         (0..<part.plan.mosaicCount).map { number in
-            let (job, first) = part.mosaic(number)
-            let own = Array(results[first..<first + job.plan.tasks.count])
+            let (job, tasks) = part.mosaic(number)
+            let own = tasks.map { results[$0] }
             return RenderedPart(
-                job: job, firstTask: first, results: own,
+                job: job, tasks: tasks, results: own,
                 blobs: TaskBlobs(plan: job.plan, results: own, store: store))
         }
     }

@@ -28,21 +28,21 @@ public struct RenderPlan: Sendable {
         self.sources = sources
         var described = plan
         described.rules.clip = plan.rules.clip.map { ContentHash(of: Array($0.utf8)).description }
-        let passes = plan.overpasses
+        let graph = PlanGraph(plan)
         let engine = String(EngineFingerprint.pixels(of: fingerprint))
         let zones = described.zonePlans.map { (plan: $0, fields: $0.fields.map(FieldDigests.init)) }
         keys = plan.tasks.map { task in
             let (described, fields) = zones[task.zone ?? 0]
-            var bytes = described.description(of: task, passes: passes)
+            var bytes = described.description(of: task, in: graph)
             if let fields { bytes.append(fields.text(in: task.window)) }
             bytes.append(engine)
             return ContentHash(of: bytes.bytes)
         }
     }
 
-    private init(_ whole: RenderPlan, _ plan: MosaicPlan, keys: ArraySlice<ContentHash>) {
+    private init(_ whole: RenderPlan, _ plan: MosaicPlan, keys: [ContentHash]) {
         (request, fingerprint, sources) = (whole.request, whole.fingerprint, whole.sources)
-        (self.plan, self.keys) = (plan, Array(keys))
+        (self.plan, self.keys) = (plan, keys)
     }
 
     /// Names the job: equal requests over equal scenes have equal names.
@@ -51,12 +51,12 @@ public struct RenderPlan: Sendable {
         return ContentHash(of: keys.flatMap(\.bytes) + periods)
     }
 
-    /// The mosaic of one period as a job of its own (`MosaicPlan.mosaic`), and the number that its first task
-    /// has in this job.
-    public func mosaic(_ number: Int) -> (job: RenderPlan, firstTask: Int) {
-        guard plan.periods != nil else { return (self, 0) }
-        let (part, first) = plan.mosaic(number)
-        return (RenderPlan(self, part, keys: keys[first..<first + part.tasks.count]), first)
+    /// The mosaic of one period as a job of its own (`MosaicPlan.mosaic`), and the numbers that its tasks
+    /// have in this job.
+    public func mosaic(_ number: Int) -> (job: RenderPlan, tasks: [Int]) {
+        guard plan.periods != nil else { return (self, Array(keys.indices)) }
+        let (part, tasks) = plan.mosaic(number)
+        return (RenderPlan(self, part, keys: tasks.map { keys[$0] }), tasks)
     }
 }
 
@@ -123,7 +123,6 @@ public struct JobPlanner {
             plan = try onOneGrid(given, fields, like: like, crs: named)
         }
         let request = placed
-        plan.rules.time = plan.timeRules(of: request)
         try plan.checkTime()
         let sources = resolver.sources
         // What the request leaves open of the ranges of colours is the plan's from here on.
@@ -152,7 +151,7 @@ public struct JobPlanner {
         let indices = try SpectralIndex.resolve(request)
         let area = try JobArea(request, scenes, bands, clip: owners.clip(of: request))
         let crs = try like?.crs ?? named ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
-        if request.select.reducer.countsPasses || indices[0].isOverTime {
+        if ordersPasses(indices) {
             scenes = Overpasses(scenes).order(scenes, in: crs).map { scenes[$0] }
         }
         try CoordinateSystem.checkOutputs(in: crs)
@@ -171,7 +170,8 @@ public struct JobPlanner {
         let largest = fields == nil ? Int.max : JobFields.largestEdge
         let edge = min(largest, Planner.taskEdge(columns: grid.columns, rows: grid.rows))
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }
-        var rules = try rules(maskBuffer: maskBuffer(grid), clip: area.clip?.text, ownBands: given.ownBands)
+        var rules = try rules(
+            for: indices, maskBuffer: maskBuffer(grid), clip: area.clip?.text, ownBands: given.ownBands)
         rules.layers = try given.resolver.layers(over: grid)
         return MosaicPlan(
             grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices, rules: rules,
@@ -192,10 +192,10 @@ public struct JobPlanner {
         let clip = try JobArea(around, scenes, given.bands, clip: owners.clip(of: request)).clip
         var zoning = try FieldZoning(request, fields, scenes, given.bands)
         let zones = try zoning.zones(
-            clip: clip, ordersPasses: request.select.reducer.countsPasses || indices[0].isOverTime,
+            clip: clip, ordersPasses: ordersPasses(indices),
             maskBuffer: maskBuffer)
         let map = try zoning.map(of: area)
-        var rules = try rules(maskBuffer: 0, clip: clip?.text, ownBands: given.ownBands)
+        var rules = try rules(for: indices, maskBuffer: 0, clip: clip?.text, ownBands: given.ownBands)
         rules.layers = try given.resolver.layers(over: map.grid)
         return MosaicPlan(
             grid: map.grid, scenes: scenes, extents: map.extents, indices: indices, rules: rules,
@@ -222,7 +222,15 @@ public struct JobPlanner {
         }
     }
 
-    private func rules(maskBuffer: Double, clip: String?, ownBands: [String]) throws -> RenderRules {
+    /// Whether the plan has the scenes of each pass in the order in which they count. A composite that picks
+    /// among all scenes keeps the order of its rule.
+    private func ordersPasses(_ indices: [SpectralIndex]) -> Bool {
+        request.select.countsPasses || indices.allSatisfy(\.isOverTime)
+    }
+
+    private func rules(for indices: [SpectralIndex], maskBuffer: Double, clip: String?, ownBands: [String])
+        throws -> RenderRules
+    {
         let request = request.reading(own: ownBands)
         // The numbers of an own mask count as classes, those that the request names among them.
         let mask = request.maskFile == nil ? request.mask : .automatic
@@ -232,6 +240,8 @@ public struct JobPlanner {
             provenance: request.provenance, guide: try GuideIndex(of: request))
         rules.condition = try SceneCondition(of: request)
         rules.ownBands = ownBands.isEmpty ? nil : ownBands
+        rules.time = request.timeRules(for: indices)
+        rules.keepsOrder = !ordersPasses(indices) && indices.contains(where: \.isOverTime) ? true : nil
         return rules
     }
 

@@ -5,8 +5,10 @@ import Raster
 public struct MemoryNeed: Sendable {
     /// Bytes that a worker holds besides the shared cache.
     public let worker: Int
-    /// Bytes beyond these with which the deepest task decodes no band twice; 0 without long series.
+    /// Bytes beyond these with which the deepest task needs no disk; 0 without long series.
     let series: Int
+    /// Bytes of the steps that the periods of a series share.
+    private let steps: Int
     /// Source blocks that a thread has at work while it takes a scene for all blocks of a deep task.
     private let scene: Int
     /// Bytes of servers' files that are fetched before they are read.
@@ -28,19 +30,22 @@ public struct MemoryNeed: Sendable {
     public init(_ plan: MosaicPlan, png: Bool) {
         let block = MosaicPlan.blockEdge * MosaicPlan.blockEdge
         let task = plan.taskEdge * plan.taskEdge
-        let sweeps = SweepPlanner(plan)
+        let deepest = plan.tasks.max { $0.scenes.count < $1.scenes.count }
+        let memory = deepest.map { TaskMemory(PlanGraph(plan).graph(of: $0)) }
         // A pixel of true colour takes hardly more than one float in a blob, but three at work.
         let indices = max(plan.indices.count, plan.choices.planeCount)
-        let stack = sweeps.minBytes(scenes: plan.tasks.map(\.scenes.count).max() ?? 1)
-        let formulas = PlanOverTime(plan)?.largest(of: plan)?.bytes ?? 0
-        let perBlock =
-            block * (4 * plan.usedBands.count + 32 + 20 * indices + 20 * plan.layers.count) + stack + formulas
+        let results = max(20 * indices, memory?.resultBytes ?? 0)
+        let own = memory.map { $0.ownBytes + $0.workBytes } ?? 0
+        let perBlock = block * (4 * plan.usedBands.count + 32 + results + 20 * plan.layers.count) + own
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
         let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * MosaicPlan.blockEdge)
         let strip = png && plan.fields == nil ? plan.grid.columns * MosaicPlan.blockEdge * 2 + (8 << 20) : 0
         worker = max(perBlock + perTask, strip) + (8 << 20)
-        let deep = plan.reducer.pick == .first ? [] : plan.tasks.filter { SweepPlanner.isDeep($0.scenes) }
-        series = deep.map { sweeps.wantedBytes(of: plan.blocks(of: $0), scenes: $0.scenes) }.max() ?? 0
+        let deep = plan.tasks.filter(plan.readsBySweep)
+        let pixels = deep.map { plan.blocks(of: $0).reduce(0) { $0 + $1.count } }.max() ?? 0
+        series = memory?.wantedBytes(pixels: pixels, withSteps: !plan.sharesSteps) ?? 0
+        // Workers may be at two places.
+        steps = plan.sharesSteps ? 2 * pixels * (memory?.stepBytes ?? 0) : 0
         // Four blocks of 1024 × 1024 samples of each band.
         scene = deep.isEmpty ? 0 : plan.usedBands.count * (8 << 20)
         ahead = plan.files.contains(where: ServerRange.isAtServer) ? ServerReads.maxBytes : 0
@@ -79,11 +84,14 @@ public struct MemoryNeed: Sendable {
     /// Bytes that deep tasks borrow, all together. One gets what it wants if that can be had, since several
     /// cores can work on it. Further ones are for further cores, and leave half of the room to the cache.
     public func seriesBytes(within limits: MachineLimits, threads: Int) -> Int {
-        guard series > 0 else { return 0 }
+        guard series + steps > 0 else { return 0 }
         let spare = spare(within: limits, threads: threads)
-        let room = max(0, spare - max(Self.minCache, min(threads * scene, spare / 4)))
-        let tasks = min(threads, max(threads / 4, Self.tidyCache / series))
-        return min(room, series * max(1, min(tasks, room / 2 / series)))
+        let cache = max(Self.minCache, min(threads * scene, spare / 4))
+        let room = max(0, spare - cache - min(threads * SeriesMemory.sliceBytes, spare / 8))
+        let tasks =
+            steps > 0 ? threads : min(threads, max(threads / 4, Self.tidyCache / series), room / 2 / series)
+        // Planes do not fill their chunks to the end.
+        return min(room, (steps + series * max(1, tasks)) / 8 * 9 + (4 << 20))
     }
 
     /// Bytes for the cache of decoded blocks on a node, which has other jobs too.

@@ -22,8 +22,7 @@ final class OpenTasks: Sendable {
             x: 0, y: 0, width: grids.map(\.columns).max() ?? 0, height: grids.map(\.rows).max() ?? 0)
         let (columns, rows) = ((grid.width + edge - 1) / edge, (grid.height + edge - 1) / edge)
         (self.grid, self.edge, self.columns, self.rows) = (grid, edge, columns, rows)
-        let periods = plan.periods?.enumerated().flatMap { repeatElement($0, count: $1.taskCount) }
-        let owners = plan.tasks.map { (periods?[$0.number] ?? 0) * grids.count + ($0.zone ?? 0) }
+        let owners = zip(plan.mosaicsOfTasks, plan.tasks).map { $0 * grids.count + ($1.zone ?? 0) }
         cells = zip(owners, plan.tasks).map {
             ($0 &* rows &+ $1.window.y / edge) &* columns &+ $1.window.x / edge
         }

@@ -29,9 +29,9 @@ enum ProductMetadata {
     }
 
     private static func selection(_ plan: MosaicPlan, _ index: SpectralIndex) -> String {
-        guard case .overTime(let formula) = index.formula else { return plan.rules.select.facts.metadata }
+        guard case .overTime(let formula) = index.formula else { return plan.rules.select.metadata }
         guard !formula.method.isEmpty else { return "by the formula" }
-        return plan.rules.select.rules.count > 1 ? formula.method : plan.rules.select.facts.metadata
+        return plan.rules.select.rules.count > 1 ? formula.method : plan.rules.select.metadata
     }
 
     /// When the first and the last of the scenes were acquired, as RFC 3339 writes it; empty where none says.
@@ -148,7 +148,7 @@ struct StacItemWriter {
                     "\($0.name) = \($0.formulaText)"
                 }.joined(separator: "; "),
             ],
-            "arbutus:selection": plan.rules.select.facts.metadata,
+            "arbutus:selection": plan.rules.select.metadata,
             "arbutus:mask": ProductMetadata.mask(plan.rules.mask), "arbutus:radiometry": radiometry(plan),
             FormerOutputs.sideFiles: Dictionary(
                 uniqueKeysWithValues: sideFiles.map { ($0.name, multihash($0)) }),

@@ -38,7 +38,7 @@ struct ProvenanceRaster {
                     let reasons: [UInt8] = try decode(
                         layer.reasons[block], window, task, blobs, coder, scratch)
                     let local: [UInt16] = try decode(layer.scenes[block], window, task, blobs, coder, scratch)
-                    let (scenes, dates) = numbers(local, task)
+                    let (scenes, dates) = numbers(local, task, index: index)
                     try writer.write(scenes, band: index * 3 + 1, window: window)
                     try writer.write(dates, band: index * 3 + 2, window: window)
                     try writer.write(
@@ -66,8 +66,10 @@ struct ProvenanceRaster {
     }
 
     /// Task-local scene numbers as the plan's, and their dates; counts of scenes stay as they are.
-    private func numbers(_ local: [UInt16], _ task: MosaicTask) -> (scenes: [UInt16], dates: [UInt16]) {
-        guard job.plan.reducer.isOneScene else {
+    private func numbers(_ local: [UInt16], _ task: MosaicTask, index: Int) -> (
+        scenes: [UInt16], dates: [UInt16]
+    ) {
+        guard job.plan.picksScene(ofIndex: index) else {
             return (local, [UInt16](repeating: 0, count: local.count))
         }
         let scenes = [0] + task.scenes.map { UInt16(clamping: $0 + 1) }

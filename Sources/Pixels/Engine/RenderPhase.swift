@@ -89,7 +89,8 @@ final class RenderPhase: Sendable {
     /// - Throws: `JobCancelled`; the first failure when the job asked to fail on errors; a full disk.
     func run(threads: Int, cache: BlockCache, seriesBytes: Int = 0) throws -> [[StoredTask]] {
         let count = max(1, min(threads, parts[0].plan.tasks.count))
-        let resources = RenderResources(cores: Cores(threads), seriesBytes: seriesBytes)
+        let resources = RenderResources(
+            cores: Cores(threads), seriesBytes: seriesBytes, spillFolder: store.folder)
         let contexts = parts.map {
             RenderContext(plan: $0.plan, cache: cache, sources: sources, resources: resources)
         }

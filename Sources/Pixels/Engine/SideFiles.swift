@@ -87,7 +87,7 @@ struct SideFiles {
         let host = ProcessInfo.processInfo.hostName
         let tasks = parts.flatMap { part in
             zip(part.job.plan.tasks, part.results).map { task, result in
-                let number = part.firstTask + task.number
+                let number = part.tasks[task.number]
                 var record = TaskRecord(
                     task: number, period: part.job.plan.period?.name, window: task.window,
                     indices: part.job.plan.indices.map(\.name),

@@ -26,10 +26,12 @@ public struct TaskEstimate: Hashable, Sendable {
         let plan = job.plan
         let memory = MemoryNeed(plan, png: job.request.png).worker
         let scenes = plan.scenes.map { sceneCost($0, plan) }
-        let takesFirst = plan.reducer.pick == .first
+        let takesFirst = plan.stopsEarly
         let zones = plan.zonePlans
+        let shared = plan.sharesSteps ? SharedScenes(plan) : nil
         return plan.tasks.map { task in
             let plan = zones[task.zone ?? 0]
+            let own = shared?.share(of: task) ?? 1
             let area = plan.grid.bounds(of: task.window)
             let part = plan.fields == nil ? 1 : plan.shareRead(of: task)
             let whole = (area.right - area.left) * (area.top - area.bottom)
@@ -37,7 +39,8 @@ public struct TaskEstimate: Hashable, Sendable {
             for number in task.scenes {
                 let extent = plan.extents[number]
                 let common = extent.intersection(area).size
-                let share = part * common / ((extent.right - extent.left) * (extent.top - extent.bottom))
+                let share =
+                    own * part * common / ((extent.right - extent.left) * (extent.top - extent.bottom))
                 input += share * scenes[number].bytes
                 cost += share * scenes[number].seconds
                 // Under `first`, a scene that fills the task mostly spares those below it.
@@ -73,6 +76,26 @@ public struct TaskEstimate: Hashable, Sendable {
                 sum.1 + samples * (isJpeg ? Cost.jpeg2000 : Cost.deflate)
             )
         }
+    }
+}
+
+/// Where periods share steps, the tasks of a place read each scene once, and each pays an equal part.
+private struct SharedScenes {
+    private struct Place: Hashable {
+        let zone: Int?
+        let window: PixelWindow
+    }
+
+    private let scenesPerTask: [Place: Double]
+
+    init(_ plan: MosaicPlan) {
+        scenesPerTask = Dictionary(grouping: plan.tasks) { Place(zone: $0.zone, window: $0.window) }
+            .mapValues { Double(Set($0.flatMap(\.scenes)).count) / Double($0.count) }
+    }
+
+    /// The part of the cost of its scenes that a task pays.
+    func share(of task: MosaicTask) -> Double {
+        scenesPerTask[Place(zone: task.zone, window: task.window), default: 0] / Double(task.scenes.count)
     }
 }
 

@@ -111,7 +111,7 @@ public final class TaskPool: Sendable {
 
     /// Its spare cores and its memory for series, for an `OpenJob` whose deep tasks may borrow so many bytes.
     public func resources(seriesBytes: Int) -> RenderResources {
-        RenderResources(cores: cores, series: series, seriesBytes: seriesBytes)
+        RenderResources(cores: cores, series: series, seriesBytes: seriesBytes, spillFolder: store.folder)
     }
 
     /// Renders a task as soon as a worker is free.

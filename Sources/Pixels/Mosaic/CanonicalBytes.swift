@@ -19,7 +19,7 @@ public struct CanonicalBytes: Sendable {
 
     /// The UTF-8 bytes behind their number.
     public mutating func append(_ text: String) {
-        let utf8 = Array(text.utf8)
+        let utf8 = text.utf8
         append(utf8.count)
         bytes.append(contentsOf: utf8)
     }
@@ -51,6 +51,6 @@ public struct CanonicalBytes: Sendable {
     }
 
     private mutating func append(bits: UInt64) {
-        for shift in stride(from: 0, to: 64, by: 8) { bytes.append(UInt8(truncatingIfNeeded: bits >> shift)) }
+        withUnsafeBytes(of: bits.littleEndian) { bytes.append(contentsOf: $0) }
     }
 }

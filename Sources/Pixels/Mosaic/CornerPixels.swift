@@ -6,10 +6,12 @@ extension MosaicPlan {
     /// Whether a window of the job grid may have pixels in the corner of a scene that only the sample there
     /// gives a value. It decides that they get one, and is part of a task's description: results that are
     /// older have none there.
-    public func hasCornerPixels(of number: Int, in window: PixelWindow) -> Bool {
+    ///
+    /// - Parameter bands: `usedBands`.
+    public func hasCornerPixels(of number: Int, in window: PixelWindow, bands: [String]) -> Bool {
         guard rules.resampling != .nearest else { return false }
         let window = grid.bounds(of: window)
-        return usedBands.contains { name in
+        return bands.contains { name in
             guard let source = scenes[number].bands[name]?.grid else { return false }
             guard source.crs == grid.crs else { return extents[number].hasEdge(in: window) }
             let bounds = source.bounds

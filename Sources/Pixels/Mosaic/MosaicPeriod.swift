@@ -5,8 +5,11 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
     public let name: String
     /// Indices into the plan's scenes, ascending.
     public let scenes: [Int]
-    /// How many of the plan's tasks are its own; those of the periods before it come first.
+    /// How many of the plan's tasks are its own.
     public var taskCount = 0
+    /// Their numbers, where the tasks of one place follow each other. nil: they follow those of the period
+    /// before.
+    var taskNumbers: [Int]?
     /// The time that it stands for, in seconds since 1970, where formulas over time make it: they may read
     /// scenes of other periods, and none of its own. nil: that of its scenes.
     public internal(set) var span: ClosedRange<Double>?
@@ -46,7 +49,7 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
             }
             return acquired
         }
-        let isOverTime = if case .overTime = formulas.first { true } else { false }
+        let isOverTime = formulas.contains { $0.overTime != nil }
         let found = Timeline(time, formulas: formulas, times: times).periods(of: times)
         guard found.count * indices <= maxMosaics else {
             throw PlanError(

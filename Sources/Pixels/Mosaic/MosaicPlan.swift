@@ -28,9 +28,11 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
     /// Side of a block in pixels: the unit of compression, of statistics and of rendering.
     public static let blockEdge = 512
 
+    /// - Parameter isByPeriod: tasks go period by period even where periods share steps, as in stored plans.
     public init(
         grid: Grid, scenes: [Scene], extents: [Bounds], indices: [SpectralIndex], rules: RenderRules,
-        taskEdge: Int, periods: [MosaicPeriod]? = nil, fields: FieldOutlines? = nil, zones: [FieldZone]? = nil
+        taskEdge: Int, periods: [MosaicPeriod]? = nil, fields: FieldOutlines? = nil,
+        zones: [FieldZone]? = nil, isByPeriod: Bool = false
     ) {
         self.grid = grid
         self.scenes = scenes
@@ -67,10 +69,27 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
             let first = made.count
             add(period.scenes, period: period.span == nil ? nil : period.name)
             var counted = period
-            counted.taskCount = made.count - first
+            (counted.taskCount, counted.taskNumbers) = (made.count - first, nil)
             return counted
         }
         tasks = made
+        if sharesSteps, !isByPeriod { orderByPlace(cutters.map { $0.squares(of: Set(all)).map(\.window) }) }
+    }
+
+    /// Puts all periods of a place behind each other, so that whoever takes a range of tasks has their steps.
+    ///
+    /// - Parameter windows: of each zone, in their order.
+    private mutating func orderByPlace(_ windows: [[PixelWindow]]) {
+        let places = windows.map { Dictionary(uniqueKeysWithValues: zip($0, $0.indices)) }
+        let keys = tasks.map { ($0.zone ?? 0, places[$0.zone ?? 0][$0.window] ?? 0, $0.number) }
+        tasks.sort { keys[$0.number] < keys[$1.number] }
+        for number in tasks.indices { tasks[number].number = number }
+        let numbers = Dictionary(grouping: tasks.indices) { tasks[$0].period }
+        periods = periods?.map { period in
+            var period = period
+            period.taskNumbers = numbers[period.name] ?? []
+            return period
+        }
     }
 }
 
@@ -160,6 +179,9 @@ public struct RenderRules: Codable, Hashable, Sendable {
     public var layers: [String: Band]?
     /// Codes and names of indices that are bands under this very name, sorted; nil without any.
     public var ownBands: [String]?
+    /// true: the scenes are in the order that the composites pick from, and the formulas over time beside
+    /// them order each pass for themselves. nil otherwise.
+    public var keepsOrder: Bool?
 
     public init(
         select: SelectionRule = .first, mask: MaskRule = .automatic, maskBuffer: Double = 0,

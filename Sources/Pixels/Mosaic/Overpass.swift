@@ -129,6 +129,14 @@ public struct Overpasses: Sendable {
         self.numbers = numbers
     }
 
+    /// Within a pass, the scene with the lowest key counts.
+    static func key(of scene: Scene, in crs: CRS) -> (Int, String, String) {
+        let bands = scene.bands.values
+        return (
+            bands.contains { $0.grid.crs != crs } ? 1 : 0, scene.id, bands.map(\.file.address).min() ?? ""
+        )
+    }
+
     private static func precedes(_ a: (number: Int, pass: Overpass), _ b: (number: Int, pass: Overpass))
         -> Bool
     {
@@ -142,13 +150,7 @@ public struct Overpasses: Sendable {
     /// - Parameter crs: the mosaic's. Scenes in it need no warp, and go before others.
     public func order(_ scenes: [Scene], in crs: CRS) -> [Int] {
         let members = Dictionary(grouping: scenes.indices, by: { numbers[$0] })
-        func key(_ number: Int) -> (Int, String, String) {
-            let bands = scenes[number].bands.values
-            return (
-                bands.contains { $0.grid.crs != crs } ? 1 : 0, scenes[number].id,
-                bands.map(\.file.address).min() ?? ""
-            )
-        }
+        func key(_ number: Int) -> (Int, String, String) { Self.key(of: scenes[number], in: crs) }
         var laid: Set<Int> = []
         return scenes.indices.flatMap { number -> [Int] in
             guard laid.insert(numbers[number]).inserted, let own = members[numbers[number]] else { return [] }
@@ -158,7 +160,8 @@ public struct Overpasses: Sendable {
 }
 
 extension MosaicPlan {
-    /// The passes that the scenes show; nil where the rule takes a value of one scene, however many there
-    /// are.
-    public var overpasses: Overpasses? { reducer.countsPasses ? Overpasses(scenes) : nil }
+    /// The passes that the scenes show; nil where no output counts them.
+    public var overpasses: Overpasses? {
+        hasTimeFormulas || rules.select.countsPasses ? Overpasses(scenes) : nil
+    }
 }

@@ -9,8 +9,10 @@ extension MosaicPlan {
         try request.validate()
         // Ranges that the request leaves open are the planner's to choose.
         let ranges = Dictionary(indices.map { ($0.name, $0.range) }) { first, _ in first }
+        var outputs = try RequestedOutputs(request)
+        outputs.areAllOverTime = indices.allSatisfy(\.isOverTime)
         // Plans from before an index had its own colours keep those of then, as their pictures do.
-        guard try SpectralIndex.resolve(request, ranges: ranges).map(\.basic) == indices.map(\.basic) else {
+        guard try outputs.indices(ranges: ranges).map(\.index.basic) == indices.map(\.basic) else {
             throw PlanError("the plan's indices differ from those of its request")
         }
         guard try GuideIndex(of: request) == rules.guide else {
@@ -40,7 +42,8 @@ extension MosaicPlan {
         guard rules.maskBuffer.isFinite, (0...512).contains(rules.maskBuffer) else {
             throw PlanError("the plan has an invalid mask buffer of \(rules.maskBuffer) pixels")
         }
-        guard try SceneCondition(of: request) == rules.condition, timeRules(of: request) == rules.time,
+        guard try SceneCondition(of: request) == rules.condition,
+            request.timeRules(for: indices) == rules.time,
             request.layers?.keys.sorted() ?? [] == rules.layers?.keys.sorted() ?? []
         else { throw PlanError("the plan's condition, dates or layers differ from those of its request") }
         for (name, band) in rules.layers ?? [:] { try Self.check(band, of: "layer \(name)") }
@@ -51,17 +54,13 @@ extension MosaicPlan {
         else { throw PlanError("the plan's fields do not match its request and grid") }
         let remade = MosaicPlan(
             grid: grid, scenes: scenes, extents: extents, indices: indices, rules: rules, taskEdge: taskEdge,
-            periods: periods, fields: fields, zones: zones)
+            periods: periods, fields: fields, zones: zones,
+            isByPeriod: self.periods?.first?.taskNumbers == nil)
         guard remade.tasks == tasks, remade.periods == self.periods else {
             throw PlanError("the plan's tasks do not match its grid and scenes")
         }
         // A sheet may have no scene in a period that an expression names.
         try checkCost()
-    }
-
-    /// What its rules keep of a request's; nil where neither months nor formulas over time need them.
-    public func timeRules(of request: MosaicRequest) -> TimeRules? {
-        isOverTime || request.months != nil ? request.timeRules : nil
     }
 
     private static func check(_ band: Band, of owner: String) throws {

@@ -27,6 +27,8 @@ struct RequestedOutputs {
     private var all: [Named] = []
     /// With all expressions.
     private(set) var scope: ExpressionScope
+    /// Stored plans of 0.4.0 have only formulas over time where one output has a statistic.
+    var areAllOverTime = false
 
     /// - Throws: `RequestError` for an unknown name, a name unfit for a file, a formula that cannot be read.
     init(_ request: MosaicRequest) throws {
@@ -49,10 +51,10 @@ struct RequestedOutputs {
     /// Those that scenes may have bands for.
     var words: Set<String> { Set(all.flatMap(\.planes).flatMap(\.words)) }
 
-    /// Whether the outputs are made of all dates of a pixel together.
-    private var isOverTime: Bool {
-        request.step != nil || request.fill != nil || request.select.isOverTime
-            || all.contains(where: \.hasStatistic)
+    /// Whether an output is a formula over time, and no composite.
+    private func isOverTime(_ named: Named) -> Bool {
+        request.step != nil || request.fill != nil || request.select.composite == nil || named.hasStatistic
+            || areAllOverTime
     }
 
     /// The bands that the outputs name; one that most scenes have, where they name none.
@@ -109,11 +111,11 @@ struct RequestedOutputs {
         // A range is that of the expressions; where there are none, or scenes are counted, of all.
         let isMeant = named.isOwn || request.expressions.isEmpty || request.select == .count
         let given = named.planes.count == 1 && isMeant ? request.range : nil
-        let isPlain = request.select == .count && !isOverTime
+        let isPlain = request.select == .count && !isOverTime(named)
         let own = isPlain ? nil : meaning.kind?.colormap ?? (named.isOwn ? meaning.colormap : nil)
         let index = SpectralIndex(
-            name: name, title: isOne ? named.title : "\(named.title), \(rule.facts.title)",
-            formula: isOverTime ? .overTime(try formula(named, by: rule)) : sceneFormula(named),
+            name: name, title: isOne ? named.title : "\(named.title), \(rule.title)",
+            formula: isOverTime(named) ? .overTime(try formula(named, by: rule)) : sceneFormula(named),
             formulaText: named.fullText,
             range: given ?? meaning.range ?? ranges[name] ?? ValueRange(low: -1, high: 1),
             basicColormap: named.planes.count > 1 ? .grey : request.colormap ?? named.basicColormap,
@@ -128,9 +130,9 @@ struct RequestedOutputs {
     }
 
     private func formula(_ named: Named, by rule: SelectionRule) throws -> TimeFormula {
-        let bands = all.flatMap(\.inputs).filter { if case .reflectance = $0 { true } else { false } }
+        let bands = all.flatMap(\.inputs).filter(\.isReflectance)
         // The order of a single rule is that of the plan.
-        let isPlanned = rule == request.select && rule.reducer.pick == .first
+        let isPlanned = rule == request.select && rule.pick == .first
         var compiler = TimeCompiler(
             request.timeRules, rule: isPlanned ? .first : rule, guide: try guide()?.formula,
             spectrum: spectrum,
@@ -141,7 +143,8 @@ struct RequestedOutputs {
     private func meaning(of named: Named, by rule: SelectionRule) -> ValueMeaning {
         guard named.planes.count == 1 else { return ValueMeaning(range: ValueRange(low: 0, high: 1)) }
         let (terms, hasSteps) = (named.planes[0].terms, request.timeRules.steps != nil)
-        var meaning = ValueMeaning(of: named.isOwn && !isOverTime ? terms : terms.withDifferences) { input in
+        var meaning = ValueMeaning(of: named.isOwn && !isOverTime(named) ? terms : terms.withDifferences) {
+            input in
             // Arithmetic on the bands of one scene can give anything.
             if named.isOwn, !named.hasStatistic, case .reflectance = input { return ValueMeaning() }
             return hasSteps ? Self.meaning(of: input).reduced(by: rule) : Self.meaning(of: input)

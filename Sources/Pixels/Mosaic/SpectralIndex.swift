@@ -52,7 +52,7 @@ public struct SpectralIndex: Codable, Hashable, Sendable {
     }
 
     /// Whether it is made of all dates of a pixel together.
-    public var isOverTime: Bool { if case .overTime = formula { true } else { false } }
+    public var isOverTime: Bool { formula.overTime != nil }
 
     /// Whether its values are days or years, which have no mean.
     public var showsDates: Bool { kind?.isDate == true }

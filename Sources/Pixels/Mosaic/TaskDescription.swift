@@ -5,12 +5,14 @@ extension MosaicPlan {
     /// The number of tasks, their order and scenes elsewhere leave it alone, so adding a scene changes the
     /// keys of the tasks that it touches and of no others.
     ///
-    /// - Parameter passes: of the plan's scenes, where many tasks are described.
-    public func description(of task: MosaicTask, passes: Overpasses? = nil) -> CanonicalBytes {
-        description(of: task, passes: passes, by: reducer)
-    }
-
-    func description(of task: MosaicTask, passes: Overpasses?, by reducer: any Reducer) -> CanonicalBytes {
+    /// - Parameter graph: the plan's, where many tasks are described.
+    public func description(of task: MosaicTask, in graph: PlanGraph? = nil) -> CanonicalBytes {
+        let (graph, isOverTime) = (graph ?? PlanGraph(self), hasTimeFormulas)
+        let hasComposites = indices.contains { !$0.isOverTime }
+        // The order of the scenes tells the rules apart that take the first one.
+        let rule = rules.select.pick == .first ? "first" : rules.select.statistic.name
+        let order = graph.passOrder(of: task)
+        let numbers = hasComposites ? task.scenes : order.map { task.scenes[$0] }
         var bytes = CanonicalBytes("arbutus task 3")
         var lattice = grid
         (lattice.columns, lattice.rows) = (0, 0)
@@ -19,23 +21,25 @@ extension MosaicPlan {
             bytes.append(value)
         }
         bytes.append(taskEdge)
-        bytes.append(reducer.name)
+        bytes.append(!hasComposites ? "over time" : isOverTime ? "\(rule), and over time in \(order)" : rule)
         describeRules(&bytes)
         bytes.append(indices.count)
         for index in indices { describe(index, &bytes) }
         bytes.append(task.scenes.count)
-        let (bands, isDated) = (usedBands, reducer.needsDates || isOverTime || usesDates)
+        let (bands, isDated) = (usedBands, isOverTime || usesDates || task.period != nil)
         if let period = task.period { bytes.append("period \(period)") }
-        for number in task.scenes {
+        for number in numbers {
             describe(scenes[number], bands, &bytes)
             if isDated { bytes.append(scenes[number].acquired) }
             if isOverTime { bytes.append(scenes[number].cloudCover) }
             // Where a warped scene comes to lie depends on the grid files that PROJ finds.
             let extent = extents[number]
             for edge in [extent.left, extent.bottom, extent.right, extent.top] { bytes.append(edge) }
-            if hasCornerPixels(of: number, in: task.window) { bytes.append("corner pixels") }
+            if hasCornerPixels(of: number, in: task.window, bands: bands) { bytes.append("corner pixels") }
         }
-        if let passes = passes ?? overpasses { describe(passes, of: task.scenes, &bytes) }
+        if let passes = graph.passes { describe(passes, of: numbers, &bytes) }
+        if graph.isSelective(task) { bytes.append("outputs of their own dates") }
+        if TaskDepth.isDeep(task.scenes), graph.hasStepStrips(task) { bytes.append("strips of steps") }
         return bytes
     }
 
@@ -78,7 +82,7 @@ extension MosaicPlan {
         }
         if let own = rules.ownBands { bytes.append("own bands \(own)") }
         if let condition = rules.condition { bytes.append("where \(condition.text)") }
-        if let time = rules.time, isOverTime {
+        if let time = rules.time, hasTimeFormulas {
             bytes.append("\(time.sentence), each \(time.each?.rawValue ?? "")")
         }
         for (name, band) in (rules.layers ?? [:]).sorted(by: { $0.key < $1.key }) {

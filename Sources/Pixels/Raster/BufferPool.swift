@@ -73,3 +73,20 @@ final class BufferPool: Sendable {
         give(UnsafeMutableRawBufferPointer(start: plane, count: byteCount))
     }
 }
+
+/// A plane that goes back to its pool when nobody has it any more. `@unchecked` stands for the rule that
+/// threads write different pixels, or take turns.
+final class PooledPlane<Value: BitwiseCopyable>: @unchecked Sendable {
+    let values: UnsafeMutablePointer<Value>
+    let count: Int
+    private let pool: BufferPool
+
+    /// - Parameter value: of all pixels; nil: whatever the memory holds.
+    init(count: Int, of value: Value? = nil, from pool: BufferPool) {
+        (self.count, self.pool) = (count, pool)
+        values = pool.plane(count: count)
+        if let value { values.initialize(repeating: value, count: count) }
+    }
+
+    deinit { pool.give(values, count: count) }
+}

@@ -48,12 +48,13 @@ struct PixelKernelPairTests {
         let given = (0..<count).map { _ in UInt8.random(in: 0...5, using: &numbers) }
         let had = (0..<count).map { _ in UInt8.random(in: 0...5, using: &numbers) }
         var (sumA, sumB) = ([Double](repeating: 0.25, count: count), [Double](repeating: 0.25, count: count))
-        var (countA, countB) = ([UInt16](repeating: 1, count: count), [UInt16](repeating: 1, count: count))
+        var (countA, countB) = ([Float](repeating: 1, count: count), [Float](repeating: 1, count: count))
         var (reasonA, reasonB) = (had, had)
-        arb_accumulate_base(values, given, &sumA, count)
-        arb_accumulate_avx2(values, given, &sumB, count)
-        arb_count_base(given, &countA, count)
-        arb_count_avx2(given, &countB, count)
+        let known = zip(values, given).map { $1 == 0 ? $0 : .nan }
+        arb_accumulate_base(known, &sumA, &countA, count)
+        arb_accumulate_avx2(known, &sumB, &countB, count)
+        arb_count_base(known, &countA, count)
+        arb_count_avx2(known, &countB, count)
         arb_merge_reasons_base(given, &reasonA, count, 0)
         arb_merge_reasons_avx2(given, &reasonB, count, 0)
         #expect(sumA == sumB && countA == countB && reasonA == reasonB)
@@ -66,7 +67,7 @@ struct PixelKernelPairTests {
                     : max(had[pixel], given[pixel])
             #expect(reasonA[pixel] == worst, "\(had[pixel]) then \(given[pixel])")
             #expect(sumA[pixel] == 0.25 + (given[pixel] == 0 ? Double(values[pixel]) : 0))
-            #expect(countA[pixel] == (given[pixel] == 0 ? 2 : 1))
+            #expect(countA[pixel] == (given[pixel] == 0 ? 3 : 1))
         }
     }
 

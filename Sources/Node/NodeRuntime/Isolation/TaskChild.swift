@@ -33,7 +33,7 @@ public enum TaskChild {
             let store = try BlobStore(folder: work.store, limit: .max)
             let open = OpenJob(
                 job, cacheBytes: work.cacheBytes, sources: files,
-                resources: RenderResources(seriesBytes: work.cacheBytes))
+                resources: RenderResources(seriesBytes: work.cacheBytes, spillFolder: work.store))
             guard job.plan.tasks.indices.contains(work.task) else {
                 return .failed("the plan has no task \(work.task)")
             }

@@ -126,7 +126,7 @@ extension MosaicPictures {
             }
             // Without the time for each scene there is none to compare them either.
             let chosen = isWhole ? probe.verdicts(column: pixel.x, row: pixel.y).map(\.scene) : []
-            let inputs = plan.isOverTime ? plan.observed().indices.map(\.name) : nil
+            let inputs = plan.hasTimeFormulas ? plan.observed().indices.map(\.name) : nil
             let values = findings.map { finding in
                 let scene = plan.scenes[finding.scene]
                 let values = finding.verdicts.enumerated().map { number, verdict in

@@ -115,8 +115,8 @@ final class MosaicPictures: Sendable {
     /// The pixels of the output `number` in the blobs of its mosaic's tasks.
     static func blobs(of number: Int, _ known: JobContents.Known, _ store: BlobStore) -> BlobPixels {
         let origin = known.engine.plan.origin(ofOutput: number)
-        let (mosaic, first) = known.engine.plan.mosaic(origin.mosaic)
-        return BlobPixels(plan: mosaic, index: origin.index) { place($0 + first, known, store) }
+        let (mosaic, tasks) = known.engine.plan.mosaic(origin.mosaic)
+        return BlobPixels(plan: mosaic, index: origin.index) { place(tasks[$0], known, store) }
     }
 
     private static func place(

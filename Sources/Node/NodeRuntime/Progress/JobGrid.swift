@@ -39,7 +39,7 @@ public struct JobGrid: Sendable {
             Array(repeating: $0.name, count: plan.indices.count)
         }
         scenes = try JobPreview.Footprint.all(of: plan)
-        taskPeriods = (plan.periods ?? []).flatMap { Array(repeating: $0.name, count: $0.taskCount) }
+        taskPeriods = plan.mosaicsOfTasks.compactMap { plan.periods?[$0].name }
         warnings = plan.findings
         windows = plan.tasks.map(\.window)
         var outlines = [[Double]](repeating: [], count: windows.count)

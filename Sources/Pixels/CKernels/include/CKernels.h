@@ -9,6 +9,7 @@
 #include "jpeg2000.h"
 #include "kernels.h"
 #include "over_time.h"
+#include "packing.h"
 #include "pixels.h"
 #include "reasons.h"
 #include "reducers.h"

@@ -27,9 +27,6 @@ typedef enum {
 // a[i] = the operation of a[i], b[i] and c[i]; those that it does not take may be NULL.
 ARB_DECLARE(void, arb_operate, (arb_operation operation, float *a, const float *b, const float *c, size_t n));
 
-// Copies `count` values from `start` on of each plane into rows of n; the rest, and a plane that is NULL, gets NaN.
-void arb_gather_rows(const float *const *planes, size_t rows, size_t start, size_t count, float *out, size_t n);
-
 typedef enum { ARB_FIRST, ARB_COUNT, ARB_SUM, ARB_MEAN, ARB_DEVIATION, ARB_SLOPE } arb_statistic;
 
 // A statistic of `count` planes, summed in float64 in their order. `years`, their times, are for the slope alone.
@@ -37,9 +34,10 @@ ARB_DECLARE(void, arb_summarise, (arb_statistic statistic, const float *const *p
                                   size_t count, float *out, size_t n));
 
 // The value of the plane whose guide is the lowest (sign = 1) or the highest (sign = -1); the first of equals. Where no
-// guide has a value, the first value.
+// guide has a value, the first value. With a sign of 0 all guides are equal. `chosen` gets the plane's number from 1,
+// and 0 where no guide has a value.
 ARB_DECLARE(void, arb_guided, (const float *const *planes, const float *const *guides, size_t count, float sign,
-                               float *out, size_t n));
+                               float *out, uint16_t *chosen, size_t n));
 
 // Puts the values of each pixel into ascending order: `count` rows of n, those without a value last. One more row gets
 // their number.
@@ -66,8 +64,10 @@ enum { ARB_GEOMEDIAN_BANDS = 32 };
 ARB_DECLARE(void, arb_geomedian, (const float *const *bands, size_t count, size_t depth, float *const *out, size_t n,
                                   void *scratch));
 
-// Fills rows of n along straight lines between values that are at most `gap` apart. `days` ascend.
-void arb_fill_linear(float *rows, const double *days, size_t count, double gap, size_t n);
+// Copies the rows from `first` to before `end` to the same rows of `out`, and fills their gaps along straight lines
+// between values that are at most `gap` apart. `days` ascend. `scratch` holds ARB_TIME_LANES floats for each such row.
+ARB_DECLARE(void, arb_fill_linear, (const float *rows, const float *days, size_t count, double gap, size_t first,
+                                    size_t end, float *out, size_t n, float *scratch));
 
 // The weighted mean of `count` rows of n, where one up to row `own` and one from it on has a value.
 ARB_DECLARE(void, arb_smooth, (const float *rows, const double *weights, size_t count, size_t own, float *out,
@@ -80,8 +80,15 @@ void arb_unmet(const float *values, uint8_t *reason, size_t n);
 // `reason` is "outside" before the first.
 void arb_join_reasons(const uint8_t *given, uint8_t *reason, size_t n);
 
-// Ends that: a value is valid where the pixel is inside and all could be read, and NaN elsewhere.
-void arb_settle_reasons(float *values, size_t depth, uint8_t *reason, size_t n);
+// Ends that: a pixel is valid where it is inside, all could be read, and each plane has a finite value.
+ARB_DECLARE(void, arb_settle_reasons, (const float *const *planes, size_t depth, uint8_t *reason, size_t n));
+
+// A composite needs each of its planes. Where `reason` is valid, it becomes the plane's own, or "undefined" where that
+// is valid and the plane has no value.
+ARB_DECLARE(void, arb_require_plane, (const float *values, const uint8_t *given, uint8_t *reason, size_t n));
+
+// The numbers as whole ones where the reason is valid, and 0 elsewhere.
+void arb_whole_numbers(const float *numbers, const uint8_t *reason, uint16_t *out, size_t n);
 
 #undef ARB_DECLARE
 

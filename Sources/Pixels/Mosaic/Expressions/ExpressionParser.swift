@@ -205,9 +205,13 @@ struct ExpressionParser {
 
     private mutating func call(_ word: String, at start: Int) throws {
         let name = word.lowercased()
-        let (function, statistic) = (Self.functions[name], SelectionRule(statistic: name))
+        let (function, statistic) = (
+            Self.functions[name], Statistic.named(name).flatMap { $0.isFunction ? SelectionRule($0) : nil }
+        )
         guard function != nil || statistic != nil else {
-            let known = Set(Self.functions.keys).union(SelectionRule.statisticWords).sorted()
+            let known = Set(Self.functions.keys).union(
+                Statistic.all.filter(\.isFunction).map(\.name) + ["p90"]
+            ).sorted()
             throw scanner.failure(
                 "unknown function \(RequestError.quoted(word)); "
                     + (Self.proposal(for: name, among: known) ?? "use " + known.joined(separator: ", ")),

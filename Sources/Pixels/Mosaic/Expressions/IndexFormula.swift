@@ -54,6 +54,12 @@ public enum IndexFormula: Codable, Hashable, Sendable {
     /// Of all dates of a pixel together (Time.md).
     case overTime(TimeFormula)
 
+    /// nil for a formula of one scene.
+    public var overTime: TimeFormula? { if case .overTime(let formula) = self { formula } else { nil } }
+
+    /// Whether it gives bands as they are.
+    public var isReflectance: Bool { if case .reflectance = self { true } else { false } }
+
     /// Common names of the bands that the formula uses, sorted, each once.
     public var bands: [String] {
         switch self {
@@ -121,7 +127,7 @@ public struct TimeNode: Codable, Hashable, Sendable {
         case .input(let input): input.formula.usesDates
         case .apply(let step): step == .day || step == .year
         case .during(let dates): dates != nil
-        case .reduce(let rule, let grouping): rule.usesDates || grouping == .steps
+        case .reduce(let rule, let grouping): rule.statistic.usesDates || grouping == .steps
         case .sort(let grouping): grouping == .steps
         case .ifKnown, .component, .percentile, .fill: false
         }
@@ -158,14 +164,16 @@ public struct TimeFormula: Codable, Hashable, Sendable {
         nodes.contains { node in
             switch node.operation {
             case .during(nil), .reduce(_, .period), .sort(.period): true
-            default: false
+            case .during, .reduce, .sort, .input, .apply, .ifKnown, .component, .percentile, .fill: false
             }
         }
     }
 
-    /// Whether one of these rules occurs in it.
-    public func uses(_ rules: Set<SelectionRule>) -> Bool {
-        nodes.contains { if case .reduce(let rule, _) = $0.operation { rules.contains(rule) } else { false } }
+    /// Whether a slope occurs in it.
+    var hasTrend: Bool {
+        nodes.contains {
+            if case .reduce(let rule, _) = $0.operation { rule.statistic.unit == .perYear } else { false }
+        }
     }
 }
 

@@ -39,14 +39,6 @@ public enum IndexOperation: Codable, Hashable, Sendable {
         }
     }
 
-    /// Whether it gives 1 or 0.
-    var isCondition: Bool {
-        switch self {
-        case .less, .lessOrEqual, .greater, .greaterOrEqual, .equal, .notEqual, .and, .or, .not, .bit: true
-        default: false
-        }
-    }
-
     /// Computes a step that has operands for `count` pixels; the result takes the place of the first.
     public func apply(
         to first: UnsafeMutablePointer<Float>, _ second: UnsafePointer<Float>?,

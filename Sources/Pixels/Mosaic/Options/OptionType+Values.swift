@@ -76,7 +76,7 @@ extension OptionType<String> {
 
 extension OptionType<SelectionRule> {
     static var rules: Self {
-        let rule = (SelectionRule.allCases + SelectionRule.overTime).map(\.rawValue) + ["p[0-9][0-9]?"]
+        let rule = Statistic.all.map(\.name) + ["p[0-9][0-9]?"]
         let one = "(\(rule.joined(separator: "|")))"
         let schema = """
             "anyOf": [{"enum": [\(RequestSchema.quoted(SelectionRule.allCases.map(\.rawValue)))]}, {"type": \

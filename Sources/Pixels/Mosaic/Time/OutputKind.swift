@@ -85,22 +85,23 @@ struct ValueMeaning: Equatable {
 
     /// What a rule makes of such values.
     func reduced(by rule: SelectionRule) -> ValueMeaning {
-        switch rule {
+        switch rule.statistic.unit {
         case .count: ValueMeaning(kind: .count)
         case .sum: ValueMeaning(kind: kind == .condition || kind == .count ? .count : nil)
         case .mean where kind == .condition: ValueMeaning(.frequency, 0, 1)
-        case .std:
+        case .spread:
             kind == nil
                 ? ValueMeaning(kind: .spread, range: width.map { ValueRange(low: 0, high: $0 / 8) })
                 : ValueMeaning(kind: .spread)
-        case .slope, .sen: kind == nil ? centred(.slope, 40) : ValueMeaning(kind: .slope)
-        default: self
+        case .perYear: kind == nil ? centred(.slope, 40) : ValueMeaning(kind: .slope)
+        case .input, .mean: self
         }
     }
 
     private static func result(of step: IndexOperation, _ operands: [ValueMeaning]) -> ValueMeaning {
-        if step.isCondition { return condition }
         switch step {
+        case .less, .lessOrEqual, .greater, .greaterOrEqual, .equal, .notEqual, .and, .or, .not, .bit:
+            return condition
         case .day: return ValueMeaning(.day, 1, 366)
         case .year: return ValueMeaning(kind: .year)
         case .keep: return operands[0]
@@ -114,9 +115,12 @@ struct ValueMeaning: Equatable {
             case .day: return ValueMeaning(kind: .days)
             case .year: return ValueMeaning(kind: .years)
             case .condition, .frequency: return operands[0].centred(.difference, 1)
-            default: return operands[0].centred(.difference, 4)
+            case nil, .count, .days, .years, .difference, .spread, .score, .slope:
+                return operands[0].centred(.difference, 4)
             }
-        default: return ValueMeaning()
+        case .band, .difference, .layer, .constant, .add, .subtract, .multiply, .divide, .negate, .minimum,
+            .maximum, .absolute, .squareRoot, .power, .log, .log10, .exp, .choose:
+            return ValueMeaning()
         }
     }
 }

@@ -98,15 +98,13 @@ struct TimeCompiler {
     private mutating func reduce(
         _ value: Value, by rule: SelectionRule, _ grouping: TimeNode.Grouping, _ others: [Int] = []
     ) -> Int {
-        switch rule {
-        case .median: return nodes.add(.percentile(50), [nodes.add(.sort(grouping), [value.node])])
-        case .percentile(let percent):
+        if let percent = rule.statistic.percent {
             return nodes.add(.percentile(percent), [nodes.add(.sort(grouping), [value.node])])
-        case .count:
-            let seen = value.unfilled.reduce(value.node) { nodes.add(.ifKnown, [$0, $1]) }
-            return nodes.add(.reduce(rule, grouping), [seen])
-        default: return nodes.add(.reduce(rule, grouping), [value.node] + others)
         }
+        // Filled steps are no observations, and are not counted.
+        let unfilled = rule.statistic.unit == .count ? value.unfilled : []
+        let seen = unfilled.reduce(value.node) { nodes.add(.ifKnown, [$0, $1]) }
+        return nodes.add(.reduce(rule, grouping), [seen] + others)
     }
 
     private mutating func value(of input: IndexFormula, from source: Source) throws -> Value {

@@ -2,6 +2,11 @@ extension MosaicRequest {
     /// The most layers of a job.
     public static let maxLayers = 16
 
+    /// What a plan keeps of `timeRules`; nil where neither months nor formulas over time need them.
+    public func timeRules(for indices: [SpectralIndex]) -> TimeRules? {
+        months != nil || indices.contains(where: \.isOverTime) ? timeRules : nil
+    }
+
     /// - Throws: `RequestError` for options about time that do not go together.
     func checkTime() throws {
         guard step != .monthOfYear else {

@@ -4,7 +4,7 @@ public struct Timeline: Sendable {
     /// The periods that its formulas name, each once.
     public let brackets: [DateRange]
     /// Whether a formula looks at all dates of a mosaic's period.
-    private let seesPeriod: Bool
+    let seesPeriod: Bool
     /// From the first scene to the last; none without steps.
     private let steps: [TimeStep]
     /// Places in `steps`: those in a bracket, and those of each period.
@@ -13,12 +13,12 @@ public struct Timeline: Sendable {
 
     /// - Parameter times: of the job's scenes, where they are known yet.
     public init(_ rules: TimeRules, formulas: [IndexFormula], times: [Double] = []) {
-        let timed = formulas.compactMap { if case .overTime(let formula) = $0 { formula } else { nil } }
+        let timed = formulas.compactMap(\.overTime)
         var seen: Set<DateRange> = []
         let brackets = timed.flatMap(\.brackets).filter { seen.insert($0).inserted }
         let steps = rules.steps(from: times.min() ?? .nan, to: times.max() ?? .nan)
         (self.rules, self.brackets, self.steps) = (rules, brackets, steps)
-        seesPeriod = timed.isEmpty || timed.contains(where: \.seesPeriod)
+        seesPeriod = timed.count < max(1, formulas.count) || timed.contains(where: \.seesPeriod)
         bracketed = steps.indices.filter { place in brackets.contains { $0.contains(steps[place].middle) } }
         byPeriod = Dictionary(grouping: steps.indices) { steps[$0].period }
     }

@@ -31,7 +31,7 @@ public enum FieldProbe {
         let renderer = try BlockRenderer(
             RenderContext(
                 plan: shown, cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing))
-        let tasks = plan.tasks[plan.tasks(ofMosaic: mosaic)].filter { $0.zone ?? 0 == zone }
+        let tasks = plan.tasks(ofMosaic: mosaic).map { plan.tasks[$0] }.filter { $0.zone ?? 0 == zone }
         let (edge, window) = (MosaicPlan.blockEdge, fields.window(of: field))
         var pixels: [FieldPixel] = []
         for top in stride(from: window.y / edge * edge, to: window.endY, by: edge) {
@@ -53,7 +53,9 @@ public enum FieldProbe {
                     pixels.append(
                         FieldPixel(
                             column: column, row: row, share: share,
-                            verdicts: picture.planes.map { verdict($0, pixel, scenes, plan) }))
+                            verdicts: picture.planes.enumerated().map {
+                                verdict($1, pixel, scenes, isPicked: plan.picksScene(ofIndex: $0))
+                            }))
                 }
             }
         }
@@ -61,10 +63,10 @@ public enum FieldProbe {
     }
 
     private static func verdict(
-        _ plane: FinishedPlane, _ pixel: Int, _ scenes: [Int], _ plan: MosaicPlan
+        _ plane: FinishedPlane, _ pixel: Int, _ scenes: [Int], isPicked: Bool
     ) -> PixelVerdict {
         let reason = Reason(rawValue: plane.reasons[pixel]) ?? .undefined
-        let isNamed = reason == .valid && plan.reducer.isOneScene
+        let isNamed = reason == .valid && isPicked
         let local = isNamed ? plane.scenes.map { Int($0[pixel]) } ?? 0 : 0
         return PixelVerdict(
             value: reason == .valid ? Double(plane.values[pixel]) : nil, reason: "\(reason)",

@@ -1,3 +1,4 @@
+import CKernels
 import Mosaic
 
 /// One index of a block when all scenes are laid: rows × columns of values, reasons and, with provenance,
@@ -57,29 +58,29 @@ struct FinishedPlane {
 }
 
 extension FinishedPlane {
-    /// An output made of planes of one or more choices, as a copy.
+    /// An output of a graph.
     ///
-    /// It has a value where each of them has one. A formula may have none in the scene that was chosen for
-    /// another's sake.
-    init(joining parts: [(made: FinishedPlane, plane: Int)]) {
-        let first = parts[0].made
-        let count = first.count
-        self.init(depth: parts.count, count: count, provenance: first.scenes != nil, from: first.pool)
-        cutCount = first.cutCount
-        reasons.update(from: first.reasons, count: count)
-        if let scenes, let source = first.scenes { scenes.update(from: source, count: count) }
-        for (place, part) in parts.enumerated() {
-            let (target, own) = (values + place * count, part.made.values + part.plane * count)
-            target.update(from: own, count: count)
-            for pixel in 0..<count where own[pixel].isNaN && reasons[pixel] == Reason.valid.rawValue {
-                let other = part.made.reasons[pixel]
-                reasons[pixel] = other == Reason.valid.rawValue ? Reason.undefined.rawValue : other
-            }
+    /// - Parameters:
+    ///   - nodes: the planes of the output's nodes.
+    ///   - given: the reasons of each of its inputs.
+    init(
+        _ output: OutputGraph.Output, of nodes: [Int: PooledPlane<Float>], _ given: [PooledPlane<UInt8>],
+        from pool: BufferPool
+    ) {
+        self.init(
+            depth: output.planes.count, count: given[0].count, provenance: output.provenance != nil,
+            from: pool)
+        let planes = output.planes.map { UnsafePointer(nodes[$0]?.values) }
+        reasons.update(from: given[0].values, count: count)
+        if output.isComposite {
+            for (plane, own) in zip(planes, given) { arb_require_plane(plane, own.values, reasons, count) }
+        } else {
+            for own in given.dropFirst() { arb_join_reasons(own.values, reasons, count) }
+            arb_settle_reasons(planes, depth, reasons, count)
         }
-        for pixel in 0..<count where reasons[pixel] != Reason.valid.rawValue {
-            for plane in 0..<depth { values[plane * count + pixel] = .nan }
-            scenes?[pixel] = 0
-        }
+        for (place, plane) in planes.enumerated() { arb_blank(plane, reasons, values + place * count, count) }
+        if let node = output.provenance { arb_whole_numbers(nodes[node]?.values, reasons, scenes, count) }
+        withExtendedLifetime((nodes, given)) {}
     }
 }
 

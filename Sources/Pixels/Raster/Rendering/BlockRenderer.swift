@@ -1,5 +1,4 @@
 import Mosaic
-import Synchronization
 
 /// Renders the blocks of one task after the other, batch by batch, and cuts them to the clip. One worker's.
 final class BlockRenderer {
@@ -8,8 +7,10 @@ final class BlockRenderer {
     let pool: BufferPool
     private let clip: ClipMask?
     private let ahead: ReadAhead?
-    /// For the series of tasks that borrow none; kept from one block to the next.
-    private var own = SeriesMemory.Loan()
+    /// That of the last batch, which the next one mostly has, too.
+    private var known: (task: MosaicTask, scenes: [Int], graph: TaskGraph, memory: TaskMemory)?
+    /// The steps of the last task's batches: they stay in the cache for the next period of the place.
+    private var heldSteps: [[PixelWindow]: [StepSlot]] = [:]
     /// Since `takeReads`.
     private var reads = SourceReads()
     /// Blocks rendered so far, and scenes read for them.
@@ -25,9 +26,10 @@ final class BlockRenderer {
         clip = try plan.rules.clip.map { try ClipMask(geoJSON: $0, grid: plan.grid) }
         // The level above a task and the next, a row of blocks of palette indices, and a block's planes.
         let (task, edge) = (plan.taskEdge, MosaicPlan.blockEdge)
-        pool = BufferPool(
-            limit: context.choices.planeCount * (task * task * 5 / 4 + task * edge)
-                + context.sweeps.resultBytes * edge * edge)
+        let planes = max(plan.indices.count, context.graph.choices.planeCount)
+        // A series comes back to the same place for each period, with all its blocks.
+        let pixels = context.steps == nil ? edge * edge : min(task * task, 4 * edge * edge)
+        pool = BufferPool(limit: planes * (task * task * 5 / 4 + task * edge + 24 * pixels))
     }
 
     /// What was read since the last call.
@@ -44,76 +46,61 @@ final class BlockRenderer {
     ///   - rows: of the block; the others may be left without a value.
     func render(_ block: PixelWindow, of task: MosaicTask?, rows: Range<Int>) -> BlockPicture {
         let task = task ?? MosaicTask(number: 0, window: block, scenes: [])
-        let batch = context.sweeps.batches(
-            of: [block], scenes: task.scenes, bytes: context.resources.seriesBytes, rows: rows)
-        var loan = SeriesMemory.Loan(bytes: context.resources.seriesBytes)
         guard
-            let picture = render(batch[0], of: task, served: [block], in: &loan, goesOn: { _ in true })?
-                .first
+            let picture = render([block], of: task, served: [block], rows: rows, goesOn: { _ in true })?.first
         else {
             preconditionFailure("\(block) was not rendered")
         }
         return picture
     }
 
+    /// The graph of a task, with the scenes that touch some of its blocks.
+    func graph(of task: MosaicTask, over blocks: [PixelWindow]) -> (graph: TaskGraph, memory: TaskMemory) {
+        let (extents, bounds) = (context.plan.extents, blocks.map(context.plan.grid.bounds))
+        let scenes = task.scenes.filter { bounds.contains(where: extents[$0].intersects) }
+        if let known, known.task == task, known.scenes == scenes { return (known.graph, known.memory) }
+        if known?.task.window != task.window { heldSteps = [:] }
+        let graph = context.graph.graph(of: task, context.shortcuts, isRead: Set(scenes).contains)
+        let memory = TaskMemory(graph)
+        known = (task, scenes, graph, memory)
+        return (graph, memory)
+    }
+
     /// Renders the blocks of a batch. The caller gives the pictures back.
     ///
     /// - Parameters:
     ///   - served: windows that are through with the scenes after it.
-    ///   - loan: for the series, if it has any bytes.
+    ///   - rows: of a single block, where only these are wanted.
     ///   - goesOn: asked often with the share that is done; false cancels.
     /// - Returns: a picture for each block; nil when it was cancelled.
     func render(
-        _ batch: BlockBatch, of task: MosaicTask, served: [PixelWindow], in loan: inout SeriesMemory.Loan,
+        _ batch: [PixelWindow], of task: MosaicTask, served: [PixelWindow], rows: Range<Int>? = nil,
         goesOn: (Double) -> Bool
     ) -> [BlockPicture]? {
-        let cuts = batch.blocks.map { block in Result { try clip?.plane(block) } }
+        let cuts = batch.map { block in Result { try clip?.plane(block) } }
         let shown = cuts.indices.filter {
             if case .success(let kept) = cuts[$0] { kept?.contains(1) ?? true } else { false }
         }
-        let rendering = BatchRendering(
-            shown.map { batch.blocks[$0] }, of: task, served: served, context, pool: pool)
-        let isWhole = batch.sweeps.enumerated().allSatisfy { number, sweep in
-            let scout = scout(for: sweep, of: rendering, task.scenes)
-            defer { scout?.end() }
-            return rendering.run(
-                sweep, memory: { loan.bytes > 0 ? loan.room(floats: $0) : own.room(floats: $0) }, scout: scout
-            ) {
-                goesOn((Double(number) + $0) / Double(batch.sweeps.count))
+        let blocks = shown.map { batch[$0] }
+        let (graph, memory) = graph(of: task, over: blocks)
+        let own = Batch(
+            blocks, rows: rows, of: task, served: served, layers: graph.graph.layers, memory, context,
+            pool: pool)
+        let rendering = BatchRendering(own, graph, ahead: ahead)
+        // A probe looks at one window after the other.
+        if rows != nil { heldSteps = [:] }
+        if context.steps != nil { heldSteps[batch] = rendering.slots }
+        let made = rendering.pictures(goesOn: goesOn)
+        reads.add(own.totals.reads)
+        counts = (counts.blocks + shown.count, counts.scenes + own.totals.scenes)
+        guard let made else { return nil }
+        return batch.indices.map { number in
+            guard let place = shown.firstIndex(of: number) else { return unreadable(batch[number], for: []) }
+            var picture = made[place]
+            if case .success(let kept?) = cuts[number] {
+                for index in picture.planes.indices { picture.planes[index].cut(to: kept) }
             }
-        }
-        let record = rendering.record.withLock { $0 }
-        reads.add(record.reads)
-        counts = (counts.blocks + shown.count, counts.scenes + record.scenes)
-        let pictures = zip(batch.blocks, cuts).enumerated().map { number, pair -> BlockPicture in
-            guard let place = shown.firstIndex(of: number) else { return unreadable(pair.0, for: []) }
-            var planes = rendering.finish(place)
-            if case .success(let kept?) = pair.1 {
-                for index in planes.indices { planes[index].cut(to: kept) }
-            }
-            // In the order of the scenes, whichever thread came first.
-            let failures = record.failures[place].sorted { $0.scene < $1.scene }.map(\.error)
-            return BlockPicture(planes: outputs(of: planes), failures: failures)
-        }
-        if isWhole { return pictures }
-        for picture in pictures { picture.giveBack() }
-        return nil
-    }
-
-    private func scout(for sweep: Sweep, of rendering: BatchRendering, _ scenes: [Int]) -> ReadAhead.Errand? {
-        guard let ahead, context.readsBySweep(scenes), !rendering.runs.isEmpty else { return nil }
-        let steps = rendering.runs.map {
-            ReadStep(blocks: rendering.blocks, scenes: $0.map(\.number), choices: sweep.choices)
-        }
-        return ahead.begin(steps, of: context)
-    }
-
-    /// One plane for each index, made of those of the choices.
-    private func outputs(of made: [FinishedPlane]) -> [FinishedPlane] {
-        guard context.overTime == nil, !context.choices.areOutputs else { return made }
-        defer { for plane in made { plane.giveBack() } }
-        return context.choices.outputs.map { sources in
-            FinishedPlane(joining: sources.map { (made[$0.choice], $0.plane) })
+            return picture
         }
     }
 
@@ -121,7 +108,7 @@ final class BlockRenderer {
     /// nobody is at it. Neighbours share source blocks: a thread that only read them in its own order would
     /// wait for the one before it at each block, and leave it nothing to do at the next.
     func decodeAhead(_ windows: [PixelWindow], scenes: [Int], isCancelled: () -> Bool) {
-        guard clip == nil, !context.readsBySweep(scenes) else { return }
+        guard clip == nil else { return }
         let plan = context.plan
         context.withObserver { observer in
             for window in windows where !isCancelled() {

@@ -113,7 +113,9 @@ enum IndexKernel {
                     difference(
                         inputs[a], inputs[b], from: start, clamp, count: size, out: own, reason: reasons)
                     arb_blank(own, reasons, own, size)
-                case .layer(let name): arb_gather_rows([setting.layers[name]], 1, start, size, own, size)
+                case .layer(let name):
+                    var row = arb_row(values: setting.layers[name], present: nil, empty: .nan)
+                    arb_gather_rows(&row, 1, start, size, own, size)
                 case .day: own.update(repeating: setting.date.day, count: size)
                 case .year: own.update(repeating: setting.date.year, count: size)
                 case .constant(let number): own.update(repeating: number, count: size)

@@ -26,7 +26,7 @@ public enum OutputSample {
             let picture = renderer.render(window, of: task, rows: 0..<window.height)
             defer { picture.giveBack() }
             for failure in picture.failures { ReadWatch.note(failure) }
-            for (number, plane) in picture.planes.enumerated() {
+            for (number, plane) in picture.planes.enumerated() where found[number].isEmpty {
                 let values = UnsafeBufferPointer(start: plane.values, count: plane.count)
                 found[number] += values.lazy.filter(\.isFinite).map(Double.init)
             }

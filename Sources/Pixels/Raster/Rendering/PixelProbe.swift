@@ -66,7 +66,7 @@ public final class PixelProbe {
         func renderer(_ plan: MosaicPlan) throws -> BlockRenderer {
             try BlockRenderer(
                 RenderContext(
-                    plan: plan, by: plan.reducer, cache: cache, sources: sources, resources: .probing,
+                    plan: plan, cache: cache, sources: sources, resources: .probing,
                     readsHidden: isQuick))
         }
         whole = try renderer(shown)
@@ -80,8 +80,8 @@ public final class PixelProbe {
     /// - Parameter mosaic: its number, where the plan makes one for each period.
     public func verdicts(column: Int, row: Int, ofMosaic mosaic: Int = 0) -> [PixelVerdict] {
         let pixel = PixelWindow(x: column, y: row, width: 1, height: 1)
-        let task = plan.tasks[plan.tasks(ofMosaic: mosaic)].first { $0.window.contains(pixel) }
-        return look(whole, pixel, task, naming: plan.reducer.isOneScene).verdicts
+        let task = plan.tasks(ofMosaic: mosaic).map { plan.tasks[$0] }.first { $0.window.contains(pixel) }
+        return look(whole, pixel, task, naming: true).verdicts
     }
 
     /// What each scene that covers a pixel says about it, in plan order.
@@ -141,9 +141,10 @@ public final class PixelProbe {
         let place = (pixel.y - block.y) * block.width + pixel.x - block.x
         let picture = renderer.render(block, of: task, rows: pixel.y - block.y..<pixel.endY - block.y)
         defer { picture.giveBack() }
-        let verdicts = picture.planes.map { plane in
+        let verdicts = picture.planes.enumerated().map { index, plane in
             let reason = Reason(rawValue: plane.reasons[place]) ?? .undefined
-            let local = naming ? plane.scenes.map { Int($0[place]) } ?? 0 : 0
+            let local =
+                naming && plan.picksScene(ofIndex: index) ? plane.scenes.map { Int($0[place]) } ?? 0 : 0
             let values = (0..<plane.depth).map { Double(plane.values[$0 * plane.count + place]) }
             return PixelVerdict(
                 value: reason == .valid && plane.depth == 1 ? values[0] : nil,

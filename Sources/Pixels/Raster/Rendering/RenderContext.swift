@@ -1,3 +1,4 @@
+import Foundation
 public import Mosaic
 import Synchronization
 public import Threads
@@ -9,13 +10,21 @@ public struct RenderResources: Sendable {
     /// Bytes of `series` that may be lent while a task of this job gets some; a single task gets no more.
     public let seriesBytes: Int
 
-    public init(cores: Cores = Cores(1), series: SeriesMemory = SeriesMemory(), seriesBytes: Int = 0) {
+    /// Takes the series for which there is no memory.
+    let spill: SpillFile
+
+    /// - Parameter spillFolder: where series go for which there is no memory; nil: the temporary folder.
+    public init(
+        cores: Cores = Cores(1), series: SeriesMemory = SeriesMemory(), seriesBytes: Int = 0,
+        spillFolder: String? = nil
+    ) {
         (self.cores, self.series, self.seriesBytes) = (cores, series, seriesBytes)
+        spill = SpillFile(in: spillFolder ?? NSTemporaryDirectory())
     }
 
     /// Borrows so many bytes, or as many as a task gets; its core is spare while it waits.
-    func borrow(_ wanted: Int, isCancelled: () -> Bool) -> SeriesMemory.Loan {
-        guard wanted > 0, seriesBytes > 0 else { return SeriesMemory.Loan() }
+    func borrow(_ wanted: Int, isCancelled: () -> Bool) -> Int {
+        guard wanted > 0, seriesBytes > 0 else { return 0 }
         return cores.resting {
             series.borrow(min(wanted, seriesBytes), within: seriesBytes, isCancelled: isCancelled)
         }
@@ -31,13 +40,10 @@ public final class RenderContext: Sendable {
     let cache: BlockCache
     let sources: any SourceOpener
     let resources: RenderResources
-    let reducer: any Reducer
-    let choices: SceneChoices
-    /// nil where the rule takes a value of one scene.
-    let passes: Overpasses?
-    let sweeps: SweepPlanner
-    /// nil where the plan's formulas are those of single scenes.
-    let overTime: PlanOverTime?
+    let graph: PlanGraph
+    let shortcuts: Shortcuts
+    /// nil where periods share no steps.
+    let steps: StepCache?
     /// Whether bands are read even where the classification hides all that is wanted of a scene.
     private let readsHidden: Bool
     /// Of a zone's context: that of the plan.
@@ -49,42 +55,43 @@ public final class RenderContext: Sendable {
     private struct Idle: @unchecked Sendable { var observers: [SceneObserver] = [] }
 
     /// - Parameter sources: says how files are read here.
-    public convenience init(
+    public init(
         plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourceLocations(),
-        resources: RenderResources = RenderResources()
+        resources: RenderResources = RenderResources(), shortcuts: Shortcuts = .all, readsHidden: Bool = false
     ) {
-        self.init(plan: plan, by: plan.reducer, cache: cache, sources: sources, resources: resources)
-    }
-
-    init(
-        plan: MosaicPlan, by reducer: any Reducer, cache: BlockCache, sources: any SourceOpener,
-        resources: RenderResources, readsHidden: Bool = false
-    ) {
-        (self.plan, self.reducer, self.cache, self.sources) = (plan, reducer, cache, sources)
+        (self.plan, self.cache, self.sources) = (plan, cache, sources)
         (self.resources, self.readsHidden, whole) = (resources, readsHidden, nil)
-        (choices, passes, overTime) = (plan.choices, plan.overpasses, PlanOverTime(plan))
-        sweeps = SweepPlanner(choices, by: reducer, passes: passes)
+        (graph, self.shortcuts) = (PlanGraph(plan), shortcuts)
+        steps = plan.sharesSteps && shortcuts.contains(.sharedSteps) ? StepCache() : nil
     }
 
     private init(_ whole: RenderContext, zone: Int) {
-        (plan, reducer, cache, sources) = (whole.plan.zone(zone), whole.reducer, whole.cache, whole.sources)
+        (plan, cache, sources) = (whole.plan.zone(zone), whole.cache, whole.sources)
         (resources, readsHidden, self.whole) = (whole.resources, whole.readsHidden, whole)
-        (choices, passes, overTime, sweeps) = (whole.choices, whole.passes, whole.overTime, whole.sweeps)
+        (graph, shortcuts, steps) = (whole.graph, whole.shortcuts, whole.steps)
     }
 
     /// What renders the tasks of a zone; the context itself for nil.
     func zone(_ number: Int?) -> RenderContext { number.map { RenderContext(self, zone: $0) } ?? self }
 
-    deinit { if whole == nil, resources.seriesBytes > 0 { resources.series.trim() } }
+    deinit { if whole == nil { resources.series.trim() } }
 
-    /// Whether a task with these scenes reads all of a long series, scene after scene.
-    func readsBySweep(_ scenes: [Int]) -> Bool { SweepPlanner.isDeep(scenes) && reducer.pick != .first }
+    /// The scenes of a task that are fetched from servers before it begins. A sweep fetches the others
+    /// itself.
+    func scenesAhead(of task: MosaicTask) -> [Int] {
+        guard plan.readsBySweep(task) else { return task.scenes }
+        guard steps != nil, plan.tasks.indices.contains(task.number - 1) else { return [] }
+        let before = plan.tasks[task.number - 1]
+        let known = Set(before.scenes)
+        let new = task.scenes.filter { !known.contains($0) }
+        return before.window == task.window && before.zone == task.zone && !TaskDepth.isDeep(new) ? new : []
+    }
 
     /// Hands `body` an observer that nobody else uses meanwhile.
     func withObserver<T>(_ body: (SceneObserver) throws -> T) rethrows -> T {
         let waiting = idle.withLock { Idle(observers: $0.observers.popLast().map { [$0] } ?? []) }
         let observer = waiting.observers.first ?? SceneObserver(plan: plan, cache: cache, sources: sources)
-        observer.readsHidden = readsHidden
+        (observer.readsHidden, observer.shortcuts) = (readsHidden, shortcuts)
         let used = Idle(observers: [observer])
         defer { idle.withLock { $0.observers += used.observers } }
         return try body(observer)

@@ -7,13 +7,12 @@ struct ObservedBand {
     let radiometry: Radiometry
 }
 
-/// What one scene shows of a block for one choice.
+/// What one scene shows of a block for one choice. The planes last until the next finding.
 struct SceneValues {
-    /// The choice's planes, one behind the other.
-    let values: UnsafePointer<Float>
+    /// The choice's planes, then the reflectances of its bands where these are compared. The first has NaN
+    /// where the reason is not `valid`. None where no pixel has a value.
+    var planes: [UnsafePointer<Float>] = []
     let reasons: UnsafePointer<UInt8>
-    /// Those that the choice reads, in its order, where the reducer compares them.
-    let bands: [ObservedBand]
 }
 
 /// Reads, masks and computes what single scenes show of windows of the job grid, at most a block in size. One
@@ -34,22 +33,19 @@ final class SceneObserver {
         let date: DateNumbers
     }
 
-    /// A choice for which a scene is looked at, and what it does not need of it any more.
+    /// An input for which a scene is looked at, and what it does not need of it any more.
     struct Target {
-        let choice: Int
+        /// Its place among the inputs of the graph.
+        let number: Int
+        let input: OutputGraph.Input
         /// Reasons so far, where a pixel with a value needs no further scene.
         var settled: UnsafePointer<UInt8>?
         /// 1 where another scene of the same pass has given a value; gets this scene's, too.
         var taken: UnsafeMutablePointer<UInt8>?
-        /// Where its values are going to be kept, NaN without one: they may be written there at once.
+        /// Where its only plane of values is wanted; nil: anywhere.
         var destination: UnsafeMutablePointer<Float>?
-    }
 
-    /// What a scene has for a choice. The planes last until the next one is made.
-    enum Finding {
-        case values(SceneValues)
-        /// No pixel has a value.
-        case reasons(UnsafePointer<UInt8>)
+        var choice: Int { input.choice }
     }
 
     /// More than the tasks near each other have, and few beside a long series.
@@ -64,30 +60,29 @@ final class SceneObserver {
     /// What is decided at each pixel; scenes are laid over each other for these, not for indices.
     let choices: SceneChoices
     private let usedBands: [String]
-    private let comparesBands: Bool
+
     private var prepared: [Int: Prepared] = [:]
     /// Whether bands are read even where the classification hides all that is wanted of a scene.
     var readsHidden = false
+    var shortcuts = Shortcuts.all
 
     init(plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener) {
         self.plan = plan
         reader = SourceReader(cache: cache, sources: sources, job: plan.grid)
         sampler = BandSampler(job: plan.grid, reader: reader, scratch: scratch)
-        (choices, usedBands, comparesBands) = (plan.choices, plan.usedBands, plan.reducer.pick == .bySpectrum)
+        (choices, usedBands) = (plan.choices, plan.usedBands)
         masks = BlockMasks(plan.rules, of: choices, sampler: sampler)
         layers = LayerPlanes(plan, sampler: sampler)
     }
 
     /// Looks at a scene in a window.
     ///
-    /// - Parameters:
-    ///   - stripRows: as `SweepPlanner` has them.
-    ///   - found: called for each target whose pixels the scene can change.
+    /// - Parameter found: called for each target whose pixels the scene can change.
     /// - Returns: why parts of the scene could not be read. They leave `readFailed` in the choices that need
     ///   them.
     func observe(
-        _ number: Int, in window: PixelWindow, stripRows: Int, for targets: [Target],
-        found: (_ choice: Int, Finding) -> Void
+        _ number: Int, in window: PixelWindow, for targets: [Target],
+        found: (Target, SceneValues) -> Void
     ) -> [RasterError] {
         let scene: Prepared
         let covers: [Cover]
@@ -95,53 +90,62 @@ final class SceneObserver {
             scene = try prepare(number)
             covers = try self.covers(of: scene, window)
         } catch {
-            for target in targets { found(target.choice, failed(target, where: nil, window)) }
+            for target in targets { found(target, failed(target, where: nil, window)) }
             return [RasterError(error)]
         }
-        (sampler.fillsCorners, sampler.stripRows) = (plan.hasCornerPixels(of: number, in: window), stripRows)
+        sampler.fillsCorners = plan.hasCornerPixels(of: number, in: window, bands: usedBands)
         let open = targets.filter {
             covers[$0.choice].inside > 0 && isOpen($0, covers[$0.choice], but: nil, 0..<window.count)
         }
         guard !open.isEmpty else { return [] }
         let groups = masks.groups(of: open.map(\.choice), plan.scenes[number], window, reach: scene.maskReach)
-        return groups.flatMap { group in
-            let views = open.filter { group.choices.contains($0.choice) }.map { target in
-                let cover = covers[target.choice]
-                return View(
-                    target: target, cover: cover, hidden: hiddenRows(target, cover, group.mask, window))
+        var failures: [RasterError] = []
+        for group in groups {
+            let own = open.filter { group.choices.contains($0.choice) }
+            for stripRows in Set(own.map(\.input.stripRows)).sorted() {
+                sampler.stripRows = stripRows
+                let views = own.filter { $0.input.stripRows == stripRows }.map { target in
+                    let cover = covers[target.choice]
+                    return View(
+                        target: target, cover: cover, hidden: hiddenRows(target, cover, group.mask, window))
+                }
+                failures += observe(scene, views, group, window, found)
             }
-            return observe(scene, views, group, window, found)
         }
+        return failures
     }
 
-    /// The same for the targets that share a mask.
+    /// The same for the targets that share a mask and strips.
     private func observe(
         _ scene: Prepared, _ views: [View], _ group: MaskGroup, _ window: PixelWindow,
-        _ found: (_ choice: Int, Finding) -> Void
+        _ found: (Target, SceneValues) -> Void
     ) -> [RasterError] {
-        let seen = views.filter { $0.hidden != [0..<window.height] }.map(\.target.choice)
+        let seen = views.filter { $0.hidden != [0..<window.height] }.map(\.target)
         var direct: [Int: DirectDifference] = [:]
-        for choice in seen where !comparesBands && plan.rules.condition == nil {
-            direct[choice] = DirectDifference(choices.all[choice], scene.bands, in: window, of: plan.grid)
+        if shortcuts.contains(.directDifference), plan.rules.condition == nil {
+            for target in seen where target.input.pick != .bySpectrum {
+                direct[target.number] = DirectDifference(
+                    choices.all[target.choice], scene.bands, in: window, of: plan.grid)
+            }
         }
-        let sampled = sample(scene, for: seen.filter { direct[$0] == nil }, group, window)
+        let sampled = sample(
+            scene, for: seen.filter { direct[$0.number] == nil }.map(\.choice), group, window)
         return views.compactMap { view -> RasterError? in
-            let choice = view.target.choice
-            guard seen.contains(choice) else {
+            guard view.hidden != [0..<window.height] else {
                 let reasons = scratch.octets(.plane(2), atLeast: window.count)
                 close(reasons, view, group.mask, window)
-                found(choice, .reasons(reasons))
+                found(view.target, SceneValues(reasons: reasons))
                 return nil
             }
             do {
                 if let problem = group.problem { throw problem }
                 let values =
-                    try direct[choice].map { try self.values(by: $0, view, group.mask, window) }
+                    try direct[view.target.number].map { try self.values(by: $0, view, group.mask, window) }
                     ?? self.values(of: scene, sampled, view, group.mask, window)
-                found(choice, .values(values))
+                found(view.target, values)
                 return nil
             } catch {
-                found(choice, failed(view.target, where: view.cover, window))
+                found(view.target, failed(view.target, where: view.cover, window))
                 return RasterError(error)
             }
         }
@@ -186,7 +190,10 @@ final class SceneObserver {
         let reasons = scratch.octets(.plane(2), atLeast: window.count)
         try direct.compute(from: reader, clamp: plan.rules.clamp, hidden: mask?.plane, into: values, reasons)
         close(reasons, view, mask, window)
-        return SceneValues(values: values, reasons: reasons, bands: [])
+        if view.target.taken != nil || view.target.settled != nil {
+            arb_blank(values, reasons, values, window.count)
+        }
+        return SceneValues(planes: [values], reasons: reasons)
     }
 
     private func values(
@@ -208,9 +215,19 @@ final class SceneObserver {
         }
         if let unmet = sampled.unmet { arb_hide(unmet, reasons, window.count) }
         close(reasons, view, mask, window)
-        return SceneValues(
-            values: values, reasons: reasons,
-            bands: names.map { ObservedBand(samples: planes[$0]!, radiometry: scene.radiometry[$0]!) })
+        let first = view.target.destination ?? values
+        arb_blank(values, reasons, first, window.count)
+        var all = [first] + (1..<choice.planes.count).map { values + $0 * window.count }
+        for (place, name) in names.enumerated() where view.target.input.pick == .bySpectrum {
+            let (rule, plane) = (
+                scene.radiometry[name]!, scratch.floats(.spectrum(place), atLeast: window.count)
+            )
+            arb_reflectance(
+                planes[name]!, Float(rule.offset), Float(rule.scale), rule.least(plan.rules.clamp), plane,
+                window.count)
+            all.append(plane)
+        }
+        return SceneValues(planes: all.map { UnsafePointer($0) }, reasons: reasons)
     }
 
     /// Gives the reasons of hidden rows, of pixels outside the scene, and of those that its pass has given.
@@ -228,13 +245,13 @@ final class SceneObserver {
     }
 
     /// - Parameter cover: nil: it is not known where the scene lies.
-    private func failed(_ target: Target, where cover: Cover?, _ window: PixelWindow) -> Finding {
+    private func failed(_ target: Target, where cover: Cover?, _ window: PixelWindow) -> SceneValues {
         let reasons = scratch.octets(.plane(2), atLeast: window.count)
         for pixel in 0..<window.count {
             let isNeeded = cover?.plane[pixel] != 0 && target.taken?[pixel] != 1
             reasons[pixel] = (isNeeded ? Reason.readFailed : .outside).rawValue
         }
-        return .reasons(reasons)
+        return SceneValues(reasons: reasons)
     }
 
     /// Computes the planes of a choice for a scene, and the reasons of its pixels: each needs all bands.
@@ -251,14 +268,14 @@ final class SceneObserver {
         let reasons = scratch.octets(.plane(2), atLeast: count)
         let spare = scratch.octets(.follower, atLeast: count)
         for (place, formula) in choice.planes.enumerated() {
-            let isReflectance = if case .reflectance = formula { true } else { false }
             IndexKernel.compute(
-                formula, planes: isReflectance ? filled : samples, radiometry: radiometry, setting: setting,
+                formula, planes: formula.isReflectance ? filled : samples, radiometry: radiometry,
+                setting: setting,
                 clamp: plan.rules.clamp, count: count, out: values + place * count,
                 reason: place == 0 ? reasons : spare)
         }
         guard choice.planes.count > 1 else { return (values, reasons) }
-        if choice.isGuided, case .byValue(let worst) = plan.reducer.pick {
+        if choice.isGuided, case .byValue(let worst) = plan.rules.select.pick {
             for pixel in 0..<count where reasons[pixel] != Reason.valid.rawValue { values[pixel] = worst }
         }
         reasons.update(repeating: Reason.valid.rawValue, count: count)

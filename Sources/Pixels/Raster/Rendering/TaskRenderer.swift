@@ -64,14 +64,18 @@ public final class TaskRenderer {
     ) -> RenderedTask? {
         if let failure = enter(task.zone) { return renderGivenUp(task, for: [failure]) }
         let (context, parts) = (blocks.context, plan.blocks(of: task))
-        let (resources, isDeep) = (context.resources, SweepPlanner.isDeep(task.scenes))
-        let wanted =
-            context.readsBySweep(task.scenes) ? context.sweeps.wantedBytes(of: parts, scenes: task.scenes) : 0
-        var loan = resources.borrow(wanted, isCancelled: isCancelled)
-        defer { resources.series.giveBack(&loan) }
-        let borrowed = loan.bytes
-        blocks.decodeAhead(parts, scenes: task.scenes, isCancelled: isCancelled)
-        let batches = context.sweeps.batches(of: parts, scenes: task.scenes, bytes: borrowed)
+        let (resources, isDeep) = (context.resources, TaskDepth.isDeep(task.scenes))
+        var (batches, borrowed) = (parts.map { [$0] }, 0)
+        defer { resources.series.giveBack(&borrowed) }
+        if plan.readsBySweep(task) {
+            let memory = blocks.graph(of: task, over: parts).memory
+            let wanted = memory.wantedBytes(
+                pixels: parts.reduce(0) { $0 + $1.count }, withSteps: context.steps == nil)
+            borrowed = resources.borrow(wanted, isCancelled: isCancelled)
+            batches = memory.batches(of: parts, bytes: borrowed, diskBytes: resources.spill.room)
+        } else {
+            blocks.decodeAhead(parts, scenes: task.scenes, isCancelled: isCancelled)
+        }
         var (ready, begun) = (ArraySlice<BlockPicture>(), 0)
         defer { for picture in ready { picture.giveBack() } }
         let rendered = build(task) { _ in
@@ -79,16 +83,15 @@ public final class TaskRenderer {
             if let picture = ready.popFirst() { return picture }
             defer { begun += 1 }
             let isLast = begun == batches.count - 1
-            let served = isLast ? [task.window] : batches[...begun].flatMap(\.blocks)
-            let pictures = blocks.render(batches[begun], of: task, served: served, in: &loan) {
-                share in
+            let served = isLast ? [task.window] : Array(batches[...begun].joined())
+            let pictures = blocks.render(batches[begun], of: task, served: served) { share in
                 guard isDeep else { return true }
                 if borrowed > 0 { resources.series.advanced() }
                 progress((Double(begun) + share) / Double(batches.count))
                 return !isCancelled()
             }
             // The next task can begin while this one is compressed.
-            if isLast { resources.series.giveBack(&loan) }
+            if isLast { resources.series.giveBack(&borrowed) }
             ready = pictures?[...] ?? []
             return ready.popFirst()
         }

@@ -24,8 +24,10 @@ final class PrefetchPlanner {
 
     /// What a task reads.
     ///
-    /// - Parameter depth: how many scenes a block reads where the uppermost value counts.
-    func step(of number: Int, depth: Int) -> ReadStep {
+    /// - Parameters:
+    ///   - scenes: some of the task's; nil: all.
+    ///   - depth: how many scenes a block reads where the uppermost value counts.
+    func step(of number: Int, scenes: [Int]? = nil, depth: Int) -> ReadStep {
         let (plan, task) = (observer.plan, observer.plan.tasks[number])
         let blocks = plan.blocks(of: task).filter { block in
             guard let clip, let kept = try? clip.plane(block) else {
@@ -34,8 +36,8 @@ final class PrefetchPlanner {
             return kept.contains(1)
         }
         return ReadStep(
-            blocks: blocks, scenes: task.scenes, choices: Array(observer.choices.all.indices),
-            depth: plan.reducer.pick == .first ? depth : .max)
+            blocks: blocks, scenes: scenes ?? task.scenes, choices: Array(observer.choices.all.indices),
+            depth: plan.stopsEarly ? depth : .max)
     }
 
     /// The files at servers that a step is likely to read.

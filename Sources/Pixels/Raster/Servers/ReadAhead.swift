@@ -93,10 +93,8 @@ public final class ReadAhead: Sendable {
             var known: [Int?: [PrefetchPlanner]] = [:]
             while let tasks = next() {
                 Self.walk(tasks, errand, contexts[0].sources) { task in
-                    guard !contexts[0].readsBySweep(contexts[0].plan.tasks[task].scenes), !isStored(task)
-                    else {
-                        return []
-                    }
+                    let scenes = contexts.map { $0.scenesAhead(of: $0.plan.tasks[task]) }
+                    guard !scenes.joined().isEmpty, !isStored(task) else { return [] }
                     let zone = contexts[0].plan.tasks[task].zone
                     // Each has files open.
                     if known[zone] == nil, known.count >= 8 { known = [:] }
@@ -104,8 +102,8 @@ public final class ReadAhead: Sendable {
                     let finders =
                         known[zone] ?? (try? contexts.map { try PrefetchPlanner($0.zone(zone)) }) ?? []
                     known[zone] = finders
-                    return finders.map {
-                        ($0, $0.step(of: task, depth: depth.scenes.load(ordering: .relaxed)))
+                    return zip(finders, scenes).map {
+                        ($0, $0.step(of: task, scenes: $1, depth: depth.scenes.load(ordering: .relaxed)))
                     }
                 }
             }

@@ -7,7 +7,7 @@ final class BandSampler {
     let scratch: Scratch
     /// Whether pixels in the corner of a raster take the value of the sample there (`CornerPixels`).
     var fillsCorners = false
-    /// Rows of a window that share the origin of their coordinates, which are floats (`SweepPlanner`).
+    /// Rows of a window that share the origin of their coordinates, which are floats (`TaskDepth`).
     var stripRows = MosaicPlan.blockEdge
     private let job: Grid
     private var transforms: [CRS: CoordinateTransform] = [:]

@@ -2,12 +2,15 @@
 final class Scratch {
     enum Use: Hashable {
         case reduction, source, classes, coordinateX, coordinateY, rowValues, rowWeights, unmasked, follower
-        case condition, unmet
+        case condition, unmet, spilled
         case band(Int)
         case lost(Int)
         case filled(Int)
         case covered(Int)
         case taken(Int)
+        case spectrum(Int)
+        case pass(Int)
+        case operand(Int)
         case plane(Int)
     }
 

@@ -6,50 +6,6 @@ public struct BracketCount: Codable, Hashable, Sendable {
     public let dates: Int
 }
 
-/// A plan's formulas over time with its dates.
-public struct PlanOverTime: Sendable {
-    /// Working memory of a thread, and steps of arithmetic for a pixel, at most.
-    public static let maxBytes = 64 << 20
-    public static let maxCost = 5_000_000
-
-    public let graph: TimeGraph
-    private let timeline: Timeline
-    /// For each scene its pass, at the time of the earliest scene of that.
-    private let passes: [(number: Int, pass: TimeEvaluator.Pass)]
-
-    /// nil for a plan whose formulas are those of single scenes.
-    public init?(_ plan: MosaicPlan) {
-        let formulas = plan.indices.map(\.formula)
-        guard let graph = TimeGraph(formulas, counting: plan.rules.provenance) else { return nil }
-        let (numbers, scenes) = (Overpasses(plan.scenes).numbers, plan.scenes)
-        let times = Dictionary(grouping: scenes.indices) { numbers[$0] }.mapValues { members in
-            members.compactMap { scenes[$0].acquired }.min()
-        }
-        self.graph = graph
-        timeline = plan.timeline
-        passes = zip(numbers, scenes).map { number, scene in
-            (number, TimeEvaluator.Pass(time: times[number] ?? nil, cloudCover: scene.cloudCover))
-        }
-    }
-
-    /// - Parameter scenes: one of each pass, in plan order.
-    public func evaluator(for scenes: [Int], period: String?) -> TimeEvaluator {
-        TimeEvaluator(graph, on: timeline, passes: scenes.map { passes[$0].pass }, period: period)
-    }
-
-    /// That of the plan's task with the most scenes; nil without tasks.
-    public func largest(of plan: MosaicPlan) -> TimeEvaluator? {
-        guard let task = plan.tasks.max(by: { $0.scenes.count < $1.scenes.count }) else { return nil }
-        return evaluator(of: task)
-    }
-
-    fileprivate func evaluator(of task: MosaicTask) -> TimeEvaluator {
-        var seen: Set<Int> = []
-        return evaluator(
-            for: task.scenes.filter { seen.insert(passes[$0].number).inserted }, period: task.period)
-    }
-}
-
 extension MosaicPlan {
     /// Which dates its outputs look at.
     public var timeline: Timeline {
@@ -85,7 +41,7 @@ extension MosaicPlan {
                 "the job depends on dates, and scene \(scene.id) has no acquisition date; remove it, or put "
                     + "its STAC item beside it")
         }
-        if isOverTime, let empty = brackets.first(where: { $0.dates == 0 }), rules.time?.fill == nil {
+        if hasTimeFormulas, let empty = brackets.first(where: { $0.dates == 0 }), rules.time?.fill == nil {
             let hint = rules.time?.step == nil ? "" : " (a step lies at its middle)"
             throw PlanError(
                 "the period [\(empty.period)] holds no date of the job\(hint); choose another, or widen "
@@ -96,22 +52,27 @@ extension MosaicPlan {
 
     /// - Throws: `PlanError` for formulas that would take absurd time or memory.
     func checkCost() throws {
-        guard let formulas = PlanOverTime(self) else { return }
+        var timed = self
+        timed.indices.removeAll { !$0.isOverTime }
+        guard !timed.indices.isEmpty else { return }
+        let graph = PlanGraph(timed)
         // Periods differ in what their statistics see; each has a deepest task.
         let deepest = Dictionary(tasks.map { ($0.period, $0) }) {
             $0.scenes.count < $1.scenes.count ? $1 : $0
         }
-        for evaluator in deepest.values.sorted(by: { $0.number < $1.number }).lazy.map(formulas.evaluator) {
-            guard evaluator.senValues <= TimeGraph.maxSenValues else {
+        for task in deepest.values.sorted(by: { $0.number < $1.number }) {
+            let stages = graph.graph(of: task, []).stages
+            for (statistic, dates, _) in stages.flatMap(\.statistics) where dates > statistic.maxValues {
                 throw PlanError(
-                    "sen compares all pairs of \(evaluator.senValues) dates, and takes at most "
-                        + "\(TimeGraph.maxSenValues); add `step=month` or `step=year`, or use slope")
+                    "\(statistic.name) compares all pairs of \(dates) dates, and takes at most "
+                        + "\(statistic.maxValues); add `step=month` or `step=year`, or use slope")
             }
-            guard evaluator.bytes <= PlanOverTime.maxBytes, evaluator.cost <= PlanOverTime.maxCost else {
+            let (bytes, cost) = (stages.map(\.bytes).max() ?? 0, stages.map(\.cost).reduce(0, +))
+            guard bytes <= PlanGraph.maxBytes, cost <= PlanGraph.maxCost else {
                 throw PlanError(
-                    "the expressions would take \(evaluator.cost) steps for each pixel and "
-                        + "\(evaluator.bytes >> 20) MiB for each thread, and the limits are "
-                        + "\(PlanOverTime.maxCost) and \(PlanOverTime.maxBytes >> 20); simplify them, or add "
+                    "the expressions would take \(cost) steps for each pixel and "
+                        + "\(bytes >> 20) MiB for each thread, and the limits are "
+                        + "\(PlanGraph.maxCost) and \(PlanGraph.maxBytes >> 20); simplify them, or add "
                         + "`step=month`")
             }
         }
@@ -119,9 +80,7 @@ extension MosaicPlan {
 
     /// What its user should know of a trend; nil where all is well.
     public var trendWarning: JobWarning? {
-        let hasTrend = indices.contains {
-            if case .overTime(let own) = $0.formula { own.uses([.slope, .sen]) } else { false }
-        }
+        let hasTrend = indices.contains { $0.formula.overTime?.hasTrend == true }
         let times = scenes.compactMap(\.acquired)
         guard hasTrend, rules.time?.step != .year, [nil, .monthOfYear].contains(rules.time?.each),
             (times.max() ?? 0) - (times.min() ?? 0) > 366 * 86_400
@@ -134,15 +93,18 @@ extension MosaicPlan {
 
     /// The plan of what single scenes give its formulas over time: the first input of each index, or all.
     public func observed(allInputs: Bool = false) -> MosaicPlan {
-        guard let graph = TimeGraph(indices.map(\.formula)) else { return self }
+        guard hasTimeFormulas else { return self }
         var plan = self
         (plan.rules.select, plan.rules.guide, plan.rules.time) = (.first, nil, nil)
         guard !allInputs else {
-            plan.indices = graph.inputs.map { indices[0].showing($0) }
+            var seen: Set<TimeInput> = []
+            plan.indices = indices.flatMap { index in index.formula.overTime?.inputs.map(showing) ?? [index] }
+                .filter { seen.insert(TimeInput(formula: $0.formula, canMaskSnow: $0.canMaskSnow)).inserted }
             return plan
         }
-        plan.indices = zip(indices, graph.outputs).map { index, output in
-            var shown = index.showing(graph.inputs[output.inputs[0]])
+        plan.indices = indices.map { index in
+            guard let formula = index.formula.overTime else { return index }
+            var shown = showing(formula.inputs[0])
             if index.isTrueColour { shown.formula = .reflectance(["red", "green", "blue"]) }
             return shown
         }
@@ -163,13 +125,11 @@ extension MosaicPlan {
         }
         return plan.indices.isEmpty ? nil : plan
     }
-}
 
-extension SpectralIndex {
-    fileprivate func showing(_ input: TimeInput) -> SpectralIndex {
+    private func showing(_ input: TimeInput) -> SpectralIndex {
         let name = BuiltInIndex.of(input.formula)?.name ?? input.formula.bands.joined(separator: "/")
         return SpectralIndex(
-            name: name, title: name, formula: input.formula, formulaText: name, range: range,
+            name: name, title: name, formula: input.formula, formulaText: name, range: indices[0].range,
             basicColormap: .grey, canMaskSnow: input.canMaskSnow)
     }
 }

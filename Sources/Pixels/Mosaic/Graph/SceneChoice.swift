@@ -43,46 +43,31 @@ public struct SceneChoices: Hashable, Sendable {
     /// Planes of values that all choices take of a scene.
     public var planeCount: Int { all.reduce(0) { $0 + $1.planes.count } }
 
-    /// Whether the planes of each output are those of the choice with its number.
-    public var areOutputs: Bool {
-        outputs.count == all.count
-            && zip(all, outputs).enumerated().allSatisfy { number, pair in
-                pair.1 == pair.0.planes.indices.map { Source(choice: number, plane: $0) }
-            }
-    }
-
     /// - Parameters:
-    ///   - reducer: of the plan's rule.
-    ///   - guide: what decides for all outputs.
-    public init(_ indices: [SpectralIndex], by reducer: any Reducer, guide: GuideIndex? = nil) {
-        if let graph = TimeGraph(indices.map(\.formula)) {
-            all = graph.inputs.map {
-                SceneChoice(planes: [$0.formula], isGuided: false, canMaskSnow: $0.canMaskSnow)
-            }
-            outputs = graph.outputs.map { $0.inputs.map { Source(choice: $0, plane: 0) } }
-            return
-        }
-        if let guide {
-            all = [SceneChoice(planes: [guide.formula], isGuided: true, canMaskSnow: guide.canMaskSnow)]
-            outputs = indices.map { index in
-                index.formula.planes.map { Source(choice: 0, plane: all[0].place(of: $0)) }
-            }
-            return
-        }
-        let isShared = reducer.sharesScene
-        var known: [IndexFormula: Int] = [:]
+    ///   - pick: how composites find their scene.
+    ///   - guide: what decides for all composites.
+    init(_ indices: [SpectralIndex], pick: Statistic.Pick?, guide: GuideIndex?) {
+        // The choice that bands, or all composites, have in common.
         var shared: Int?
+        if let guide, indices.contains(where: { !$0.isOverTime }) {
+            all = [SceneChoice(planes: [guide.formula], isGuided: true, canMaskSnow: guide.canMaskSnow)]
+            shared = 0
+        }
+        let sharesBands = pick == .first || pick == .bySpectrum
         for index in indices {
-            guard case .reflectance = index.formula else {
-                outputs.append([add(index.formula, index, to: nil)])
-                continue
+            if let formula = index.formula.overTime {
+                outputs.append(formula.inputs.map { alone($0.formula, $0.canMaskSnow, but: shared) })
+            } else if guide != nil || sharesBands && index.formula.isReflectance {
+                let choice = shared ?? all.count
+                if shared == nil {
+                    all.append(SceneChoice(planes: [], isGuided: false, canMaskSnow: index.canMaskSnow))
+                }
+                shared = choice
+                outputs.append(
+                    index.formula.planes.map { Source(choice: choice, plane: all[choice].place(of: $0)) })
+            } else {
+                outputs.append(index.formula.planes.map { alone($0, index.canMaskSnow, but: shared) })
             }
-            outputs.append(
-                index.formula.planes.map { formula in
-                    let source = add(formula, index, to: isShared ? shared : known[formula])
-                    (shared, known[formula]) = (source.choice, source.choice)
-                    return source
-                })
         }
     }
 
@@ -92,21 +77,23 @@ public struct SceneChoices: Hashable, Sendable {
         return own
     }
 
-    private mutating func add(_ plane: IndexFormula, _ index: SpectralIndex, to choice: Int?) -> Source {
-        guard let choice else {
-            all.append(SceneChoice(planes: [plane], isGuided: false, canMaskSnow: index.canMaskSnow))
-            return Source(choice: all.count - 1, plane: 0)
-        }
-        return Source(choice: choice, plane: all[choice].place(of: plane))
+    /// The choice of a single plane, which is added where it is missing.
+    private mutating func alone(_ plane: IndexFormula, _ canMaskSnow: Bool, but shared: Int?) -> Source {
+        let choice = SceneChoice(planes: [plane], isGuided: false, canMaskSnow: canMaskSnow)
+        let known = all.indices.first { $0 != shared && all[$0] == choice }
+        if known == nil { all.append(choice) }
+        return Source(choice: known ?? all.count - 1, plane: 0)
     }
 }
 
 extension MosaicPlan {
-    /// What its rule makes of the scenes' values.
-    public var reducer: any Reducer { isOverTime ? OverTime() : rules.select.reducer }
+    /// Whether some of its outputs are formulas over time.
+    public var hasTimeFormulas: Bool { indices.contains(where: \.isOverTime) }
 
-    /// Whether its outputs are made by formulas over time; then all are.
-    public var isOverTime: Bool { indices.first?.isOverTime == true }
+    /// Whether each pixel of an index comes from one scene, which can be named.
+    public func picksScene(ofIndex number: Int) -> Bool {
+        rules.select.pick != nil && !indices[number].isOverTime
+    }
 
     /// Whether the dates of its scenes decide values.
     public var usesDates: Bool {
@@ -116,7 +103,7 @@ extension MosaicPlan {
 
     /// The decisions that its outputs need.
     public var choices: SceneChoices {
-        SceneChoices(indices, by: reducer, guide: rules.guide).reading(rules.condition)
+        SceneChoices(indices, pick: rules.select.pick, guide: rules.guide).reading(rules.condition)
     }
 }
 

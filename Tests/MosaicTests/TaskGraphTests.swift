@@ -1,0 +1,83 @@
+import Testing
+
+@testable import Mosaic
+
+@Suite struct TaskGraphTests {
+    private static let blocks = TinyPlan.grid(1024, 1024).window.blocks
+
+    private func days(_ count: Int) -> [Double] { (0..<count).map { 1_609_495_200 + 86_400 * Double($0) } }
+
+    private func request(_ formula: String? = nil, select: SelectionRule = .first) -> MosaicRequest {
+        var request = MosaicRequest()
+        (request.scenes, request.indices, request.select) = (["a"], ["ndvi"], select)
+        request.expressions = formula.map { [NamedExpression(name: "x", formula: $0)] } ?? []
+        return request
+    }
+
+    private func memory(_ request: MosaicRequest) throws -> TaskMemory {
+        let plan = try TinyPlan.plan(request, times: days(365))
+        return TaskMemory(PlanGraph(plan).graph(of: plan.tasks[0]))
+    }
+
+    @Test(
+        arguments: [
+            "mean(ndvi)", "mean(ndvi > 0) where count(ndvi) > 3", "max(red[2021-03]) - min(red)",
+            "latest(doy where ndvi > 0.4)",
+        ],
+        [SelectionRule.first, .max, .count])
+    func whatNeedsNoSeriesKeepsNone(formula: String, rule: SelectionRule) throws {
+        #expect(try memory(request(formula, select: rule)).seriesBytes == 0)
+    }
+
+    @Test func outputsShareOneSeries() throws {
+        #expect(
+            try memory(request("p90(ndvi) - std(ndvi) + mean(red)", select: .median)).seriesBytes == 4 * 365)
+    }
+
+    @Test func stepsKeepTheDatesOfOneStep() throws {
+        var request = request("sen(ndvi)", select: .median)
+        request.step = .month
+        let memory = try memory(request)
+        #expect(memory.seriesBytes == 4 * 31 && memory.stepBytes == 2 * 5 * 12)
+    }
+
+    @Test func blocksStayTogetherWhileMemoryAndDiskHoldTheirSeries() throws {
+        let memory = try memory(request(select: .median))
+        func sizes(_ bytes: Int, disk: Int) -> [Int] {
+            memory.batches(of: Self.blocks, bytes: bytes, diskBytes: disk).map(\.count)
+        }
+        #expect(sizes(memory.wantedBytes(pixels: 1 << 20, withSteps: true), disk: 0) == [4])
+        #expect(sizes(100 << 20, disk: 2 << 30) == [4] && sizes(100 << 20, disk: 700 << 20) == [2, 2])
+        #expect(sizes(0, disk: 2 << 30) == [1, 1, 1, 1])
+    }
+
+    @Test(arguments: [(SelectionRule.median, 17, 1024), (.median, 16, 512), (.first, 17, 512)])
+    func deepTasksHaveTheSizeOfSourceBlocks(rule: SelectionRule, dates: Int, edge: Int) throws {
+        #expect(
+            try TinyPlan.plan(request(select: rule), times: days(dates), edge: 512).fittedToDepth.taskEdge
+                == edge)
+    }
+
+    @Test func theFilledPeriodsOfAPlaceFollowEachOtherAndStoredOnesStillOpen() throws {
+        var request = request()
+        (request.each, request.fill) = (.month, .linear(60))
+        let plan = try TinyPlan.plan(request, times: days(90), edge: 512)
+        #expect(plan.tasks(ofMosaic: 1) == [1, 4, 7, 10] && plan.mosaicsOfTasks.prefix(4) == [0, 1, 2, 0])
+        let stored = MosaicPlan(
+            grid: plan.grid, scenes: plan.scenes, extents: plan.extents, indices: plan.indices,
+            rules: plan.rules,
+            taskEdge: 512, periods: plan.periods, isByPeriod: true)
+        #expect(stored.tasks(ofMosaic: 1) == [4, 5, 6, 7] && stored.mosaic(1).plan == plan.mosaic(1).plan)
+        for one in [plan, stored] { try one.check(answering: request) }
+    }
+
+    @Test func aStoredPlanWhoseOutputsAreAllOverTimeStillOpens() throws {
+        let request = request("count(ndvi)")
+        var (plan, outputs) = (try TinyPlan.plan(request, times: days(3)), try RequestedOutputs(request))
+        try plan.check(answering: request)
+        #expect(plan.indices.map(\.isOverTime) == [false, true])
+        outputs.areAllOverTime = true
+        plan.indices = try outputs.indices(ranges: [:]).map(\.index)
+        try plan.check(answering: request)
+    }
+}
