@@ -160,7 +160,7 @@ import Testing
             "arbutus: unknown index \"f+o\"; use ndvi, ndsi, ndwi, ndmi, nbr, evi, savi, "
                 + "truecolor, a band by its common name (coastal, blue, green, red, rededge1, rededge2, "
                 + "rededge3, nir, nir08, nir09, cirrus, swir16, swir22), or define your own: "
-                + "--expression NAME=EXPR"
+                + "--index NAME=EXPR"
         ),
         (
             ["A", "--layer", "cover.tif"],

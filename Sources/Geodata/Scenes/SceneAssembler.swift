@@ -21,7 +21,7 @@ struct SceneAssembler {
 
     /// - Throws: `SceneError` or `RasterError` when a band is missing or unreadable, or bands do not fit.
     func assemble(_ draft: SceneDraft) throws -> Scene {
-        try CodedExpressions.check(request.expressions, on: draft)
+        try CodedExpressions.check(request.formulas, on: draft)
         var scene = draft.about.scene
         scene.warnings = draft.warnings
         let sources = sources(of: draft)

@@ -128,7 +128,9 @@ public struct JobPlanner {
         // What the request leaves open of the ranges of colours is the plan's from here on.
         let ranges = try SampledRange.ranges(of: SpectralIndex.unranged(request), in: plan, sources)
         plan.indices = try SpectralIndex.resolve(request, ranges: ranges)
-        let all = warnings + [plan.trendWarning].compactMap(\.self)
+        let all =
+            try warnings + request.expressionWarnings()
+            + [plan.trendWarning, request.seasonWarning(for: plan.scenes)].compactMap(\.self)
         plan.jobWarnings = all.isEmpty ? nil : all
         return (plan, sources)
     }

@@ -14,7 +14,7 @@ public struct JobWarning: Codable, Hashable, Sendable {
         case scenesUnusable = "scenes_unusable"
         /// Files and folders that were given, and are no scenes.
         case notScenes = "not_scenes"
-        /// What a statistic over time may be taken for.
+        /// What an expression or a statistic over time may be taken for.
         case time
     }
 

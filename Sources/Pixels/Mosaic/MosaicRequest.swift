@@ -5,7 +5,7 @@
 /// `RequestOption`.
 public struct MosaicRequest: Codable, Hashable, Sendable {
     public var title: String?
-    /// Names of built-in indices (`ndvi`, `ndsi`, …) in output order.
+    /// Names of built-in indices (`ndvi`, `ndsi`, …) and own ones as `NAME = EXPR`, in output order.
     public var indices: [String] = []
     /// Own formulas over band names.
     public var expressions: [NamedExpression] = []
@@ -91,6 +91,9 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
 
     public init() {}
 
+    /// Its own indices and its expressions.
+    public var formulas: [NamedExpression] { indices.compactMap(NamedExpression.init) + expressions }
+
     /// How it cuts time.
     public var timeRules: TimeRules { TimeRules(months: months, each: each, step: step, fill: fill) }
 
@@ -111,7 +114,7 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// `NAME=EXPR` of `expressions`.
+/// `NAME=EXPR` of `expressions`, or of an own index.
 public struct NamedExpression: Codable, Hashable, Sendable {
     public var name: String
     public var formula: String
@@ -119,6 +122,13 @@ public struct NamedExpression: Codable, Hashable, Sendable {
     public init(name: String, formula: String) {
         self.name = name
         self.formula = formula
+    }
+
+    /// nil for a text without `=`.
+    init?(_ text: String) {
+        guard let mark = text.firstIndex(of: "=") else { return nil }
+        self.init(
+            name: text[..<mark].withoutOuterSpaces, formula: text[mark...].dropFirst().withoutOuterSpaces)
     }
 }
 
@@ -141,5 +151,13 @@ public struct ValueRange: Codable, Hashable, Sendable {
     public init(low: Double, high: Double) {
         self.low = low
         self.high = high
+    }
+}
+
+extension Substring {
+    var withoutOuterSpaces: String {
+        var text = drop { $0 == " " }
+        while text.last == " " { text.removeLast() }
+        return String(text)
     }
 }

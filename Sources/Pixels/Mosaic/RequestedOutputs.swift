@@ -8,7 +8,9 @@ struct RequestedOutputs {
         /// Of true colour three.
         let planes: [ParsedExpression]
         /// It is one of the request's expressions.
-        var isOwn = false
+        var isExpression = false
+        /// It is an index that the request defines.
+        var isOwnIndex = false
         /// As `SpectralIndex` has them.
         var basicColormap = Colormap.rdylgn
         var ownColormap: Colormap?
@@ -23,8 +25,10 @@ struct RequestedOutputs {
     private static let reservedNames = ["mosaic", "provenance"]
 
     let request: MosaicRequest
-    /// Built-in ones first, in the order asked for; NDVI when the request names none.
-    private var all: [Named] = []
+    /// Indices first, in the order asked for; NDVI when the request names none.
+    private(set) var all: [Named] = []
+    /// What the words of each own index say of its values.
+    private var meanings: [IndexFormula: ValueMeaning] = [:]
     /// With all expressions.
     private(set) var scope: ExpressionScope
     /// Stored plans of 0.4.0 have only formulas over time where one output has a statistic.
@@ -36,7 +40,10 @@ struct RequestedOutputs {
         scope = ExpressionScope(layers: request.layers?.keys.sorted() ?? [], words: request.words)
         let total = request.indices.count + request.expressions.count
         try Self.check(count: total)
-        all = try (total == 0 ? ["ndvi"] : request.indices).map { try Self.builtIn($0, request.words) }
+        for written in total == 0 ? ["ndvi"] : request.indices {
+            all.append(
+                try NamedExpression(written).map { try define($0) } ?? Self.builtIn(written, request.words))
+        }
         for expression in request.expressions {
             try Self.check(name: expression.name)
             let parsed = try ExpressionParser.parse(expression.formula, in: scope)
@@ -44,8 +51,37 @@ struct RequestedOutputs {
             all.append(
                 Named(
                     name: expression.name, title: expression.name, text: expression.formula, planes: [parsed],
-                    isOwn: true))
+                    isExpression: true))
         }
+    }
+
+    /// Makes an own index known: from here on it is one input, as a built-in index is.
+    private mutating func define(_ index: NamedExpression) throws -> Named {
+        let name = index.name
+        guard BandWords.isName(name) else {
+            throw RequestError(
+                "index name \(RequestError.quoted(name)) cannot stand in an expression; use up to 40 of a-z, "
+                    + "0-9 and _, with a letter first")
+        }
+        let taken =
+            SpectralIndex.builtInNames + [SpectralIndex.trueColour] + Self.reservedNames + scope.layers
+        guard !taken.contains(name), BandName.meanings(of: name).isEmpty else {
+            throw RequestError("index name \(name) is taken; choose another, such as my_\(name)")
+        }
+        var parsed = try ExpressionParser.parse(index.formula, in: scope)
+        guard !parsed.terms.hasStatistic, !parsed.terms.inputs.isEmpty else {
+            throw RequestError(
+                "index \(name) must be computed from the bands of a single scene; for statistics over time, "
+                    + "and for layers alone, use `expressions`")
+        }
+        let formula = parsed.terms.sceneFormula(presence: nil)
+        if case .program = formula, BuiltInIndex.of(formula) == nil {
+            let own = ValueMeaning(of: parsed.terms) { $0.isReflectance ? ValueMeaning() : meaning(of: $0) }
+            meanings[formula] = own.kind == .difference && own.range == nil ? ValueMeaning() : own
+        }
+        parsed.terms = [.input(formula)]
+        scope.indices[name] = (index.formula, parsed)
+        return Named(name: name, title: name, text: index.formula, planes: [parsed], isOwnIndex: true)
     }
 
     /// Those that scenes may have bands for.
@@ -69,7 +105,9 @@ struct RequestedOutputs {
     func guide() throws -> (formula: IndexFormula, named: Named)? {
         guard let name = request.select.guide else { return nil }
         do {
-            let named = try all.first { $0.isOwn && $0.name == name } ?? Self.builtIn(name, request.words)
+            let named =
+                try all.first { ($0.isExpression || $0.isOwnIndex) && $0.name == name }
+                ?? Self.builtIn(name, request.words)
             guard named.planes.count == 1, !named.hasStatistic else {
                 throw RequestError("\(name) has no order; use an index or a band")
             }
@@ -109,10 +147,10 @@ struct RequestedOutputs {
         let name = isOne ? named.name : "\(named.name)_\(rule.rawValue)"
         let meaning = meaning(of: named, by: rule)
         // A range is that of the expressions; where there are none, or scenes are counted, of all.
-        let isMeant = named.isOwn || request.expressions.isEmpty || request.select == .count
+        let isMeant = named.isExpression || request.expressions.isEmpty || request.select == .count
         let given = named.planes.count == 1 && isMeant ? request.range : nil
         let isPlain = request.select == .count && !isOverTime(named)
-        let own = isPlain ? nil : meaning.kind?.colormap ?? (named.isOwn ? meaning.colormap : nil)
+        let own = isPlain ? nil : meaning.kind?.colormap ?? (named.isExpression ? meaning.colormap : nil)
         let index = SpectralIndex(
             name: name, title: isOne ? named.title : "\(named.title), \(rule.title)",
             formula: isOverTime(named) ? .overTime(try formula(named, by: rule)) : sceneFormula(named),
@@ -120,12 +158,13 @@ struct RequestedOutputs {
             range: given ?? meaning.range ?? ranges[name] ?? ValueRange(low: -1, high: 1),
             basicColormap: named.planes.count > 1 ? .grey : request.colormap ?? named.basicColormap,
             ownColormap: request.colormap == nil ? own ?? named.ownColormap : nil,
-            canMaskSnow: !named.planes[0].showsSnow, kind: meaning.kind)
+            canMaskSnow: !named.planes[0].showsSnow, kind: meaning.kind,
+            isOwnIndex: named.isOwnIndex ? true : nil)
         return (index, given == nil && meaning.range == nil)
     }
 
     private func sceneFormula(_ named: Named) -> IndexFormula {
-        guard !named.isOwn else { return named.planes[0].terms.sceneFormula(presence: spectrum[0]) }
+        guard !named.isExpression else { return named.planes[0].terms.sceneFormula(presence: spectrum[0]) }
         return named.planes.count > 1 ? .reflectance(named.inputs.flatMap(\.bands)) : named.inputs[0]
     }
 
@@ -143,17 +182,20 @@ struct RequestedOutputs {
     private func meaning(of named: Named, by rule: SelectionRule) -> ValueMeaning {
         guard named.planes.count == 1 else { return ValueMeaning(range: ValueRange(low: 0, high: 1)) }
         let (terms, hasSteps) = (named.planes[0].terms, request.timeRules.steps != nil)
-        var meaning = ValueMeaning(of: named.isOwn && !isOverTime(named) ? terms : terms.withDifferences) {
+        var meaning = ValueMeaning(
+            of: named.isExpression && !isOverTime(named) ? terms : terms.withDifferences
+        ) {
             input in
             // Arithmetic on the bands of one scene can give anything.
-            if named.isOwn, !named.hasStatistic, case .reflectance = input { return ValueMeaning() }
-            return hasSteps ? Self.meaning(of: input).reduced(by: rule) : Self.meaning(of: input)
+            if named.isExpression, !named.hasStatistic, case .reflectance = input { return ValueMeaning() }
+            return hasSteps ? self.meaning(of: input).reduced(by: rule) : self.meaning(of: input)
         }
         if !named.hasStatistic, meaning.kind == .difference, meaning.range == nil { meaning = ValueMeaning() }
         return named.hasStatistic || hasSteps && request.step == nil ? meaning : meaning.reduced(by: rule)
     }
 
-    private static func meaning(of input: IndexFormula) -> ValueMeaning {
+    private func meaning(of input: IndexFormula) -> ValueMeaning {
+        if let own = meanings[input] { return own }
         if case .reflectance(let bands) = input {
             guard BandName.common.contains(bands[0]) else { return ValueMeaning() }
             // What most land has; snow and clouds are brighter.
@@ -194,7 +236,7 @@ struct RequestedOutputs {
                 "unknown index \(RequestError.quoted(written)); use "
                     + (SpectralIndex.builtInNames + [SpectralIndex.trueColour] + own).joined(separator: ", ")
                     + ", a band by its common name (\(BandName.common.joined(separator: ", "))), or define "
-                    + "your own: `expressions=NAME=EXPR`")
+                    + "your own: `indices=NAME=EXPR`")
         }
         return Named(
             name: name, title: known.title, text: words.own.contains(name) ? name : known.formula,

@@ -19,9 +19,11 @@ public struct SpectralIndex: Codable, Hashable, Sendable {
     public let canMaskSnow: Bool
     /// What its numbers are; nil: those of an index, or nobody knows.
     public internal(set) var kind: OutputKind?
+    /// true for an index that the request defines: an expression of the same text may have other values.
+    var isOwnIndex: Bool?
 
     private enum CodingKeys: String, CodingKey {
-        case name, title, formula, formulaText, range, canMaskSnow, ownColormap, kind
+        case name, title, formula, formulaText, range, canMaskSnow, ownColormap, kind, isOwnIndex
         case basicColormap = "colormap"
     }
 
@@ -39,7 +41,8 @@ public struct SpectralIndex: Codable, Hashable, Sendable {
     public func shown(in colormap: Colormap, over range: ValueRange) -> SpectralIndex {
         SpectralIndex(
             name: name, title: title, formula: formula, formulaText: formulaText, range: range,
-            basicColormap: colormap, ownColormap: nil, canMaskSnow: canMaskSnow, kind: kind)
+            basicColormap: colormap, ownColormap: nil, canMaskSnow: canMaskSnow, kind: kind,
+            isOwnIndex: isOwnIndex)
     }
 
     /// Whether it is a picture of three bands, and not values.

@@ -97,7 +97,13 @@ extension MosaicPlan {
         bytes.append(index.range.high)
         bytes.append(index.canMaskSnow)
         if index.showsDates { bytes.append("overviews of dates") }
-        if case .overTime(let formula) = index.formula { bytes.append("by \(formula.method)") }
+        if let formula = index.formula.overTime {
+            bytes.append("by \(formula.method)")
+            // Steps act on an index, but on the bands of an expression with the same text.
+            let isBuiltInText = BuiltInIndex.all.contains { $0.formula == index.formulaText }
+            if index.isOwnIndex == true { bytes.append("as an index") }
+            if isBuiltInText, formula.inputs.allSatisfy(\.formula.isReflectance) { bytes.append("of bands") }
+        }
         if case .program(let program) = index.formula, program.usesDates || !program.layers.isEmpty {
             bytes.append("where there is \(program.bands)")
         }

@@ -66,7 +66,7 @@ def run(
     Args:
         scenes: SAFE folders or zips, folders of bands, or rasters; also a pattern such as `"scenes/*"`,
             or STAC items: those of pystac, their dictionaries, a collection or a search.
-        index: One or several built-in indices (default: `"ndvi"`).
+        index: One or several indices (default: `"ndvi"`); an own one is `"NAME = FORMULA"`.
         out: Output folder. It holds the newest run; an earlier `Mosaic` keeps its own pixels.
         progress: Show a progress bar.
         threads: Number of threads (default: all cores).

@@ -97,7 +97,8 @@ class Mosaic:
         order: list[str] = []
         with suppress(OSError, ArbutusError):  # without it, by name
             request = json.loads(self._read("provenance.json"))["request"]
-            order = [*request.get("indices", ()), *(own["name"] for own in request.get("expressions", ()))]
+            order = [index.partition("=")[0].strip() for index in request.get("indices", ())]
+            order += [own["name"] for own in request.get("expressions", ())]
         with rasterio.Env(**options):
             return dataset(self.item, rasters, order, chunks)
 

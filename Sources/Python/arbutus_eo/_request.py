@@ -28,7 +28,7 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
         one for scene in given for one in (_found(scene) if isinstance(scene, str) else [scene])
     ]
     if "index" in request:
-        request["indices"] = [part for name in _list(request.pop("index")) for part in name.split(",")]
+        request["indices"] = [part for name in _list(request.pop("index")) for part in _indices(name)]
     if "expression" in request:
         request["expressions"] = _expressions(request.pop("expression"))
     if "layer" in request:
@@ -133,6 +133,15 @@ def _found(path: str) -> list[str]:
     if not found:
         raise ArbutusError(f"no scene matches {path}; check the path")
     return found
+
+
+def _indices(text: str) -> list[str]:
+    """Splits at the commas, but not at those between the parentheses of a formula."""
+    parts: list[str] = []
+    for part in text.split(","):
+        is_open = parts and parts[-1].count("(") > parts[-1].count(")")
+        parts.append(f"{parts.pop()},{part}" if is_open else part)
+    return parts
 
 
 def _expressions(value: Names | Mapping[str, str]) -> list[dict[str, str]]:

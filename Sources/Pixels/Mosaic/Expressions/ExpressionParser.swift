@@ -7,6 +7,8 @@ struct ParsedExpression {
     var definitions: [String] = []
     /// The codes, built-in indices and unknown words that it names: scenes may have bands of these names.
     var words: Set<String> = []
+    /// The earlier expressions whose names it reads as bands.
+    var shadowed: Set<String> = []
 }
 
 /// What an expression may name besides bands, built-in indices and dates.
@@ -15,6 +17,8 @@ struct ExpressionScope {
     /// nil: there are no bands but those with common names.
     var words: BandWords?
     var expressions: [String: (text: String, parsed: ParsedExpression)] = [:]
+    /// The request's own indices; the terms of each are a single input.
+    var indices: [String: (text: String, parsed: ParsedExpression)] = [:]
 }
 
 /// Turns the text of a formula into terms, by recursive descent:
@@ -60,6 +64,8 @@ struct ExpressionParser {
     private var scanner: ExpressionScanner
     private let scope: ExpressionScope
     private var nesting = 0
+    /// Steps of own indices beyond the one term that each is.
+    private var indexSteps = 0
     private var parsed = ParsedExpression()
     private var shapes: [Shape] = []
 
@@ -244,7 +250,11 @@ struct ExpressionParser {
         }
         let index = BuiltInIndex.named(name)
         if index != nil || !meanings.isEmpty && meanings != [name] { parsed.words.insert(name) }
-        if meanings.count > 1 || scope.words?.own.contains(name) == true {
+        let isOwnBand = meanings.count > 1 || scope.words?.own.contains(name) == true
+        if isOwnBand || !meanings.isEmpty, scope.expressions[name] != nil { parsed.shadowed.insert(name) }
+        if let (text, own) = scope.indices[name] {
+            try emit(own, defined: "index \(name) = \(text)", at: start)
+        } else if isOwnBand {
             parsed.showsSnow = parsed.showsSnow || index?.showsSnow == true
             try emit(.band(name), at: start)
         } else if let band = meanings.first {
@@ -258,17 +268,23 @@ struct ExpressionParser {
         } else if scope.layers.contains(name) {
             try emit(.layer(name))
         } else if let (text, earlier) = scope.expressions[name], !Self.words.contains(name) {
-            for term in earlier.terms { try emit(term, at: start) }
-            parsed.showsSnow = parsed.showsSnow || earlier.showsSnow
-            parsed.words.formUnion(earlier.words)
-            for line in earlier.definitions + ["\(name) = \(text)"] where !parsed.definitions.contains(line) {
-                parsed.definitions.append(line)
-            }
+            try emit(earlier, defined: "\(name) = \(text)", at: start)
         } else if isBand(name) {
             parsed.words.insert(name)
             try emit(.band(name), at: start)
         } else {
             throw scanner.failure(unknown(word), at: start)
+        }
+    }
+
+    /// Writes out an expression or an index that is named.
+    private mutating func emit(_ earlier: ParsedExpression, defined definition: String, at start: Int) throws
+    {
+        for term in earlier.terms { try emit(term, at: start) }
+        parsed.showsSnow = parsed.showsSnow || earlier.showsSnow
+        parsed.words.formUnion(earlier.words)
+        for line in earlier.definitions + [definition] where !parsed.definitions.contains(line) {
+            parsed.definitions.append(line)
         }
     }
 
@@ -280,8 +296,11 @@ struct ExpressionParser {
 
     private func unknown(_ word: String) -> String {
         let own =
-            BuiltInIndex.all.map(\.name) + ["doy", "year"] + scope.layers + scope.expressions.keys.sorted()
-            + (scope.words?.known ?? []).subtracting(BandName.common).sorted()
+            [
+                BuiltInIndex.all.map(\.name), scope.indices.keys.sorted(), ["doy", "year"], scope.layers,
+                scope.expressions.keys.sorted(),
+                (scope.words?.known ?? []).subtracting(BandName.common).sorted(),
+            ].flatMap(\.self)
         let proposal = Self.proposal(for: word, among: BandName.common + own).map { $0 + " Or " } ?? ""
         return "unknown band \(RequestError.quoted(word)); \(proposal)use "
             + BandName.common.joined(separator: ", ") + ", or sensor names such as B04 or SR_B4, or "
@@ -314,7 +333,12 @@ struct ExpressionParser {
         shapes.append(shape)
         parsed.terms.append(term)
         guard shapes.count <= ExpressionScanner.maxDepth else { throw scanner.tooDeep }
-        guard parsed.terms.count <= Self.maxTerms else {
+        if case .input(.program(let program)) = term,
+            scope.indices.values.contains(where: { $0.parsed.terms == [term] })
+        {
+            indexSteps += program.operations.count - 1
+        }
+        guard parsed.terms.count + indexSteps <= Self.maxTerms else {
             throw RequestError(
                 "expression \(RequestError.quoted(scanner.text)) has more than \(Self.maxTerms) steps with "
                     + "those that it names; simplify it")

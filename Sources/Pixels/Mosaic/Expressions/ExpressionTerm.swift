@@ -2,7 +2,7 @@
 enum ExpressionTerm: Hashable, Sendable {
     /// A number, a layer, a date, an operator or a function.
     case operation(IndexOperation)
-    /// A band or a built-in index.
+    /// A band or an index.
     case input(IndexFormula)
     /// With the whole call as it is written.
     case statistic(SelectionRule, text: String)
@@ -30,6 +30,20 @@ extension [ExpressionTerm] {
             guard case .input(let formula) = term, seen.insert(formula).inserted else { return nil }
             return formula
         }
+    }
+
+    /// Whether arithmetic joins several bands or indices before a statistic has made one value of each.
+    var joinsSeries: Bool {
+        var stack: [Set<IndexFormula>] = []
+        for term in self {
+            var joined = Set(stack.suffix(term.operands).joined())
+            stack.removeLast(term.operands)
+            guard joined.count < 2 else { return true }
+            if case .input(let formula) = term { joined = [formula] }
+            if case .statistic = term { joined = [] }
+            stack.append(joined)
+        }
+        return false
     }
 
     /// The same with (a − b) / (a + b) and (a − b) / (b + a) of two bands as indices.
@@ -70,7 +84,9 @@ extension [ExpressionTerm] {
             case .input(.normalisedDifference(let a, let b)): return [.difference(place(a), place(b))]
             case .input(.program(let program)):
                 return program.operations.map { step in
-                    if case .band(let number) = step { .band(place(program.bands[number])) } else { step }
+                    if case .band(let number) = step { return .band(place(program.bands[number])) }
+                    guard case .difference(let a, let b) = step else { return step }
+                    return .difference(place(program.bands[a]), place(program.bands[b]))
                 }
             case .input(.overTime), .statistic, .during: preconditionFailure("\(term) in one scene")
             }

@@ -26,14 +26,23 @@ public enum ArgumentText {
 
     /// `ndvi,ndsi` as its words.
     public static func list(_ text: String) -> [String] {
-        text.split(separator: ",", omittingEmptySubsequences: false).map(trimmed)
+        text.split(separator: ",", omittingEmptySubsequences: false).map(\.withoutOuterSpaces)
+    }
+
+    /// The same for indices, whose formulas may have commas between parentheses.
+    static func indices(_ text: String) -> [String] {
+        var depth = 0
+        return text.split(omittingEmptySubsequences: false) { character in
+            depth += character == "(" ? 1 : character == ")" ? -1 : 0
+            return character == "," && depth <= 0
+        }.map(\.withoutOuterSpaces)
     }
 
     /// `red=1,nir=2` as band numbers by common name.
     static func bands(_ text: String) throws -> [String: Int] {
         var bands: [String: Int] = [:]
         for part in text.split(separator: ",", omittingEmptySubsequences: false) {
-            let sides = part.split(separator: "=", omittingEmptySubsequences: false).map(trimmed)
+            let sides = part.split(separator: "=", omittingEmptySubsequences: false).map(\.withoutOuterSpaces)
             guard sides.count == 2, let number = Int(sides[1]) else {
                 throw RequestError(
                     "invalid value \(RequestError.quoted(part)) for `bands`: use NAME=NUMBER, "
@@ -49,13 +58,12 @@ public enum ArgumentText {
 
     /// `NAME=EXPR` at its first equals sign.
     static func expression(_ text: String) throws -> NamedExpression {
-        guard let mark = text.firstIndex(of: "=") else {
+        guard let expression = NamedExpression(text) else {
             throw RequestError(
                 "`expressions` \(RequestError.quoted(text)) has no name; write NAME=EXPR, such "
                     + "as ratio=nir/red")
         }
-        return NamedExpression(
-            name: trimmed(text[..<mark]), formula: trimmed(text[text.index(after: mark)...]))
+        return expression
     }
 
     /// `NAME=FILE`, several times, as paths by their names.
@@ -74,14 +82,8 @@ public enum ArgumentText {
     }
 
     private static func number(_ text: Substring) -> Double? {
-        guard let value = Double(trimmed(text)), value.isFinite else { return nil }
+        guard let value = Double(text.withoutOuterSpaces), value.isFinite else { return nil }
         return value
-    }
-
-    private static func trimmed(_ text: Substring) -> String {
-        var text = text.drop { $0 == " " }
-        while text.last == " " { text.removeLast() }
-        return String(text)
     }
 
     private static func spelled(_ count: Int) -> String { count == 4 ? "four" : "two" }

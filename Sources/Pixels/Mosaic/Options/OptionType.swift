@@ -64,9 +64,9 @@ extension OptionType<String> {
 
 extension OptionType<[String]> {
     /// Typed with commas between them.
-    static func names(_ limits: String = "", isSigned: Bool = false) -> Self {
+    static func names(_ limits: String = "") -> Self {
         json("array", limits: #""items": {"type": "string"}"# + (limits.isEmpty ? "" : ", \(limits)"))
-            .repeated(isSigned: isSigned) { $0.flatMap(ArgumentText.list) }
+            .repeated { $0.flatMap(ArgumentText.list) }
     }
 }
 

@@ -12,13 +12,15 @@ extension RequestOption {
             "indices", always: \.indices,
             .names(
                 #""maxItems": \#(SpectralIndex.maximumCount), "#
-                    + #""examples": [\#(RequestSchema.quoted(SpectralIndex.builtInNames))]"#, isSigned: true),
+                    + #""examples": [\#(RequestSchema.quoted(SpectralIndex.builtInNames))]"#
+            ).repeated(isSigned: true) { $0.flatMap(ArgumentText.indices) },
             Flag(
                 .general, "name", name: "index",
                 completion: .words(SpectralIndex.builtInNames + SpectralIndex.reflectanceNames)),
             help: "Indices, separated by commas (default: ndvi): "
                 + (SpectralIndex.builtInNames + [SpectralIndex.trueColour]).joined(separator: ", ")
-                + ", or bands: red, nir, …, and any other that the scenes have."),
+                + ", or bands: red, nir, …, and any other that the scenes have. "
+                + "Define your own as 'ndre = (nir - rededge1) / (nir + rededge1)'."),
         Self(
             "expressions", always: \.expressions, .expressions,
             Flag(.general, "name=expr", name: "expression"),

@@ -127,7 +127,12 @@ extension MosaicPlan {
     }
 
     private func showing(_ input: TimeInput) -> SpectralIndex {
-        let name = BuiltInIndex.of(input.formula)?.name ?? input.formula.bands.joined(separator: "/")
+        let own = indices.first {
+            $0.isOwnIndex == true
+                && ($0.formula.overTime?.inputs.last?.formula ?? $0.formula) == input.formula
+        }
+        let name =
+            BuiltInIndex.of(input.formula)?.name ?? own?.name ?? input.formula.bands.joined(separator: "/")
         return SpectralIndex(
             name: name, title: name, formula: input.formula, formulaText: name, range: indices[0].range,
             basicColormap: .grey, canMaskSnow: input.canMaskSnow)

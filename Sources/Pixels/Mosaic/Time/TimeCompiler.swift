@@ -74,7 +74,7 @@ struct TimeCompiler {
         var others: [IndexFormula] = rule.guide == nil ? [] : [guide].compactMap(\.self)
         if rule == .medoid {
             let own = Set(terms.inputs.flatMap(\.bands)).sorted()
-            let isBand = terms.count == 1 && own.count == 1
+            let isBand = terms.count == 1 && terms.inputs.first?.isReflectance == true
             others = (isBand && !reflectances.isEmpty ? reflectances : own.isEmpty ? spectrum : own).map {
                 .reflectance([$0])
             }
