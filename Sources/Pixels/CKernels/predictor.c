@@ -5,7 +5,8 @@
 #include "encoding.h"
 
 typedef uint8_t u8x16 __attribute__((vector_size(16)));
-typedef uint16_t u16x8 __attribute__((vector_size(16)));
+typedef uint16_t u16x16 __attribute__((vector_size(32)));
+typedef uint64_t u64x4 __attribute__((vector_size(32)));
 typedef uint32_t u32x4 __attribute__((vector_size(16)));
 typedef uint32_t u32x16 __attribute__((vector_size(64)));
 typedef int32_t i32x16 __attribute__((vector_size(64)));
@@ -80,18 +81,21 @@ ARB_BODY void prefix_sum_u8(uint8_t *data, size_t count) {
 }
 
 ARB_BODY void prefix_sum_u16(uint16_t *data, size_t count) {
-    const u16x8 zero = {0};
-    u16x8 carry = {0};
+    const u16x16 zero = {0};
+    u16x16 carry = {0};
     size_t i = 0;
-    for (; i + 8 <= count; i += 8) {
-        u16x8 v;
-        memcpy(&v, data + i, 16);
-        v += __builtin_shufflevector(zero, v, 0, 8, 9, 10, 11, 12, 13, 14);
-        v += __builtin_shufflevector(zero, v, 0, 0, 8, 9, 10, 11, 12, 13);
-        v += __builtin_shufflevector(zero, v, 0, 0, 0, 0, 8, 9, 10, 11);
-        v += carry;
-        memcpy(data + i, &v, 16);
-        carry = __builtin_shufflevector(v, v, 7, 7, 7, 7, 7, 7, 7, 7);
+    for (; i + 16 <= count; i += 16) {
+        u16x16 v;
+        memcpy(&v, data + i, 32);
+        // Sums within four lanes, then within eight, then of all.
+        v += (u16x16)((u64x4)v << 16);
+        v += (u16x16)((u64x4)v << 32);
+        v += __builtin_shufflevector(v, zero, 16, 16, 16, 16, 3, 3, 3, 3, 16, 16, 16, 16, 11, 11, 11, 11);
+        const u64x4 ends = (u64x4)__builtin_shufflevector(v, v, 7, 7, 7, 7, 7, 7, 7, 7, 15, 15, 15, 15, 15, 15, 15, 15);
+        const u64x4 swapped = __builtin_shufflevector(ends, ends, 2, 3, 0, 1);
+        v += (u16x16)(swapped & (u64x4){0, 0, UINT64_MAX, UINT64_MAX}) + carry;
+        memcpy(data + i, &v, 32);
+        carry += (u16x16)ends + (u16x16)swapped;
     }
     uint16_t sum = carry[0];
     for (; i < count; i++) data[i] = sum = (uint16_t)(sum + data[i]);

@@ -108,6 +108,20 @@ ARB_BODY void arb_merge_reasons_body(const uint8_t *restrict given, uint8_t *res
 ARB_KERNEL(void, arb_merge_reasons, (const uint8_t *given, uint8_t *reason, size_t n, int keeps_valid),
       (given, reason, n, keeps_valid))
 
+ARB_BODY size_t arb_count_reason_body(const uint8_t *reason, uint8_t wanted, size_t n) {
+  // A byte can count so many, and so vectors count in bytes.
+  enum { CHUNK = 224 };
+  size_t count = 0, i = 0;
+  for (; i + CHUNK <= n; i += CHUNK) {
+    uint8_t some = 0;
+    for (size_t k = 0; k < CHUNK; k++) some += reason[i + k] == wanted;
+    count += some;
+  }
+  for (; i < n; i++) count += reason[i] == wanted;
+  return count;
+}
+ARB_KERNEL(size_t, arb_count_reason, (const uint8_t *reason, uint8_t wanted, size_t n), (reason, wanted, n))
+
 typedef int32_t words __attribute__((ext_vector_type(8), aligned(4)));
 typedef uint8_t octets __attribute__((ext_vector_type(8), aligned(1)));
 

@@ -48,6 +48,9 @@ ARB_DECLARE(void, arb_merge_reasons, (const uint8_t *given, uint8_t *reason, siz
 // out[i] = value[i] where reason[i] is valid, else NaN. `out` may be `value`.
 ARB_DECLARE(void, arb_blank, (const float *value, const uint8_t *reason, float *out, size_t n));
 
+// How many of n reasons are `wanted`.
+ARB_DECLARE(size_t, arb_count_reason, (const uint8_t *reason, uint8_t wanted, size_t n));
+
 #undef ARB_DECLARE
 
 #ifdef __cplusplus

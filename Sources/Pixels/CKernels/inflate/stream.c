@@ -18,7 +18,7 @@ enum {
     ROOM = STEPS + 160,  // with those that it decodes alone, to reach the next one
     REACH = (CURSORS * STEPS + ROOM) * LONGEST_TOKEN / 8 + 1024,  // bytes that a header and a round may read
     LANES = 8,
-    COPY = 16,                         // bytes that are copied for a token of up to that many
+    COPY = 16,                         // bytes that are copied for a token, at most
     POOL = 4 * (ROOM + LANES) + COPY,  // the output's last bytes hold literals until their own turn comes
 };
 
@@ -40,6 +40,7 @@ struct stream {
     size_t rounds;
     uint8_t *out;
     int32_t written, count;
+    int is_dense;  // nearly all matches are short, and half of COPY is the faster copy
 };
 
 enum outcome { GOES_ON, ENDED, GIVEN_UP };
@@ -122,7 +123,7 @@ ARB_BODY lanes running_sums(lanes x) {
 /// Finds where `count` tokens are copied from and to, and where the last one ends. The literals of token i
 /// are expected at `pool` + 4 x i + 2.
 ARB_BODY void place_tokens(struct space *space, const uint32_t *tokens, const uint32_t *distances,
-                           size_t count, int32_t written, int32_t pool) {
+                           size_t count, int32_t written, int32_t pool, int32_t copy) {
     lanes end = written, own = pool + (lanes){2, 6, 10, 14, 18, 22, 26, 30};
     for (size_t i = 0; i <= count; i += LANES, own += 4 * LANES) {
         const words token = *(const words *)(tokens + i), extra = token >> 26;
@@ -137,7 +138,7 @@ ARB_BODY void place_tokens(struct space *space, const uint32_t *tokens, const ui
         end += sums.s77777777;
         // Negative for a match that is long, overlaps itself or reaches before the output, and for a stop.
         const lanes is_slow =
-            (COPY - length) | (distance - length) | from | (lanes)(token * (0x80000000 / TOKEN_STOP));
+            (copy - length) | (distance - length) | from | (lanes)(token * (0x80000000 / TOKEN_STOP));
         *(lanes *)(space->to + i) = to;
         *(lanes *)(space->from + i) = is_literal ? own : from;
         space->is_slow[i / LANES] = (uint8_t)_mm256_movemask_ps((__m256)(is_slow & ~is_literal));
@@ -162,6 +163,10 @@ ARB_BODY int copy_slowly(const struct stream *s, uint32_t token, int32_t from, i
         return 1;
     }
     if (from < 0) return 0;
+    if (to - from == 1 && end - to > COPY) {
+        memset(s->out + to, s->out[from], (size_t)(end - to));
+        return 1;
+    }
     // What it repeats is twice as long after each piece.
     for (int32_t piece; to < end; to += piece) {
         piece = to - from < end - to ? to - from : end - to;
@@ -179,12 +184,16 @@ ARB_BODY enum outcome write_tokens(struct stream *s, struct space *space, const 
                                    const uint32_t *distances, size_t count) {
     const int32_t pool = s->count - POOL, *from = space->from, *to = space->to;
     uint8_t *const out = s->out;
-    place_tokens(space, tokens, distances, count, s->written, pool);
+    place_tokens(space, tokens, distances, count, s->written, pool, s->is_dense ? COPY / 2 : COPY);
     size_t quick = count;
     while (quick > 0 && to[quick] + COPY > pool) quick--;
     if (quick > 0) memcpy(out + pool, tokens, 4 * quick);
     for (size_t i = 0;; i++) {
         const size_t slow = i < quick ? next_slow(space, i, quick) : i;
+        if (s->is_dense) {
+#pragma clang loop unroll_count(8)
+            for (; i < slow; i++) memmove(out + to[i], out + from[i], COPY / 2);
+        }
 #pragma clang loop unroll_count(8)
         for (; i < slow; i++) memmove(out + to[i], out + from[i], COPY);
         s->written = to[i];
@@ -257,6 +266,7 @@ ARB_BODY enum outcome decode_block(struct stream *s, struct space *space, uint32
 static size_t decode_stream(void *space, const uint8_t *bytes, size_t size, uint8_t *out, size_t count) {
     struct stream s = {
         .bytes = bytes, .size = size, .stride = 12 * STEPS, .out = out, .count = (int32_t)count};
+    s.is_dense = 2 * size > count;
     for (uint32_t head = 0; !(head & 1);) {
         if (!can_read(&s, space)) return 0;
         head = bits_at(s.bytes, s.place) & 7;

@@ -1,3 +1,4 @@
+import CKernels
 import Foundation
 import Mosaic
 
@@ -29,7 +30,7 @@ public final class PlaneCoder {
             counts.counts[Int(reasons[0])] += count
             return
         }
-        for pixel in 0..<count { counts.counts[Int(reasons[pixel])] += 1 }
+        for reason in Reason.allCases { counts[reason] += arb_count_reason(reasons, reason.rawValue, count) }
     }
 
     /// Turns a plane back into `target.count` values.

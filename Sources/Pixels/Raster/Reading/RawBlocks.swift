@@ -43,11 +43,16 @@ final class RawBlocks {
     private let width: Int
     private let height: Int
     /// Of the raster.
+    private let columns: Int
     private let rows: Int
 
     /// - Parameter beginning: the file's first bytes, where they are known.
-    init(_ format: Format, rows: Int, in file: OpaqueFile, by access: SourceAccess, beginning: [UInt8] = []) {
+    init(
+        _ format: Format, columns: Int, rows: Int, in file: OpaqueFile, by access: SourceAccess,
+        beginning: [UInt8] = []
+    ) {
         (self.rows, self.file, self.access, self.beginning) = (rows, file, access, beginning)
+        self.columns = columns
         (width, height) = (format.width, format.height)
         (sampleBytes, hasPredictor) = (format.sampleBytes, format.hasPredictor)
     }
@@ -57,7 +62,9 @@ final class RawBlocks {
         guard let format = Format(dataset, band: band), let file = OpaqueFile(opening: dataset.path),
             file.isLittleEndianTiff
         else { return nil }
-        self.init(format, rows: Int(GDALGetRasterBandYSize(band)), in: file, by: dataset.access)
+        self.init(
+            format, columns: Int(GDALGetRasterBandXSize(band)), rows: Int(GDALGetRasterBandYSize(band)),
+            in: file, by: dataset.access)
     }
 
     /// Inflates the block that lies at `place` into `target` and undoes its predictor.
@@ -82,6 +89,15 @@ final class RawBlocks {
                     at: pixel(column, row), outcome, "the file ends before byte \(offset + length)")
             }
         }
+        // A block at the edge is padded, and nobody reads its samples beyond the raster.
+        let inside = min(width, columns - column * width)
+        let end = target.baseAddress! + bytes(inRowsOf: row)
+        func undoPredictor(_ piece: UnsafeMutableRawBufferPointer) {
+            guard hasPredictor, let first = piece.baseAddress else { return }
+            for line in stride(from: first, to: min(end, first + piece.count), by: width * sampleBytes) {
+                sum(inside, at: line)
+            }
+        }
         do {
             try tools.inflate(
                 UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer(compressed)[..<length]),
@@ -101,13 +117,12 @@ final class RawBlocks {
         min(height, rows - row * height) * width * sampleBytes
     }
 
-    private func undoPredictor(_ target: UnsafeMutableRawBufferPointer) {
-        guard hasPredictor, let base = target.baseAddress else { return }
-        let height = target.count / (width * sampleBytes)
+    /// Turns so many differences of a row into samples.
+    private func sum(_ count: Int, at base: UnsafeMutableRawPointer) {
         switch sampleBytes {
-        case 1: arb_predictor2_undo_u8(base.assumingMemoryBound(to: UInt8.self), width, height, 1)
-        case 2: arb_predictor2_undo_u16(base.assumingMemoryBound(to: UInt16.self), width, height, 1)
-        default: arb_predictor2_undo_u32(base.assumingMemoryBound(to: UInt32.self), width, height, 1)
+        case 1: arb_predictor2_undo_u8(base.assumingMemoryBound(to: UInt8.self), count, 1, 1)
+        case 2: arb_predictor2_undo_u16(base.assumingMemoryBound(to: UInt16.self), count, 1, 1)
+        default: arb_predictor2_undo_u32(base.assumingMemoryBound(to: UInt32.self), count, 1, 1)
         }
     }
 

@@ -36,7 +36,9 @@ final class TiffBandReader: BlockSource {
             return nil
         }
         (self.band, self.access, self.layout) = (band, access, layout)
-        raw = RawBlocks(layout.format, rows: layout.rows, in: file, by: access, beginning: layout.beginning)
+        raw = RawBlocks(
+            layout.format, columns: layout.columns, rows: layout.rows, in: file, by: access,
+            beginning: layout.beginning)
     }
 
     func decode(

@@ -13,7 +13,7 @@ struct DirectDifference {
     /// The window in the grid of each.
     private let places: (first: PixelWindow, second: PixelWindow)
 
-    /// nil for another formula, other bands, and a window that reaches beyond them.
+    /// nil for another formula, other bands, and a window that reaches beyond bands of different grids.
     init?(_ choice: SceneChoice, _ bands: [String: SampledBand], in window: PixelWindow, of job: Grid) {
         func place(_ name: String) -> (band: Band, window: PixelWindow)? {
             guard let sampled = bands[name], sampled.factor == 1, sampled.band.sample == .uint16,
@@ -21,11 +21,12 @@ struct DirectDifference {
                 sampled.band.radiometry.keepsSign != true,
                 let offset = job.offset(in: sampled.grid)
             else { return nil }
-            let own = window.offset(x: offset.x, y: offset.y)
-            return sampled.grid.window.contains(own) ? (sampled.band, own) : nil
+            return (sampled.band, window.offset(x: offset.x, y: offset.y))
         }
         guard choice.planes.count == 1, case .normalisedDifference(let a, let b) = choice.planes[0], a != b,
-            let first = place(a), let second = place(b)
+            let first = place(a), let second = place(b),
+            first.band.grid == second.band.grid
+                || [first, second].allSatisfy({ $0.band.grid.window.contains($0.window) })
         else { return nil }
         (self.first, self.second, places) = (first.band, second.band, (first.window, second.window))
     }
@@ -41,7 +42,12 @@ struct DirectDifference {
         // The scale cancels; only bands of different scale are brought to reflectance first.
         let isScaled = first.radiometry.scale != second.radiometry.scale
         let (a, b, width) = (places.first, places.second, places.first.width)
-        try reader.forEachBlock(of: first, in: a) { outer, firstSamples, firstStride, _ in
+        let inside = a.intersection(first.grid.window)
+        if inside != a {
+            values.update(repeating: .nan, count: a.count)
+            reasons.update(repeating: Reason.outside.rawValue, count: a.count)
+        }
+        try reader.forEachBlock(of: first, in: inside) { outer, firstSamples, firstStride, _ in
             try reader.forEachBlock(of: second, in: outer.offset(x: b.x - a.x, y: b.y - a.y)) {
                 inner, secondSamples, secondStride, _ in
                 let part = inner.offset(x: a.x - b.x, y: a.y - b.y)
