@@ -57,6 +57,11 @@ class Inputs:
         options = ("--dates", str(dates), "--size", str(size), "--swir")
         return self.made(f"W-spectra-{size}-{dates}", "make_stack.py", *options)
 
+    def tiles(self, dates: int, size: int) -> Path:
+        """Four overlapping tiles on so many dates."""
+        options = ("--dates", str(dates), "--size", str(size), "--tiles")
+        return self.made(f"W-tiles-{size}-{dates}", "make_stack.py", *options)
+
     def granules(self, name: str) -> Path:
         """Two whole granules."""
         return self.made(name, "make_granules.py", *GRANULES[name])
@@ -72,10 +77,10 @@ class Inputs:
             unfinished.unlink()
         return folder
 
-    def compare(self, ours: Path, theirs: Path) -> tuple[bool, str]:
-        """Whether two rasters have the same bits, and a line that says so."""
+    def compare(self, ours: Path, theirs: Path, tolerance: float = 0) -> tuple[bool, str]:
+        """Whether two rasters have the same bits, or values within a tolerance, and a line that says so."""
         done = subprocess.run(
-            [self.python, PEERS / "compare.py", ours, theirs], capture_output=True, text=True
+            [self.python, PEERS / "compare.py", ours, theirs, str(tolerance)], capture_output=True, text=True
         )
         said = " ".join((done.stdout + done.stderr).strip().splitlines()[-1:])
         return done.returncode == 0, f"{'equal' if done.returncode == 0 else 'DIFFERENT'} ({said})"

@@ -16,7 +16,20 @@ from inputs import PEERS, Inputs
 from measuring import Figures, Verdicts, contest, touch_memory
 from nodes import Cluster
 
-PARTS = ["disk", "statistics", "deep", "growth", "server", "field", "cores", "overhead", "scaling", "wide"]
+PARTS = [
+    "disk",
+    "statistics",
+    "fill",
+    "spill",
+    "deep",
+    "growth",
+    "server",
+    "field",
+    "cores",
+    "overhead",
+    "scaling",
+    "wide",
+]
 # Five kilometres, and a field of 200 m in them.
 BOX, FIELD = "15.01,46.90,15.07,46.94", (15.030, 46.920, 15.033, 46.922)
 MEDIAN = ("--index", "ndvi", "--select", "median", "--no-png")
@@ -44,13 +57,13 @@ class SeriesBench:
         self.options, self.scratch = options, scratch
         self.inputs, self.verdicts = Inputs(options.data), Verdicts()
 
-    def ours(self, name: str, *words: object, before: tuple[str, ...] = ()) -> Figures:
+    def ours(self, name: str, *words: object, before: tuple[str, ...] = (), file: str = "ndvi") -> Figures:
         def make(folder: Path) -> Command:
             places = ["--store", folder / "store", "--out", folder / "out"]
             return (
                 [*before, self.options.arbutus, "run", *words, *places],
                 None,
-                {"tif": folder / "out/ndvi.tif"},
+                {"tif": folder / f"out/{file}.tif"},
             )
 
         return Figures(name, make)
@@ -71,8 +84,8 @@ class SeriesBench:
         for one in contenders:
             print(f"  {one.name}: {one.wall:.1f} s, CPU {one.cpu:.2f} s, {one.peak / 1e6:.0f} MB")
 
-    def compare(self, ours: Figures, peer: Figures) -> None:
-        is_equal, words = self.inputs.compare(ours.outputs["tif"], peer.outputs["tif"])
+    def compare(self, ours: Figures, peer: Figures, tolerance: float = 0) -> None:
+        is_equal, words = self.inputs.compare(ours.outputs["tif"], peer.outputs["tif"], tolerance)
         self.verdicts.note(is_equal)
         print(f"  pixels against {peer.name}: {words}")
 
@@ -104,6 +117,27 @@ class SeriesBench:
         )
         self.measure("Geomedian of six bands on 73 dates of 512 px", ours, peer)
         self.verdicts.most("CPU / geomad", ours.cpu / peer.cpu, 0.25)
+
+    def fill(self) -> None:
+        tiles, options = self.inputs.tiles(375, 512), ("--each", "10-days", "--fill", "linear:60")
+
+        def numpy(folder: Path) -> Command:
+            words = [self.inputs.python, PEERS / "fill.py", tiles / "items.json", folder / "out"]
+            return words, None, {"tif": folder / "out/2020-07-11.tif"}
+
+        ours = self.ours("arbutus", *scenes(tiles), *MEDIAN, *options, file="ndvi_2020-07-11_2020-07-20")
+        peer = Figures("numpy", numpy)
+        self.measure("Filled medians of ten days, of four tiles of 512 px on 375 dates", ours, peer)
+        self.verdicts.most("CPU / rasterio and numpy", ours.cpu / peer.cpu, 0.5)
+        self.compare(ours, peer, 1e-6)
+
+    def spill(self) -> None:
+        stack = scenes(self.inputs.stack(365, 1024))
+        little, room = (self.ours(size, *stack, *MEDIAN, "--memory", size) for size in ("500MB", "4GB"))
+        self.measure("Median NDVI of 365 dates of 1024 px, by --memory", little, room)
+        self.verdicts.most("memory", little.peak / 1e6, 500, " MB")
+        self.verdicts.most("CPU / that with room", little.cpu / room.cpu, 1.5)
+        self.compare(little, room)
 
     def deep(self) -> None:
         limited = ("bash", "-c", 'ulimit -n 1024 && exec "$@"', "-")

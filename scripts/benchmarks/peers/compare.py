@@ -1,4 +1,7 @@
-"""compare.py OURS.tif THEIRS.tif: whether the pixels that both cover are equal to the bit."""
+"""compare.py OURS.tif THEIRS.tif [TOLERANCE]: whether the pixels that both cover are equal.
+
+Without a tolerance, they must have the same bits.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,8 @@ from rasterio.windows import Window
 
 
 def main() -> None:
-    ours, theirs = (rasterio.open(path) for path in sys.argv[1:])
+    ours, theirs = (rasterio.open(path) for path in sys.argv[1:3])
+    tolerance = float(sys.argv[3]) if sys.argv[3:] else 0
     column, row = ~theirs.transform * (ours.bounds.left, ours.bounds.top)
     x, y = round(column), round(row)
     # The corners of a box in degrees may fall into other pixels.
@@ -34,8 +38,10 @@ def main() -> None:
         has_a, has_b = ~np.isnan(a), ~np.isnan(b) & (b != theirs.nodata)
         both = has_a & has_b
         valid, alone = valid + int(both.sum()), alone + int((has_a != has_b).sum())
-        differing += int((a[both].view("u4") != b[both].view("u4")).sum())
-    print(f"{valid} pixels valid in both, {alone} in one only, {differing} with other bits")
+        a, b = a[both], b[both]
+        differing += int((abs(a - b) > tolerance if tolerance else a.view("u4") != b.view("u4")).sum())
+    how = f"more than {tolerance} apart" if tolerance else "with other bits"
+    print(f"{valid} pixels valid in both, {alone} in one only, {differing} {how}")
     sys.exit(0 if alone == differing == 0 and valid > 0 else 1)
 
 

@@ -1,8 +1,9 @@
-"""make_stack.py OUT [--dates 73] [--size 2048] [--swir]: W-stack, one place on many dates.
+"""make_stack.py OUT [--dates 73] [--size 2048] [--swir] [--tiles]: W-stack, one place on many dates.
 
 A folder for each date holds B02, B03, B04, B08 and SCL as COGs (deflate, blocks of 1024) and a STAC item;
 items.json lists all. Twelve different images (fields with a season, noise, 10 to 70 % clouds) are linked
-again and again, so a long series takes little room. --swir adds B11 and B12.
+again and again, so a long series takes little room. --swir adds B11 and B12. --tiles makes four tiles that
+overlap by an eleventh, as Sentinel-2's do.
 """
 
 from __future__ import annotations
@@ -26,6 +27,8 @@ LEFT, TOP, EPSG = 499980.0, 5200020.0, 32633
 BANDS = {"B04": ("red", 1350, 400), "B08": ("nir", 2150, 3900)}
 COLOURS = {"B02": ("blue", 750, 300), "B03": ("green", 1000, 650)}
 SWIR = {"B11": ("swir16", 2900, 1700), "B12": ("swir22", 2400, 800)}
+TILES = ["33TWM", "33TXM", "33TWL", "33TXL"]
+Corner = tuple[float, float]
 Bands = dict[str, tuple[str, int, int]]
 
 
@@ -34,7 +37,7 @@ def smooth(rng: np.random.Generator, size: int, cells: int) -> NDArray[Any]:
     return np.asarray(zoom(noise, size / cells, order=1))[:size, :size]
 
 
-def write(path: Path, samples: NDArray[Any], pixel: int) -> None:
+def write(path: Path, samples: NDArray[Any], pixel: int, corner: Corner) -> None:
     with rasterio.open(
         path,
         "w",
@@ -45,7 +48,7 @@ def write(path: Path, samples: NDArray[Any], pixel: int) -> None:
         dtype=samples.dtype,
         nodata=0,
         crs=f"EPSG:{EPSG}",
-        transform=from_origin(LEFT, TOP, pixel, pixel),
+        transform=from_origin(*corner, pixel, pixel),
         compress="DEFLATE",
         predictor=2,
         blocksize=1024 if pixel == 10 else 512,
@@ -54,7 +57,7 @@ def write(path: Path, samples: NDArray[Any], pixel: int) -> None:
         file.write(samples, 1)
 
 
-def images(folder: Path, size: int, bands: Bands) -> None:
+def images(folder: Path, size: int, bands: Bands, corner: Corner) -> None:
     rng, colours = np.random.default_rng(5), np.random.default_rng(6)
 
     def fields() -> NDArray[Any]:
@@ -72,12 +75,13 @@ def images(folder: Path, size: int, bands: Bands) -> None:
             land = (soil + (leaf - soil) * green) * (1 + 0.06 * texture)
             noise = (rng if band in BANDS else colours).standard_normal((size, size), dtype="float32")
             noisy = np.where(above, 5500 + 300 * texture, land) + 14 * noise
-            write(folder / f"{month}/{band}.tif", noisy.clip(1, 16000).astype("uint16"), 10)
-        write(folder / f"{month}/SCL.tif", np.where(cloud, 9, 4).astype("uint8"), 20)
+            write(folder / f"{month}/{band}.tif", noisy.clip(1, 16000).astype("uint16"), 10, corner)
+        write(folder / f"{month}/SCL.tif", np.where(cloud, 9, 4).astype("uint8"), 20, corner)
 
 
-def item(name: str, day: datetime.date, size: int, bands: Bands) -> dict[str, Any]:
-    corners = (LEFT, TOP - 10 * size, LEFT + 10 * size, TOP)
+def item(name: str, day: datetime.date, size: int, bands: Bands, corner: Corner) -> dict[str, Any]:
+    left, top = corner
+    corners = (left, top - 10 * size, left + 10 * size, top)
     west, south, east, north = transform_bounds(f"EPSG:{EPSG}", "EPSG:4326", *corners)
 
     def asset(file: str, pixel: int, kind: str) -> dict[str, Any]:
@@ -87,7 +91,7 @@ def item(name: str, day: datetime.date, size: int, bands: Bands) -> dict[str, An
             "type": "image/tiff; application=geotiff; profile=cloud-optimized",
             "roles": ["data"],
             "proj:shape": [size * 10 // pixel] * 2,
-            "proj:transform": [pixel, 0, LEFT, 0, -pixel, TOP],
+            "proj:transform": [pixel, 0, left, 0, -pixel, top],
             "raster:bands": [{"data_type": kind, "nodata": 0, **numbers}],
         }
 
@@ -112,10 +116,33 @@ def item(name: str, day: datetime.date, size: int, bands: Bands) -> dict[str, An
             "proj:epsg": EPSG,
             "eo:cloud_cover": 40,
             "s2:processing_baseline": "03.01",
-            "grid:code": "MGRS-33TWM",
+            "grid:code": "MGRS-" + name.split("_")[1],
         },
         "assets": {**assets, "scl": asset("SCL", 20, "uint8")},
     }
+
+
+def tile(place: int, out: Path, options: argparse.Namespace) -> list[dict[str, Any]]:
+    """Writes the scenes of a tile, and returns their items."""
+    bands = BANDS | COLOURS | (SWIR if options.swir else {})
+    step = options.size * 10 // 11 // 2 * 20
+    corner = (LEFT + place % 2 * step, TOP - place // 2 * step)
+    store = out.parent / f".images-{TILES[place]}-{options.size}{'-swir' if options.swir else ''}"
+    if not (store / "11/SCL.tif").exists():
+        images(store, options.size, bands, corner)
+    items = []
+    for number in range(options.dates):
+        day = datetime.date(2021, 12, 28) - datetime.timedelta(days=5 * number)
+        scene = out / f"S2B_{TILES[place]}_{day:%Y%m%d}_0_L2A"
+        scene.mkdir(parents=True)
+        for file in (*bands, "SCL"):
+            os.link(store / f"{day.month - 1}/{file}.tif", scene / f"{file}.tif")
+        one = item(scene.name, day, options.size, bands, corner)
+        (scene / f"{scene.name}.json").write_text(json.dumps(one))
+        for asset in one["assets"].values():
+            asset["href"] = f"{scene}/{asset['href']}"
+        items.append(one)
+    return items
 
 
 def main() -> None:
@@ -124,24 +151,10 @@ def main() -> None:
     parser.add_argument("--dates", type=int, default=73)
     parser.add_argument("--size", type=int, default=2048)
     parser.add_argument("--swir", action="store_true")
+    parser.add_argument("--tiles", action="store_true")
     options = parser.parse_args()
-    bands = BANDS | COLOURS | (SWIR if options.swir else {})
     out = options.out.resolve()
-    store = out.parent / f".images-{options.size}{'-swir' if options.swir else ''}"
-    if not (store / "11/SCL.tif").exists():
-        images(store, options.size, bands)
-    items = []
-    for number in range(options.dates):
-        day = datetime.date(2021, 12, 28) - datetime.timedelta(days=5 * number)
-        scene = out / f"S2B_33TWM_{day:%Y%m%d}_0_L2A"
-        scene.mkdir(parents=True)
-        for file in (*bands, "SCL"):
-            os.link(store / f"{day.month - 1}/{file}.tif", scene / f"{file}.tif")
-        one = item(scene.name, day, options.size, bands)
-        (scene / f"{scene.name}.json").write_text(json.dumps(one))
-        for asset in one["assets"].values():
-            asset["href"] = f"{scene}/{asset['href']}"
-        items.append(one)
+    items = [one for place in range(len(TILES) if options.tiles else 1) for one in tile(place, out, options)]
     (out / "items.json").write_text(json.dumps({"type": "FeatureCollection", "features": items}))
 
 
