@@ -14,12 +14,14 @@ final class DecodingTools {
 
     /// As `Inflater.inflate`, in the fastest way for samples of that size.
     ///
-    /// - Parameter finish: gets all of the output once, in whole rows.
+    /// - Parameters:
+    ///   - padding: bytes of the output beyond the raster. They compress well, however noisy the band is.
+    ///   - finish: gets all of the output once, in whole rows.
     func inflate(
         _ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, sampleBytes: Int,
-        rowBytes: Int, finish: (UnsafeMutableRawBufferPointer) -> Void
+        rowBytes: Int, padding: Int = 0, finish: (UnsafeMutableRawBufferPointer) -> Void
     ) throws {
-        let suits = BandInflater.suits(input.count, of: output.count, sampleBytes: sampleBytes)
+        let suits = BandInflater.suits(input.count, of: output.count - padding, sampleBytes: sampleBytes)
         let piece = rowBytes * max(1, 16_384 / rowBytes)
         if suits, bandInflater.inflate(input, into: output, pieceBytes: piece, checked: finish) { return }
         try inflater.inflate(input, into: output)

@@ -102,7 +102,8 @@ final class RawBlocks {
             try tools.inflate(
                 UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer(compressed)[..<length]),
                 into: UnsafeMutableRawBufferPointer(rebasing: target[..<size]), sampleBytes: sampleBytes,
-                rowBytes: width * sampleBytes, finish: undoPredictor)
+                rowBytes: width * sampleBytes, padding: size - bytes(inRowsOf: row) / width * inside,
+                finish: undoPredictor)
         } catch {
             // The last strip of a file without tiles holds only the rows that there are.
             guard case InflateError.wrongLength(_, found: bytes(inRowsOf: row)) = error else {

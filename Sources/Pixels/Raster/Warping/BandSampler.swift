@@ -341,20 +341,22 @@ final class BandSampler {
         let pixels = scratch.octets(.classes, atLeast: held.count)
         try reader.readClasses(band, held, into: pixels, stride: held.width)
         // Sentinel-2's classes have half the resolution of its finest bands.
-        let phase = columns.count > 1 && columns[1] != columns[0] ? 1 : 0
+        let first = x.count { $0 < 0 }
+        let inside = first..<x.count { $0 < Double(band.grid.columns) }
+        let phase = inside.count > 1 && columns[first + 1] != columns[first] ? 1 : 0
         let isDoubled =
-            held.width == wanted.width
-            && columns.indices.allSatisfy { columns[$0] == held.x + ($0 + phase) / 2 }
+            !inside.isEmpty && inside.allSatisfy { columns[$0] == columns[first] + ($0 - first + phase) / 2 }
+        let others = columns.indices.filter {
+            !(isDoubled && inside.contains($0)) && (held.x..<held.endX).contains(columns[$0])
+        }
         for (row, sourceRow) in rows.enumerated() where sourceRow >= held.y && sourceRow < held.endY {
             let line = pixels + (sourceRow - held.y) * held.width - held.x
             let out = target + row * x.count
             if row > 0, rows[row - 1] == sourceRow {
                 out.update(from: out - x.count, count: x.count)
-            } else if isDoubled {
-                arb_double_classes(line + held.x, phase, out, x.count)
             } else {
-                for (column, sourceColumn) in columns.enumerated()
-                where sourceColumn >= held.x && sourceColumn < held.endX { out[column] = line[sourceColumn] }
+                if isDoubled { arb_double_classes(line + columns[first], phase, out + first, inside.count) }
+                for column in others { out[column] = line[columns[column]] }
             }
         }
     }
