@@ -94,6 +94,11 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     /// Its own indices and its expressions.
     public var formulas: [NamedExpression] { indices.compactMap(NamedExpression.init) + expressions }
 
+    /// The names of its indices and expressions.
+    public var outputNames: [String] {
+        indices.map { NamedExpression($0)?.name ?? $0 } + expressions.map(\.name)
+    }
+
     /// How it cuts time.
     public var timeRules: TimeRules { TimeRules(months: months, each: each, step: step, fill: fill) }
 

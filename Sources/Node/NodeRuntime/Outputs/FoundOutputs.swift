@@ -138,6 +138,6 @@ extension MosaicRequest {
 
     /// What people call the job; the names of its indices, when it was given no title.
     var jobTitle: String {
-        JobHeader.title(title ?? (indices + expressions.map(\.name)).joined(separator: ", "))
+        JobHeader.title(title ?? outputNames.joined(separator: ", "))
     }
 }
