@@ -58,7 +58,7 @@ extension MosaicPlan {
     /// source block on every date, and a larger one would need more memory for no gain.
     public var fittedToDepth: MosaicPlan {
         guard taskEdge != TaskDepth.deepEdge, max(grid.columns, grid.rows) > MosaicPlan.blockEdge,
-            tasks.contains(where: readsBySweep)
+            !stopsEarly, tasks.contains(where: { TaskDepth.isDeep($0.scenes) })
         else { return self }
         // Another number of scenes in a task means other strips, which warped pixels show in their last bit.
         guard

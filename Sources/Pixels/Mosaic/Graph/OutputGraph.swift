@@ -15,7 +15,7 @@ public struct OutputGraph: Sendable {
     }
 
     /// What an output is made of.
-    public struct Output: Sendable {
+    public struct OutputNodes: Sendable {
         /// The nodes of its values: one, or red, green and blue.
         public let planes: [Int]
         /// The node with the number of the pixel's scene, or with its number of observations.
@@ -33,7 +33,7 @@ public struct OutputGraph: Sendable {
     private(set) var nodes: [GraphNode] = []
     private(set) var axes: [GraphNode.Axis] = []
     public internal(set) var inputs: [Input] = []
-    public private(set) var outputs: [Output] = []
+    public private(set) var outputs: [OutputNodes] = []
     private var numbers: [GraphNode: Int] = [:]
 
     /// - Parameter views: for each index, the number of its scope and the rows of its strips.
@@ -123,7 +123,7 @@ public struct OutputGraph: Sendable {
             provenance = pick == nil ? reduce(.count, .period, operands) : add(.component(depth), [node])
         }
         outputs.append(
-            Output(planes: planes, provenance: provenance, inputs: own, isComposite: true, scope: scope))
+            OutputNodes(planes: planes, provenance: provenance, inputs: own, isComposite: true, scope: scope))
     }
 
     /// - Parameter own: the place in `inputs` of each input of the formula.
@@ -164,7 +164,7 @@ public struct OutputGraph: Sendable {
             provenance = hasSteps ? reduce(.sum, seen, [count]) : count
         }
         outputs.append(
-            Output(
+            OutputNodes(
                 planes: formula.results.map { made[$0] }, provenance: provenance, inputs: own,
                 isComposite: false, scope: scope))
     }

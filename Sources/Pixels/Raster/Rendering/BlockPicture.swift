@@ -64,7 +64,7 @@ extension FinishedPlane {
     ///   - nodes: the planes of the output's nodes.
     ///   - given: the reasons of each of its inputs.
     init(
-        _ output: OutputGraph.Output, of nodes: [Int: PooledPlane<Float>], _ given: [PooledPlane<UInt8>],
+        _ output: OutputGraph.OutputNodes, of nodes: [Int: PooledPlane<Float>], _ given: [PooledPlane<UInt8>],
         from pool: BufferPool
     ) {
         self.init(

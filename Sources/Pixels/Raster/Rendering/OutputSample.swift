@@ -16,7 +16,12 @@ public enum OutputSample {
             RenderContext(
                 plan: plan, cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing))
         var found = plan.indices.map { _ in [Double]() }
-        let deepest = plan.tasks.sorted { ($1.scenes.count, $0.number) < ($0.scenes.count, $1.number) }
+        let mosaics = plan.mosaicsOfTasks
+        let deepest = plan.tasks.sorted {
+            ($1.scenes.count, mosaics[$0.number], $0.number) < (
+                $0.scenes.count, mosaics[$1.number], $1.number
+            )
+        }
         for task in deepest.prefix(attempts) where found.contains(where: \.isEmpty) {
             let own = task.window
             let window = PixelWindow(
