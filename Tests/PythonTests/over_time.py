@@ -162,6 +162,13 @@ class ARealForest(Case):
             self.ask(self.year, a=f"{factor} * nir", b="max(a)", c="mean(green)")
             self.expect("b", factor * np.nanmax(self.cube.bands["nir"][self.of_year], axis=0) / 10_000)
 
+    def test_steps_act_on_an_own_index(self):
+        index, options = "ratio = max(nir, red) / red, ndvi", {"step": "year", "select": "max", "offset": 0}
+        made = ab.run(self.year, index=index, out=self.out, store=WORK / "store", progress=False, **options)
+        self.assertEqual(list(made.to_xarray()), ["ratio", "ndvi"])
+        red, nir = (self.cube.bands[name][self.of_year] for name in ("red", "nir"))
+        self.expect("ratio", np.nanmax(np.maximum(nir, red) / red, axis=0))
+
     def test_layers_and_given_grids(self):
         heights = np.arange(-60, 60, dtype="int16").reshape(10, 12)
         series.write(WORK / "heights.tif", heights, pixel=20, nodata=59)

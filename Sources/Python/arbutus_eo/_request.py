@@ -141,7 +141,7 @@ def _indices(text: str) -> list[str]:
     for part in text.split(","):
         is_open = parts and parts[-1].count("(") > parts[-1].count(")")
         parts.append(f"{parts.pop()},{part}" if is_open else part)
-    return parts
+    return [part.strip() for part in parts]
 
 
 def _expressions(value: Names | Mapping[str, str]) -> list[dict[str, str]]:
