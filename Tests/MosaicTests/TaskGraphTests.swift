@@ -38,7 +38,7 @@ import Testing
         var request = request("sen(ndvi)", select: .median)
         request.step = .month
         let memory = try memory(request)
-        #expect(memory.seriesBytes == 4 * 31 && memory.stepBytes == 2 * 5 * 12)
+        #expect(memory.seriesBytes == 4 * 31 && memory.stepBytes == 5 * 12)
     }
 
     @Test func blocksStayTogetherWhileMemoryAndDiskHoldTheirSeries() throws {

@@ -35,7 +35,9 @@ public struct MemoryNeed: Sendable {
         // A pixel of true colour takes hardly more than one float in a blob, but three at work.
         let indices = max(plan.indices.count, plan.choices.planeCount)
         let results = max(20 * indices, memory?.resultBytes ?? 0)
-        let own = memory.map { $0.ownBytes + $0.workBytes } ?? 0
+        // A task of few scenes keeps its steps in the memory of its worker.
+        let stepPixels = deepest.map(plan.readsBySweep) == false ? block : 0
+        let own = memory.map { $0.ownBytes + $0.workBytes + stepPixels * $0.stepBytes } ?? 0
         let perBlock = block * (4 * plan.usedBands.count + 32 + results + 20 * plan.layers.count) + own
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
         let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * MosaicPlan.blockEdge)
@@ -45,7 +47,7 @@ public struct MemoryNeed: Sendable {
         let pixels = deep.map { plan.blocks(of: $0).reduce(0) { $0 + $1.count } }.max() ?? 0
         series = memory?.wantedBytes(pixels: pixels, withSteps: !plan.sharesSteps) ?? 0
         // Workers may be at two places.
-        steps = plan.sharesSteps ? 2 * pixels * (memory?.stepBytes ?? 0) : 0
+        steps = plan.sharesSteps ? 2 * (memory?.roomForSteps(pixels: pixels) ?? 0) : 0
         // Four blocks of 1024 × 1024 samples of each band.
         scene = deep.isEmpty ? 0 : plan.usedBands.count * (8 << 20)
         ahead = plan.files.contains(where: ServerRange.isAtServer) ? ServerReads.maxBytes : 0

@@ -9,7 +9,7 @@ public struct TaskMemory: Sendable {
     public let resultBytes: Int
     /// Bytes of a pixel's observations.
     public let seriesBytes: Int
-    /// Bytes of a pixel's steps. Each has chunks of its own, which may be half empty.
+    /// Bytes of a pixel's steps.
     public let stepBytes: Int
     /// Bytes of series that every worker has room for.
     public let ownBytes: Int
@@ -25,7 +25,7 @@ public struct TaskMemory: Sendable {
         let isShort = longest.map { !TaskDepth.isDeep($0.name.scenes) } ?? false
         seriesBytes =
             (sweeps.map(\.seriesBytes).max() ?? 0) * (isShort ? min(task.steps.count, Self.stepsAtOnce) : 1)
-        stepBytes = 2 * task.steps.count * (4 * task.stepNodes.count + task.graph.inputs.count)
+        stepBytes = task.steps.count * (4 * task.stepNodes.count + task.graph.inputs.count)
         ownBytes =
             sweeps.flatMap(\.kept.values).reduce(0) { $0 + 4 * min($1, TaskDepth.shallowScenes) }
             * Self.blockPixels
@@ -35,12 +35,15 @@ public struct TaskMemory: Sendable {
     /// Bytes of results beyond a worker's own, for so many pixels together.
     public func borrowedResultBytes(pixels: Int) -> Int { max(0, pixels - Self.blockPixels) * resultBytes }
 
+    /// Each step has chunks of its own, which may be half empty.
+    public func roomForSteps(pixels: Int) -> Int { 2 * pixels * stepBytes }
+
     /// Bytes beyond a worker's own with which so many pixels need no disk.
     ///
     /// - Parameter withSteps: false where steps outlast the task, and so are counted apart.
     public func wantedBytes(pixels: Int, withSteps: Bool) -> Int {
         borrowedResultBytes(pixels: pixels) + max(0, pixels * seriesBytes - ownBytes)
-            + (withSteps ? pixels * stepBytes : 0)
+            + (withSteps ? roomForSteps(pixels: pixels) : 0)
     }
 
     /// Groups blocks, so that a source block under several of them is decoded once.

@@ -87,8 +87,8 @@ final class BlockRenderer {
             blocks, rows: rows, of: task, served: served, layers: graph.graph.layers, memory, context,
             pool: pool)
         let rendering = BatchRendering(own, graph, ahead: ahead)
-        // A probe looks at one window after the other.
-        if rows != nil { heldSteps = [:] }
+        // A probe looks at one window after the other, and a task may group its blocks anew.
+        heldSteps = heldSteps.filter { rows == nil && !$0.key.contains(where: batch.contains) }
         if context.steps != nil { heldSteps[batch] = rendering.slots }
         let made = rendering.pictures(goesOn: goesOn)
         reads.add(own.totals.reads)

@@ -64,7 +64,7 @@ public final class TaskRenderer {
     ) -> RenderedTask? {
         if let failure = enter(task.zone) { return renderGivenUp(task, for: [failure]) }
         let (context, parts) = (blocks.context, plan.blocks(of: task))
-        let (resources, isDeep) = (context.resources, TaskDepth.isDeep(task.scenes))
+        let (resources, isDeep) = (context.resources, TaskDepth.isDeep(task.scenes) || plan.sharesSteps)
         var (batches, borrowed) = (parts.map { [$0] }, 0)
         defer { resources.series.giveBack(&borrowed) }
         if plan.readsBySweep(task) {
