@@ -12,7 +12,7 @@ typedef int32_t keys __attribute__((ext_vector_type(LANES), aligned(4), may_alia
 typedef int16_t digits __attribute__((ext_vector_type(LANES), aligned(4), may_alias));
 typedef uint16_t counts __attribute__((ext_vector_type(LANES)));
 
-// Loads sixteen pixels, or the last few and NaN. 
+// Loads sixteen pixels, or the last few and NaN.
 ARB_BODY void load(floats *values, const float *plane, size_t base, size_t n) {
   if (n - base >= LANES) {
     memcpy(values, plane + base, sizeof *values);
