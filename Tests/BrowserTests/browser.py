@@ -253,6 +253,7 @@ def play(page, nodes, scenes, work):
         page.goto(f"http://127.0.0.1:{home.web}/#/job/{job}")
         page.wait_for_timeout(1000)
     victim.kill()
+    (work / "hold").unlink()
     page.goto(f"http://127.0.0.1:{home.web}/#/cluster")
     row = page.locator(f'tr[data-node="{leader}"][data-state]')
     expect(row).to_have_attribute("data-state", "dead")
@@ -289,7 +290,9 @@ def main():
     chromium = sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium"
     scenes = [str(path) for path in sorted(folder.iterdir()) if path.is_dir()]
     ports = [free_port() for _ in range(6)]
-    services = {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": catalogue.serve(folder)}
+    services = {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": catalogue.serve(folder), "ARBUTUS_HOLD": str(work / "hold")}
+    # The job waits for the kill: a mosaic that has only just ended may lie on the coordinator alone.
+    (work / "hold").write_text("2")
     nodes = [Node(program, work / f"n{place + 1}", ports[place], ports[3 + place], ports[0], services)
              for place in range(3)]
     try:
