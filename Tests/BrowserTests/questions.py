@@ -136,7 +136,7 @@ def main():
             job = page.url.split("/")[-1]
             until("the change is made", lambda: node.get(f"/jobs/{job}")["status"] == "successful")
             title = node.get(f"/jobs/{job}")["title"]
-            assert re.fullmatch("change (near|at) .*, 2024-07-10 to 2024-07-15", title), title
+            assert re.fullmatch("change (near|at) .*: NDVI, 2024-07-13 .* minus 2024-07-10 .*", title), title
             read_map(page, address, job, shots)
             scenes = sorted(str(path) for path in folder.iterdir() if path.is_dir())
             compare_fields(

@@ -18,8 +18,11 @@ extension MosaicRequest {
         let tiles =
             subject.tiles.count > 3 ? "\(subject.tiles.count) tiles" : subject.tiles.joined(separator: " ")
         let place = town.map { "near \($0)" } ?? degrees ?? (tiles.isEmpty ? nil : "of \(tiles)")
-        guard place != nil || subject.dates != nil else { return jobTitle }
         let what = [jobTitle, place].compactMap(\.self).joined(separator: " ")
+        // A change reads two periods, and not all dates that were found.
+        if let change = changeCaption(latitude: subject.middle?.latitude ?? 0) {
+            return JobHeader.title("\(what): \(change)")
+        }
         return JobHeader.title(what + (subject.dates.map { ", \($0.sentence)" } ?? ""))
     }
 }

@@ -11,6 +11,14 @@ extension MosaicRequest {
         }
     }
 
+    /// The caption of its only output, where that compares two periods.
+    public func changeCaption(latitude: Double) -> String? {
+        guard let outputs = try? RequestedOutputs(self).all, outputs.count == 1, outputs[0].isExpression,
+            outputs[0].planes[0].terms.last == .operation(.subtract)
+        else { return nil }
+        return caption(of: outputs[0].planes[0].terms, latitude: latitude)
+    }
+
     private func caption(of terms: [ExpressionTerm], latitude: Double) -> String? {
         guard case .input(let input) = terms[0],
             let name = input.isReflectance ? input.bands[0] : BuiltInIndex.of(input)?.name.uppercased()
