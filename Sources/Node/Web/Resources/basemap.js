@@ -136,7 +136,8 @@ export function makeMap(element, options = {}) {
     element.addEventListener(name, () => element.classList.remove('touched'));
   const redraw = () => isStreets || base.lay();
   addEventListener('themechange', redraw);
-  const resize = new ResizeObserver(() => map.invalidateSize({ pan: false }));
+  // A phone that is turned keeps the middle of its map, and a chart that opens below moves nothing.
+  const resize = new ResizeObserver(() => map.invalidateSize({ pan: map.getSize().x !== element.clientWidth, animate: false }));
   resize.observe(element);
   map.on('unload', () => {
     removeEventListener('themechange', redraw);

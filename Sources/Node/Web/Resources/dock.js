@@ -25,10 +25,4 @@ export class Dock {
     this.map.invalidateSize({ pan: false });
     return place;
   }
-
-  /** Width and height of a chart. Where there is room, the table stands beside it. */
-  get chartSize() {
-    const width = this.element.clientWidth - 32;
-    return [Math.max(260, width > 640 ? width - 276 : width) / 1.2, 150];
-  }
 }

@@ -2,6 +2,7 @@
 // The map of a job: the mosaic in its own colours, the tasks in those of the nodes, the area and its scenes.
 import { h, fill } from './dom.js';
 import { makeMap, Mosaic, boundsOf } from './basemap.js';
+import { landLayer, needsLand } from './land-layer.js';
 import { TaskGrid } from './taskgrid.js';
 import { legend, nameOf, watchPoints } from './point.js';
 
@@ -87,6 +88,7 @@ export class JobMap {
     watchPoints(this.#map, () => ({ job: this.job, index: this.index, brackets: answer.brackets }));
     this.#map.fitBounds(boundsOf(answer.bbox), { padding: [20, 20], animate: false });
     this.#outlines = L.featureGroup().addTo(this.#map);
+    if (needsLand(answer.indices)) landLayer(this.#map, this.job, boundsOf(answer.bbox), 'tilePane');
     const [first] = answer.indices;
     this.index = first.name;
     this.#mosaic = new Mosaic(this.#map, this.job, answer.bbox, first.name, Number(this.#opacity.value));

@@ -213,12 +213,11 @@ export class JobTables {
       const remove = { type: 'button', class: 'quiet small', title: 'Remove', onclick: () => this.#compare(fields[place]) };
       return place ? h('button', remove, words, ' ×') : h('h2', {}, fields.length > 1 ? words : curve.name);
     });
-    const width = Math.max(300, Math.min(720, this.#curve.clientWidth)) / 1.15;
     const hasDoubts = curves.some(({ rows }) => rows.some(isDoubtful));
     fill(
       this.#curve,
       h('div', { class: 'curves' }, keys),
-      chart(name, curves, [width, 200]),
+      chart(name, curves, 190),
       hasDoubts && h('p', { class: 'small soft' }, 'Rings are dates on which less than half of the field was clear.'),
     );
     fill(this.#numbers, table(name, curves[0].rows));

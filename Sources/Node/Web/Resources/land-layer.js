@@ -5,6 +5,12 @@
 const L = Reflect.get(window, 'L');
 
 /**
+ * Whether mosaics show a change, a trend or classes, in which nobody recognises the land.
+ * @param {{ kind?: string, hasAreas?: boolean, period?: string }[]} indices
+ */
+export const needsLand = (indices) => indices.some(({ kind, hasAreas, period }) => !period && (kind || hasAreas));
+
+/**
  * One picture of a result's area and its surroundings. It stays unseen where the scenes give none.
  * @param {any} map of Leaflet
  * @param {string} job

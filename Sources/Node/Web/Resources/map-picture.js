@@ -39,7 +39,7 @@ function drawLegend(pen, { title, index }, [left, top, width]) {
   pen.textAlign = 'left';
   pen.fillStyle = '#1b1f23';
   pen.font = '600 14px system-ui, sans-serif';
-  pen.fillText(`${title}: ${nameOf(index)}`, left, top + 20, width);
+  pen.fillText(index.caption && !index.period ? title : `${title}: ${nameOf(index)}`, left, top + 20, width);
   if (isTrueColour(index)) return;
   pen.font = '12px system-ui, sans-serif';
   if (index.classes) {

@@ -1,7 +1,7 @@
 // A mosaic on the map, and what belongs to it: index, legend, opacity, files.
 import { h, fill, say } from './dom.js';
 import { ask } from './api.js';
-import { landLayer } from './land-layer.js';
+import { landLayer, needsLand } from './land-layer.js';
 import { Mosaic, boundsOf } from './mosaic-layer.js';
 import { creditOf, recipe } from './recipe.js';
 import { downloads } from './downloads.js';
@@ -78,7 +78,7 @@ export class MosaicView {
     this.first = first;
     this.show(first);
     this.credited = this.#credit(map.attributionControl);
-    if (!period && this.bbox && !this.#colour && this.indices.some(({ kind, hasAreas }) => kind || hasAreas)) this.#layLand(map, pane);
+    if (this.bbox && !this.#colour && needsLand(this.indices)) this.#layLand(map, pane);
   }
 
   async #credit(control) {

@@ -34,7 +34,7 @@ export function watchPoints(map, current, covered = () => buttons) {
     const box = openPopup(map, place, covered());
     if (isTyped) box.element.focus();
     showPoint(box, shown, place.wrap());
-    showHistory(time, shown, place.wrap(), dock.chartSize);
+    showHistory(time, shown, place.wrap());
   };
   map.on('click', (event) => show(event.latlng, false));
   new Cross(map, (place) => show(place, true));
@@ -105,8 +105,8 @@ function valueOf(value) {
 }
 
 /** Fills the dock with the history of the pixel. */
-async function showHistory(time, shown, where, size) {
-  fill(time, await series(shown, where, size).catch((error) => h('p', { class: 'small soft' }, error.message)));
+async function showHistory(time, shown, where) {
+  fill(time, await series(shown, where).catch((error) => h('p', { class: 'small soft' }, error.message)));
   const chosen = time.querySelector('tr.chosen');
   if (chosen) chosen.closest('.rows').scrollTop = chosen.offsetTop - 50;
 }

@@ -1,7 +1,10 @@
 // Values over time as lines, with axes.
+import { h } from './dom.js';
 import { figure } from './legend.js';
 
 const space = 'http://www.w3.org/2000/svg';
+/** Pixels of the screen for one of a chart. */
+const zoom = 1.2;
 
 /** The share of a field that has to be clear for its mean to stand for all of it. */
 export const enough = 0.5;
@@ -74,14 +77,29 @@ function drawCurve(svg, { name, rows, colour }, { x, y, base }, isFirst) {
 }
 
 /**
- * Curves with one axis of time and one of values.
+  * Curves with one axis of time and one of values. They are drawn for the width that they get.
  * @param {string} title what the values are
  * @param {{ name: string, rows: import('./series.js').Moment[], colour?: string }[]} curves
- * @param {number[]} [size] width and height, in pixels of its letters
+ * @param {number} height in pixels of its letters
  * @param {string[]} [periods] to shade, as STAC writes them
- * @returns {SVGElement | null} null where there is no line to draw
+ * @returns {HTMLElement | null} null where there is no line to draw
  */
-export function chart(title, curves, [width, height] = [300, 140], periods = []) {
+export function chart(title, curves, height, periods = []) {
+  let width = 260;
+  const drawn = () => drawChart(title, curves, [width, height], periods);
+  const first = drawn();
+  if (!first) return null;
+  const frame = h('div', { class: 'plot', style: { height: `${height * zoom}px` } }, first);
+  new ResizeObserver(() => {
+    const wanted = Math.max(260, frame.clientWidth / zoom);
+    if (wanted === width) return;
+    width = wanted;
+    frame.replaceChildren(drawn());
+  }).observe(frame);
+  return frame;
+}
+
+function drawChart(title, curves, [width, height], periods) {
   const dated = curves.map((curve) => ({ ...curve, rows: curve.rows.filter((row) => Number.isFinite(row.time)) }));
   const values = dated.flatMap(({ rows }) => rows.map((row) => row.value)).filter((value) => value !== undefined);
   const { rows } = dated[0];
@@ -120,4 +138,4 @@ export function chart(title, curves, [width, height] = [300, 140], periods = [])
  * @param {string} name of the index
  * @param {import('./series.js').Moment[]} rows
  */
-export const plot = (name, rows, size, periods) => chart(name, [{ name: name.toUpperCase(), rows }], size, periods);
+export const plot = (name, rows, periods) => chart(name, [{ name: name.toUpperCase(), rows }], 150, periods);

@@ -126,10 +126,9 @@ export function table(name, rows) {
  * What a pixel was over time; nothing where there is one moment.
  * @param {{ job: string, index: string, brackets?: string[] }} shown its index stands before the others
  * @param {L.LatLng} where
- * @param {number[]} size of a chart
  * @returns {Promise<(HTMLElement | HTMLElement[])[]>}
  */
-export async function series({ job, index: first, brackets }, where, size) {
+export async function series({ job, index: first, brackets }, where) {
   const answer = await ask(`/jobs/${job}/pixel?lon=${where.lng.toFixed(7)}&lat=${where.lat.toFixed(7)}`);
   const isShown = (name) => (first?.startsWith(name.split(' ').at(-1)) ? 1 : 0);
   const all = [...sort(answer)].sort(
@@ -141,7 +140,7 @@ export async function series({ job, index: first, brackets }, where, size) {
         place ? 'details' : 'section',
         { data: { series: name } },
         place > 0 && h('summary', { class: 'small' }, name.toUpperCase()),
-        h('div', { class: 'history' }, plot(name, rows, size, brackets), table(name, rows)),
+        h('div', { class: 'history' }, plot(name, rows, brackets), table(name, rows)),
       ),
     ),
     answer.doubt && h('p', { class: 'small soft' }, answer.doubt),
