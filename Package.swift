@@ -190,7 +190,7 @@ let package = Package(
             name: "BrowserTests", dependencies: ["arbutus"],
             exclude: [
                 "browser.py", "catalogue.py", "map.py", "nodes.py", "places.py", "questions.py",
-                "share.py", "tabs.py", "forest.py", "portal.py",
+                "share.py", "tabs.py", "forest.py", "answers.py", "portal.py",
             ]),
         .testTarget(
             name: "PythonTests", dependencies: ["arbutus"],

@@ -96,5 +96,10 @@ import Testing
     @Test(
         .tags(.nightly), .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")),
         .timeLimit(.minutes(20)))
+    func eachQuestionIsAnsweredWithoutEdits() throws { try Self.play("answers.py", size: 128) }
+
+    @Test(
+        .tags(.nightly), .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")),
+        .timeLimit(.minutes(20)))
     func pagesWorkUnderThePathOfAPortal() throws { try Self.play("portal.py", size: 256) }
 }

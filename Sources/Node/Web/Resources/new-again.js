@@ -1,18 +1,14 @@
 // @ts-check
 // *Edit and run again*: the request of a job as a draft of the form.
 import { ask } from './api.js';
+import { endsOf } from './period.js';
+import { formulaLines } from './recipe.js';
 
 /**
  * Values that the form shows as an empty field.
  * @type {Record<string, unknown>}
  */
 const defaults = { mask: 'auto', mask_buffer: 0, clamp: 'zero', resampling: 'bilinear', on_error: 'partial' };
-
-/**
- * The lines `name = formula`.
- * @param {{ name: string, formula: string }[]} [expressions]
- */
-export const formulaLines = (expressions = []) => expressions.map(({ name, formula }) => `${name} = ${formula}`);
 
 /**
  * What a field has to hold for a value; undefined where it cannot.
@@ -29,14 +25,25 @@ function textsFor(field, value) {
 }
 
 /**
- * The first and the last day of a search.
- * @param {string} [period]
+ * Which of the form's questions a request asks.
+ * @param {Record<string, any>} inputs
+ * @returns {string}
  */
-function daysOf(period = '..') {
-  const [first, last = first] = period.split('/');
-  const [year, month = 12] = last.split('-').map(Number);
-  const end = year && last.length < 10 ? new Date(Date.UTC(year, month, 0)).toISOString() : last;
-  return [`${first}-01-01`, end].map((text) => (/^\d/.test(text) ? text.slice(0, 10) : ''));
+function questionOf({ indices, expressions, fields, each }) {
+  if (fields) return 'table';
+  const name = !indices.length && expressions.length === 1 && expressions[0].name;
+  if (['change', 'trend', 'often'].includes(name)) return name;
+  return each ? 'series' : 'picture';
+}
+
+/**
+ * Polygons that the form can keep like drawn ones; undefined for a path or another CRS.
+ * @param {string} [text]
+ */
+function featuresOf(text) {
+  if (!text?.startsWith('{')) return undefined;
+  const { features, crs } = JSON.parse(text);
+  return crs ? undefined : features;
 }
 
 /**
@@ -48,11 +55,15 @@ function daysOf(period = '..') {
 export async function draftOf(job, form) {
   const [{ inputs }, grid] = await Promise.all([ask(`/jobs/${job}/request`), ask(`/jobs/${job}/tasks`)]);
   const { indices, expressions, scenes, search, bbox = search && grid.bbox, ...rules } = inputs;
-  const isChange = !indices.length && expressions.length === 1 && expressions[0].name === 'change';
+  const question = questionOf(inputs);
+  const isFormula = question === expressions[0]?.name;
+  const offered = [...form.querySelectorAll('input')].filter(({ name }) => name === 'index').map(({ value }) => value);
+  const subject = offered.find((name) => expressions[0]?.formula.split(/\W/).includes(name)) ?? 'ndvi';
   /** @type {Record<string, string[]>} */
   const draft = {
-    question: [isChange ? 'change' : 'picture'],
-    index: indices.length || (!isChange && (expressions.length || rules.rgb || rules.lets)) ? indices : ['ndvi'],
+    question: [question],
+    filled: ['null'],
+    index: indices.length || (!isFormula && (expressions.length || rules.rgb || rules.lets)) ? indices : [subject],
     expressions: [formulaLines(expressions).join('\n')],
     way: [search ? 'search' : 'paths'],
     scenes: [scenes.join('\n')],
@@ -60,11 +71,10 @@ export async function draftOf(job, form) {
   for (const [place, side] of ['west', 'south', 'east', 'north'].entries()) draft[side] = [String(bbox?.[place] ?? '')];
   /** @type {Record<string, unknown>} */
   const further = {};
-  const offered = [...form.querySelectorAll('input')].filter(({ name }) => name === 'index').map(({ value }) => value);
   if (!draft.index.every((name) => offered.includes(name))) further.indices = indices;
   if (search) {
     const { datetime, max_cloud: cloud = 100, ...rest } = search;
-    const [from, to] = daysOf(datetime);
+    const [from, to] = endsOf(datetime);
     Object.assign(draft, { from: [from], to: [to], cloud: [String(cloud)], service: [rest.stac] });
     if (!rest.stac.includes('/')) delete rest.stac;
     if (!rest.collections?.length) delete rest.collections;
@@ -75,7 +85,9 @@ export async function draftOf(job, form) {
   for (const [name, value] of Object.entries(rules)) {
     if (value === defaults[name]) continue;
     const texts = textsFor(form.elements.namedItem(name), value);
-    if (texts) draft[name] = texts;
+    const features = ['fields', 'clip'].includes(name) && featuresOf(value);
+    if (features) draft[`${name}_drawn`] = [JSON.stringify(features)];
+    else if (texts) draft[name] = texts;
     else further[name] = value;
   }
   return { ...draft, further: [Object.keys(further).length ? JSON.stringify(further) : ''] };

@@ -3,13 +3,23 @@
 /** Fields that say something by being chosen. */
 const isChoice = (field) => field.type === 'checkbox' || field.type === 'radio';
 
+/** Thousands of fields are more than a browser stores. The form then works without a draft. */
+function store(key, draft) {
+  try {
+    sessionStorage.setItem(key, JSON.stringify(draft));
+  } catch {
+    sessionStorage.removeItem(key);
+  }
+}
+
 /**
  * @param {HTMLFormElement} form
  * @param {string} key a name in the tab's storage
+ * @param {Record<string, string[]>} [given] values in place of those that were kept
  */
-export function keepDraft(form, key) {
+export function keepDraft(form, key, given) {
   const fields = () => [...form.elements].filter((field) => field.name);
-  const kept = JSON.parse(sessionStorage.getItem(key) ?? 'null');
+  const kept = given ?? JSON.parse(sessionStorage.getItem(key) ?? 'null');
   for (const field of kept ? fields() : []) {
     const values = kept[field.name];
     if (!values) continue;
@@ -30,9 +40,10 @@ export function keepDraft(form, key) {
       draft[field.name] ??= [];
       if (!isChoice(field) || field.checked) draft[field.name].push(field.value);
     }
-    sessionStorage.setItem(key, JSON.stringify(draft));
+    store(key, draft);
   };
   form.addEventListener('input', keep);
   form.addEventListener('change', keep);
-  return { keep, isRestored: kept !== null };
+  if (given) store(key, given);
+  return { keep, isRestored: kept !== null, service: kept?.service?.[0] };
 }

@@ -1,6 +1,7 @@
 // Says what a job would be while its reader still chooses. One question at a time, the latest one last.
 import { h, fill, say, amount, range } from './dom.js';
 import { send } from './api.js';
+import { sentence } from './job-words.js';
 
 /** Milliseconds without a change before the node is asked. */
 const pause = 900;
@@ -74,13 +75,14 @@ export class Estimate {
     }
     // The search has named its holes, above the scenes.
     const warnings = answer.warnings.filter((text) => !text.includes('expected passes'));
+    const lines = warnings.map((text) => h('div', { class: 'warning small' }, sentence(text.replaceAll('`', ''))));
     const tasks = `${answer.tasks} task${answer.tasks === 1 ? '' : 's'}`;
     fill(
       this.element,
       h('b', { class: 'num' }, range(answer.seconds)),
       h('span', { class: 'num' }, ` · ${tasks} · ${amount(answer.inputBytes, 'B')} to read`),
       h('span', { class: 'num soft' }, ` · ${amount(answer.pixels, 'px')} in ${answer.crs}`),
-      warnings.map((text) => h('div', { class: 'error small' }, text)),
+      lines.length > 0 && h('div', { class: 'warnings', tabIndex: 0 }, lines),
     );
     this.answered(answer);
   }

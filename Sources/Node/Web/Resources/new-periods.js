@@ -1,27 +1,35 @@
 // @ts-check
 // The two periods of a change. The brackets of the formula hold them; two fields and the timeline edit them.
 import { h } from './dom.js';
+import { endsOf } from './period.js';
 
 const day = 86400000;
 const dayOf = (/** @type {number} */ time) => new Date(time).toISOString().slice(0, 10);
 /** @param {number} month counted from January of the year 0 */
 const monthName = (month) => `${Math.floor(month / 12)}-${String((month % 12) + 1).padStart(2, '0')}`;
+const season = (/** @type {number} */ start) => `${monthName(start)}/${monthName(start + 2)}`;
 
 /**
  * The same three months of the first and the last year that have them, summer if possible.
  * @param {string[]} days with scenes, in order
  * @param {boolean} isSouth
- * @returns {string[] | undefined} before and after; undefined where no season is seen twice
+  * @param {string[]} [searched] the first and the last day of a search, which may cut a season
+* @returns {string[] | undefined} before and after; undefined where no season is seen twice
  */
-export function sameSeasons(days, isSouth) {
+export function sameSeasons(days, isSouth, searched = []) {
+  const [from, to] = searched;
   const months = [...new Set(days.map((one) => Number(one.slice(0, 4)) * 12 + Number(one.slice(5, 7)) - 1))];
   for (const shift of [0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5, 6]) {
     const offset = (/** @type {number} */ month) => (month - (isSouth ? 11 : 5) - shift) % 12;
     const starts = months.filter((month) => offset(month) < 3).map((month) => month - offset(month));
     // A season with scenes in two of its months is better than one that the dates cut.
     const full = starts.filter((start, place) => start === starts[place + 1]);
-    const found = [full, starts].find((all) => all[0] !== all.at(-1));
-    if (found) return [found[0], found[found.length - 1]].map((start) => `${monthName(start)}/${monthName(start + 2)}`);
+    const uncut = starts.filter((start) => {
+      const [first, last] = endsOf(season(start));
+      return (!from || from <= first) && (!to || last <= to);
+    });
+    const found = [full.filter((start) => uncut.includes(start)), uncut, full, starts].find((all) => all[0] !== all.at(-1));
+    if (found) return [found[0], found[found.length - 1]].map(season);
   }
   return undefined;
 }
@@ -37,15 +45,6 @@ export function halves(from, to) {
   return [`${dayOf(first)}/${dayOf(first + length - day)}`, `${dayOf(last - length + day)}/${dayOf(last)}`];
 }
 
-/**
- * The first and the last day of a period; no month has more days.
- * @param {string} period
- */
-const ends = (period) => {
-  const [first, last = first] = period.trim().split('/');
-  return [`${first}-01-01`.slice(0, 10), last.length === 4 ? `${last}-12-31` : `${last}-31`.slice(0, 10)];
-};
-
 const bracket = /(?<=\[)[^\]]*(?=\])/g;
 export const periodNames = ['Before', 'After'];
 
@@ -58,7 +57,7 @@ export class ChangePeriods {
     this.fields = periodNames.map((_, place) =>
       h('input', { autocomplete: 'off', onchange: () => this.set(place, this.fields[place].value, true) }),
     );
-    this.element = h('div', { class: 'fields' }, periodNames.map((name, place) => h('label', {}, name, this.fields[place])));
+    this.element = h('div', { class: 'fields periods' }, periodNames.map((name, place) => h('label', {}, name, this.fields[place])));
     this.changed = () => {};
     this.formula.addEventListener('input', () => this.show());
   }
@@ -70,7 +69,7 @@ export class ChangePeriods {
   }
 
   get spans() {
-    return this.#texts.map(ends);
+    return this.#texts.map(endsOf);
   }
 
   /**

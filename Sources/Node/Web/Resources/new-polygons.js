@@ -31,6 +31,7 @@ export class PolygonPicker {
   /** What the node says of the file besides: `degrees`, `columns` and `warnings`. */
   #facts = {};
   #layer = null;
+  #canvas = L.canvas({ pane: 'polygons' });
 
   /**
    * @param {L.Map} map
@@ -40,6 +41,7 @@ export class PolygonPicker {
    */
   constructor(map, parts, words, changed) {
     Object.assign(this, { map, parts, words, changed });
+    if (!map.getPane('polygons')) map.createPane('polygons');
     const { file, path, draw, drop, entry, hint } = parts;
     this.drawing = new OutlineDrawing(map, draw, hint, (corners) => this.#draw(corners));
     file.addEventListener('change', () => this.#read([...file.files]));
@@ -158,9 +160,9 @@ export class PolygonPicker {
     try {
       const layer = L.geoJSON(JSON.parse(text), {
         interactive: false,
-        renderer: L.canvas(),
-        style: { color: '#2f6d4f', weight: 1.5, fillOpacity: 0.2 },
-        pointToLayer: (_, at) => L.circleMarker(at, { radius: 4, interactive: false }),
+        renderer: this.#canvas,
+        style: { color: '#fff', weight: 1.5, fillOpacity: 0.2 },
+        pointToLayer: (_, at) => L.circleMarker(at, { radius: 4, interactive: false, renderer: this.#canvas }),
       });
       const bounds = layer.getBounds();
       if (!bounds.isValid() || Math.abs(bounds.getNorth()) > 90 || Math.abs(bounds.getEast()) > 360)

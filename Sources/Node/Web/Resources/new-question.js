@@ -4,7 +4,7 @@ import { h, say } from './dom.js';
 import { ChangePeriods, halves, sameSeasons } from './new-periods.js';
 
 /**
- * @typedef {{ index: string, from: string, to: string, days: string[], isSouth: boolean }} Subject
+ * @typedef {{ index: string, from: string, to: string, days: string[], isSouth: boolean, searched: string[] }} Subject
  * @typedef {object} Question
  * @property {string} title
  * @property {(subject: Subject) => string} hint
@@ -40,7 +40,7 @@ const questions = {
         ? 'After minus before. Drag on the timeline to choose other periods.'
         : 'After minus before. No season has scenes in two years, so the change also shows the time of year.',
     fills: (subject) => {
-      const periods = sameSeasons(subject.days, subject.isSouth) ?? halves(subject.from, subject.to);
+      const periods = sameSeasons(subject.days, subject.isSouth, subject.searched) ?? halves(subject.from, subject.to);
       const [before, after] = periods.map((dates) => `median(${subject.index}[${dates}])`);
       return { expressions: `change = ${after} - ${before}` };
     },
@@ -94,6 +94,7 @@ export const questionFields = () =>
       h('label', {}, h('input', { type: 'radio', name: 'question', value, checked: place === 0 }), h('span', {}, title)),
     ),
     h('p', { class: 'small soft', id: 'help-question', role: 'status' }),
+    h('input', { type: 'hidden', name: 'filled', value: '{}' }),
   );
 
 /** Keeps a form in step with its question. What the reader has changed by hand stays. */
@@ -126,8 +127,8 @@ export class Questions {
     this.firstDay = () => undefined;
     /** The first date that a question has set. */
     this.widened = '';
-    /** The values that it wrote last. */
-    this.filled = this.question.fills(this.#subject());
+    /** The names of the fields that the question fills. */
+    this.names = Object.keys(this.question.fills(this.#subject()));
     this.#arrange();
     // Before those who read the form.
     form.addEventListener('change', ({ target }) => this.#follow(target), true);
@@ -154,6 +155,8 @@ export class Questions {
       to: days.at(-1) ?? to,
       days,
       isSouth: (Number.parseFloat(this.#field('north').value) || this.#north) < 0,
+      // The dates of own scenes are those that there are, and cut nothing.
+      searched: this.form.dataset.way === 'paths' || this.firstDay() ? [] : [from, to],
     };
   }
 
@@ -178,12 +181,17 @@ export class Questions {
   fill(isNew = false) {
     const subject = this.#subject();
     const values = this.question.fills(subject);
-    for (const name of new Set([...Object.keys(this.filled), ...Object.keys(values)])) {
-      const field = this.#field(name);
-      const isOurs = field.value === this.filled[name] || (isNew && name in values);
-      if (isOurs) field.value = values[name] ?? (name === 'select' ? 'first' : '');
+    // The draft keeps what was written last. It is null for the request of a former job, which stays as it is.
+    const filled = JSON.parse(this.#field('filled').value);
+    if (filled || isNew) {
+      for (const name of new Set([...this.names, ...Object.keys(values)])) {
+        const field = this.#field(name);
+        const isOurs = !filled || field.value === filled[name] || (isNew && name in values);
+        if (isOurs) field.value = values[name] ?? (name === 'select' ? 'first' : '');
+      }
+      this.#field('filled').value = JSON.stringify(values);
     }
-    this.filled = values;
+    this.names = Object.keys(values);
     this.periods.show();
     say(this.form.querySelector('#help-question'), this.question.hint(subject));
   }

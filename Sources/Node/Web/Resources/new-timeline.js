@@ -118,7 +118,7 @@ export class Timeline {
       end.setAttribute('aria-valuenow', String(Math.round(this.#place(day))));
     }
     const shade = ([first, last], place) =>
-      h('div', { class: 'period', style: { left: `${this.#place(first)}%`, right: `${100 - this.#place(last)}%` } }, h('b', {}, periodNames[place]));
+      h('div', { class: 'period', style: { left: `${this.#place(first || '0001-01-01')}%`, right: `${100 - this.#place(last || '9999-01-01')}%` } }, h('b', {}, periodNames[place]));
     fill(this.shades, this.periods.spans.map(shade));
     this.whole.disabled = chosen.length === this.days.length;
     this.#tell();

@@ -54,14 +54,15 @@ class NewMosaic {
   /**
    * @param {Record<string, HTMLElement>} parts
    * @param {Record<string, string>} hints what each rule for overlapping scenes does
+   * @param {Record<string, string[]>} [former] the request of a job, as a draft
    */
-  constructor(parts, hints) {
+  constructor(parts, hints, former) {
     this.parts = parts;
     const { form, cloud, cloudText } = parts;
     form.elements.from.value = day(Date.now() - usualDays * 86400000);
     form.elements.to.value = day(Date.now());
     parts.paths.value = JSON.parse(localStorage.getItem('arbutus.scenes') ?? '""');
-    this.draft = keepDraft(form, 'arbutus.new');
+    this.draft = keepDraft(form, 'arbutus.new', former);
     const showCloud = () => say(cloudText, `${cloud.value} %`);
     cloud.addEventListener('input', showCloud);
     showCloud();
@@ -151,7 +152,9 @@ class NewMosaic {
         bounds.getEast(),
       ];
       this.area.set(L.latLngBounds([south - 1e-4, west - 1e-4], [north + 1e-4, east + 1e-4]));
-      this.area.look();
+      // Whoever draws one field after the other keeps the view.
+      const isNear = this.map.getBounds().contains(bounds) && this.map.getZoom() >= 12;
+      if (!isNear) this.area.look();
     }
     this.#follow();
     this.text.show();
@@ -184,10 +187,9 @@ class NewMosaic {
 
   /** Lists the services, and goes on with the last visit's search. */
   async begin() {
-    const draft = JSON.parse(sessionStorage.getItem('arbutus.new') ?? '{}');
     // Typed paths wait for no answer of the node, and a late one leaves their estimate alone.
     if (!this.request.isSearch) this.#changed();
-    await this.search.begin(draft.service?.[0]);
+    await this.search.begin(this.draft.service);
     await this.dates.load(!this.draft.isRestored);
     if (!this.parts.page.isConnected) return;
     if (!this.area.box && this.isFresh) this.dates.own.look();
@@ -343,15 +345,15 @@ export async function show(main, [area, job]) {
   const [offers] = await Promise.all([ask('/indices'), styles('new.css')]);
   main.classList.add('full');
   const parts = buildPage(offers);
-  if (job) {
-    sessionStorage.setItem('arbutus.new', JSON.stringify(await draftOf(job, parts.form)));
+  const former = job ? await draftOf(job, parts.form) : undefined;
+  if (former) {
     memory.view = null;
     if (main.isConnected) history.replaceState(null, '', '#/new');
   }
   main.append(parts.page);
   const hints = Object.fromEntries(offers.selections.map(({ name, hint }) => [name, hint]));
   hints['max:'] = hints['min:'] = 'At each pixel one scene gives all indices.';
-  const page = new NewMosaic(parts, hints);
+  const page = new NewMosaic(parts, hints, former);
   if (area) page.take(area);
   page.begin().then(() => job && !page.request.isSearch && parts.estimateButton.click());
   return () => page.close();

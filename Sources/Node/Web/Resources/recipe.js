@@ -3,7 +3,12 @@
 import { ask } from './api.js';
 import { fill, h } from './dom.js';
 import { itemOf } from './downloads.js';
-import { formulaLines } from './new-again.js';
+
+/**
+ * The lines `name = formula`.
+ * @param {{ name: string, formula: string }[]} [expressions]
+ */
+export const formulaLines = (expressions = []) => expressions.map(({ name, formula }) => `${name} = ${formula}`);
 
 /**
  * The formulas and rules of a job, and the way back to the form. The element fills itself.
