@@ -47,6 +47,7 @@ def read_change(page):
     page.mouse.click(640, 420)
     expect(page.locator(".dock section .period")).to_have_count(2)
     expect(page.locator(".dock section polyline")).to_have_count(2)
+    expect(page.locator(".popup [data-index=cut]")).to_have_text("no")
     shoot(page, WORK, "change")
     page.get_by_label("Index of").select_option("cut")
     expect(page.locator(".classes")).to_contain_text("yes 3.17 ha")

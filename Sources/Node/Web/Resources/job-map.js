@@ -85,7 +85,7 @@ export class JobMap {
     }
     this.element.hidden = false;
     this.#map = makeMap(this.#box);
-    watchPoints(this.#map, () => ({ job: this.job, index: this.index, brackets: answer.brackets }));
+    watchPoints(this.#map, () => ({ job: this.job, index: this.index, indices: answer.indices, brackets: answer.brackets }));
     this.#map.fitBounds(boundsOf(answer.bbox), { padding: [20, 20], animate: false });
     this.#outlines = L.featureGroup().addTo(this.#map);
     if (needsLand(answer.indices)) landLayer(this.#map, this.job, boundsOf(answer.bbox), 'tilePane');

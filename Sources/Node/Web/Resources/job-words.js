@@ -55,7 +55,7 @@ export const count = (number, noun) => `${number.toLocaleString()} ${noun}${numb
 
 /** A reason as a sentence: nodes write theirs with a small letter, without a full stop, and with ids. */
 export function sentence(text) {
-  const whole = named(text.trim());
+  const whole = named(text.trim().replaceAll('`', ''));
   if (!whole) return '';
   return `${whole[0].toUpperCase()}${whole.slice(1)}${/[.!?…]$/.test(whole) ? '' : '.'}`;
 }

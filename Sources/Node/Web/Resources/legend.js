@@ -64,6 +64,14 @@ export const ramp = ({ colours }) =>
 /** `2 maize`. */
 export const classTitle = (member) => [member.value, member.name ?? ''].join(' ').trim();
 
+/**
+ * What a value of an index is called, where it is a class or the answer to a condition.
+ * @param {Index} index
+ * @param {number} value
+ */
+export const className = ({ classes, kind }, value) =>
+  kind === 'condition' ? ['no', 'yes'][value] : classes?.find((member) => member.value === value)?.name;
+
 /** Answers about the areas of classes, by their paths. */
 const areas = new Map();
 
@@ -80,7 +88,7 @@ export function classList({ name, classes, kind, low, high, colours }, job) {
   if (!areas.has(path)) areas.set(path, ask(path));
   const memberOf = (value) => ({
     value,
-    name: kind === 'condition' ? ['no', 'yes'][value] : undefined,
+    name: className({ kind }, value),
     colour: colours[Math.round(Math.max(0, Math.min(1, (value - low) / (high - low))) * (colours.length - 1))],
   });
   const show = ({ hectares, isExact }) => {

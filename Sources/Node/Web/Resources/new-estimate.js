@@ -75,7 +75,7 @@ export class Estimate {
     }
     // The search has named its holes, above the scenes.
     const warnings = answer.warnings.filter((text) => !text.includes('expected passes'));
-    const lines = warnings.map((text) => h('div', { class: 'warning small' }, sentence(text.replaceAll('`', ''))));
+    const lines = warnings.map((text) => h('div', { class: 'warning small' }, sentence(text)));
     const tasks = `${answer.tasks} task${answer.tasks === 1 ? '' : 's'}`;
     fill(
       this.element,

@@ -258,7 +258,7 @@ class MapPage {
   #under(place) {
     const isRight = this.right && this.map.latLngToContainerPoint(place).x > this.swipe.x;
     const view = isRight ? this.right : this.left;
-    return view && { job: view.job, index: view.index.name, brackets: view.brackets };
+    return view && { job: view.job, index: view.index.name, indices: view.indices, brackets: view.brackets };
   }
 
   close() {

@@ -4,6 +4,7 @@ import { h, fill, nodeName } from './dom.js';
 import { ask } from './api.js';
 import { Cross } from './cross.js';
 import { Dock } from './dock.js';
+import { className } from './legend.js';
 import { series, reasons } from './series.js';
 
 export { legend, nameOf } from './legend.js';
@@ -22,7 +23,7 @@ const most = () => (innerWidth > 720 ? 0.6 : 0.85);
 /**
  * Shows the values of the pixel that is clicked, or that the keyboard's cross is on when Enter is pressed.
  * @param {L.Map} map
- * @param {(place: L.LatLng) => { job: string, index: string } | null | undefined} current what is shown there
+ * @param {(place: L.LatLng) => { job: string, index: string, indices: object[] } | null | undefined} current what is shown there
  * @param {() => Covered} [covered] keeps the values out from below other things
  */
 export function watchPoints(map, current, covered = () => buttons) {
@@ -78,7 +79,7 @@ function openPopup(map, place, { topLeft, bottomRight }) {
 const row = (name, value, kind) => [h('dt', {}, name), h('dd', { class: kind }, value)];
 
 /** The value of one index, or why there is none. */
-function valueOf(value) {
+function valueOf(value, index = {}) {
   const isKnown = value.value !== undefined || value.colour !== undefined;
   const day = () => new Date(value.date).toLocaleDateString([], { dateStyle: 'medium' });
   return [
@@ -91,7 +92,7 @@ function valueOf(value) {
         { class: 'value', data: { index: value.index, value: value.value ?? '' } },
         value.colour
           ? h('span', { class: 'swatch', style: { background: value.colour }, title: value.colour })
-          : (value.value?.toFixed(4) ?? '–'),
+          : (className(index, value.value) ?? value.value?.toFixed(index.hasAreas ? 0 : 4) ?? '–'),
       ),
     ),
     h(
@@ -112,7 +113,7 @@ async function showHistory(time, shown, where) {
 }
 
 /** Fills a popup with what the mosaic has there. */
-async function showPoint({ element, fit }, { job, index }, where) {
+async function showPoint({ element, fit }, { job, index, indices }, where) {
   try {
     const answer = await ask(`/jobs/${job}/point/${where.lng.toFixed(7)},${where.lat.toFixed(7)}`);
     // Of many periods the one on the map; the others stand below.
@@ -121,7 +122,7 @@ async function showPoint({ element, fit }, { job, index }, where) {
       .sort((a, b) => (b.index === index) - (a.index === index));
     fill(
       element,
-      values.map(valueOf),
+      values.map((value) => valueOf(value, indices.find(({ name }) => name === value.index))),
       h(
         'dl',
         {},
