@@ -118,7 +118,11 @@ import Testing
         #expect(said.count == 1)
         #expect(refusal?.description.contains("another node uses the data folder") == true)
         first.release()
-        try DataFolder(folder, timeout: .milliseconds(200)).release()
+        let second = try DataFolder(folder, timeout: .milliseconds(200))
+        // The second lock has the descriptor that the first one had.
+        first.release()
+        #expect(throws: RuntimeError.self) { try DataFolder(folder, timeout: .zero) }
+        second.release()
     }
 
     @Test(.timeLimit(.minutes(1))) func aJournalThatIsGoneIsSaidAndDeathsAreCounted() async throws {

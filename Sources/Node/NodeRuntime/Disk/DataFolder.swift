@@ -1,12 +1,14 @@
 import Foundation
+import Synchronization
 
 /// A node's folder: journal, key, blob store. It is open to the node's user alone. One process uses it at a
 /// time; the lock ends with the process, however that dies.
-struct DataFolder {
+final class DataFolder: Sendable {
     let path: String
     /// Other users of the machine could enter the folder until now.
     let wasOpen: Bool
     private let lock: Int32
+    private let isReleased = Atomic(false)
 
     /// Makes the folder and locks it.
     ///
@@ -98,8 +100,10 @@ struct DataFolder {
         }
     }
 
-    /// Gives the folder free.
-    func release() { close(lock) }
+    /// Gives the folder free. A second call does nothing: the descriptor may be another file's by then.
+    func release() {
+        if !isReleased.exchange(true, ordering: .relaxed) { close(lock) }
+    }
 
     /// A file or folder in it.
     func path(_ name: String) -> String { "\(path)/\(name)" }
