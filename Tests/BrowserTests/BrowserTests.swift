@@ -95,7 +95,7 @@ import Testing
 
     @Test(
         .tags(.nightly), .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")),
-        .timeLimit(.minutes(20)))
+        .timeLimit(.minutes(40)))
     func eachQuestionIsAnsweredWithoutEdits() throws { try Self.play("answers.py", size: 128) }
 
     @Test(

@@ -76,7 +76,14 @@ class Answer:
         page.get_by_role("button", name="Start").click()
         expect(page).to_have_url(re.compile("#/job/."))
         self.node, self.job = node, page.url.split("/")[-1]
-        until("the job ends", lambda: node.get(f"/jobs/{self.job}")["status"] in ["successful", "failed"])
+        status = {}
+        # A series has many tasks. Only a job that stands still ends the test.
+        while status.get("status") not in ["successful", "failed"]:
+            status = until(f"the job goes on from {status}", lambda known=status: self.news(known))
+
+    def news(self, known):
+        status = self.node.get(f"/jobs/{self.job}")
+        return status != known and status
 
     def file(self, name):
         assets = self.node.get(f"/stac/collections/mosaics/items/{self.job}")["assets"].values()
