@@ -9,6 +9,8 @@ public struct Thief: Equatable, Sendable {
     /// After a first refusal by a victim; it doubles with each further one, up to `longRest`.
     static let shortRest = Span.milliseconds(5)
     static let longRest = Span.milliseconds(500)
+    /// So many jobs share one long rest, at most.
+    static let maxRound = 25
     static let openLimit = 16
 
     /// What the node has to do.
@@ -54,6 +56,8 @@ public struct Thief: Equatable, Sendable {
     /// Questions whose grant would still count, and when they were asked.
     private var open: [UInt64: Question] = [:]
     private var refusals = 0
+    /// The jobs that take turns.
+    private var round = 1
     /// For each owner, the job that was asked for last, and the number of that question.
     private var lastJobs: [String: JobID] = [:]
     private var turns: [String: UInt64] = [:]
@@ -95,6 +99,7 @@ public struct Thief: Equatable, Sendable {
             guard until <= now else { return [] }
         case .working: break
         }
+        round = max(1, min(targets.count, Self.maxRound))
         // Owners and their jobs take turns. A random worker answers for a coordinator that is gone or silent.
         let places = targets.map { target in
             (turns[target.owner] ?? 0, lastJobs[target.owner].map { target.job > $0 } == false ? 1 : 0)
@@ -145,7 +150,9 @@ public struct Thief: Equatable, Sendable {
         open[request] = nil
         guard case .asking(_, _, request, _) = state else { return }
         silent = nil
-        let rest = byVictim ? min(Self.longRest, Self.shortRest * (1 << min(refusals, 7))) : Self.longRest
+        // The next job may have work, so a whole round of jobs gets one long rest.
+        let longest = Self.longRest * (1 / Double(round))
+        let rest = byVictim ? min(longest, Self.shortRest * (1 << min(refusals, 7))) : longest
         refusals += byVictim ? 1 : 0
         state = .resting(until: now + rest)
     }
