@@ -1,5 +1,6 @@
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import DataShare
@@ -163,10 +164,7 @@ extension Process {
     }
 }
 
-/// Ports of loopback that nobody uses now.
-enum FreePort {
-    static func take() throws -> Int { try held { $0 } }
-
+extension FreePort {
     /// Calls `body` with a port where nobody answers, nor can begin to.
     static func held<T>(_ body: (Int) throws -> T) throws -> T {
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)

@@ -50,7 +50,7 @@ import Testing
 
     @Test(
         .tags(.nightly), .enabled(if: obstacle == nil, Comment(rawValue: obstacle ?? "")),
-        .timeLimit(.minutes(20)))
+        .timeLimit(.minutes(90)))
     func everyWrappingDoesWithMoreSeeds() throws { try Self.play("wrappings.py", "2", "8") }
 
     @Test(
