@@ -13,8 +13,8 @@ const season = (/** @type {number} */ start) => `${monthName(start)}/${monthName
  * The same three months of the first and the last year that have them, summer if possible.
  * @param {string[]} days with scenes, in order
  * @param {boolean} isSouth
-  * @param {string[]} [searched] the first and the last day of a search, which may cut a season
-* @returns {string[] | undefined} before and after; undefined where no season is seen twice
+ * @param {string[]} [searched] the first and the last day of a search, which may cut a season
+ * @returns {string[] | undefined} before and after; undefined where no season is seen twice
  */
 export function sameSeasons(days, isSouth, searched = []) {
   const [from, to] = searched;

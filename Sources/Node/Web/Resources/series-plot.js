@@ -77,7 +77,7 @@ function drawCurve(svg, { name, rows, colour }, { x, y, base }, isFirst) {
 }
 
 /**
-  * Curves with one axis of time and one of values. They are drawn for the width that they get.
+ * Curves with one axis of time and one of values. They are drawn for the width that they get.
  * @param {string} title what the values are
  * @param {{ name: string, rows: import('./series.js').Moment[], colour?: string }[]} curves
  * @param {number} height in pixels of its letters
