@@ -173,6 +173,15 @@ def drag_periods(page):
     shoot(page, WORK, "dragged")
 
 
+def choose_another_index(page):
+    """An edited formula follows the ticked index, and keeps its periods."""
+    formula = page.locator("[name=expressions]")
+    edited = formula.input_value()
+    assert edited.count("ndvi") == 2, edited
+    page.locator("[name=index][value=savi]").check()
+    expect(formula).to_have_value(edited.replace("ndvi", "savi"))
+
+
 def ask(page, node, service, question):
     name = f"{service}-{question.split()[1]}"
     page.goto(f"http://127.0.0.1:{node.web}/#/new/{','.join(map(str, BOX))}")
@@ -198,6 +207,7 @@ def ask(page, node, service, question):
         page.get_by_role("link", name="Edit and run again").click()
         estimate(page)
         drag_periods(page)
+        choose_another_index(page)
 
 
 def main():

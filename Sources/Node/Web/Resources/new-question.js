@@ -163,15 +163,25 @@ export class Questions {
   /** @param {EventTarget | null} target */
   #follow(target) {
     if (!(target instanceof HTMLInputElement)) return;
-    if (target.name === 'index' && target.checked && asksFormula(this.form)) {
-      // A formula is about one index.
-      for (const other of this.form.querySelectorAll('input')) {
-        if (other.name === 'index') other.checked = other === target;
-      }
-    }
+    if (target.name === 'index' && target.checked && asksFormula(this.form)) this.#chooseIndex(target);
     if (target.name === 'question') this.#arrange();
     if (target.name === 'question') this.#widen();
     if (['question', 'index', 'from', 'to', 'north'].includes(target.name)) this.fill(target.name === 'question');
+  }
+
+  /**
+   * A formula is about one index. An edited formula takes the new index too, and keeps its periods and numbers.
+   * @param {HTMLInputElement} ticked
+   */
+  #chooseIndex(ticked) {
+    const boxes = [...this.form.querySelectorAll('input')].filter(({ name }) => name === 'index');
+    for (const box of boxes) box.checked = box === ticked;
+    this.fill();
+    const formula = this.#field('expressions');
+    const words = formula.value.split(/\b/);
+    const named = boxes.filter(({ value }) => words.includes(value));
+    if (named.length !== 1 || ticked.value === 'truecolor') return;
+    formula.value = words.map((word) => (word === named[0].value ? ticked.value : word)).join('');
   }
 
   /**
