@@ -37,8 +37,11 @@ def visit(page, base, job):
     with page.expect_download() as saved:
         page.get_by_role("link", name="All as ZIP").click()
     assert saved.value.failure() is None
-    with page.expect_response(lambda answer: f"{base}/jobs/{job}/tiles/" in answer.url and answer.ok):
-        page.get_by_role("link", name="Open on the map").click()
+    page.get_by_role("link", name="Open on the map").click()
+    expect(page.get_by_role("button", name="Save as a picture")).to_be_attached()
+    # The browser may have the tiles from the job's page, and then sends no request.
+    tile = page.locator("img.leaflet-tile-loaded[src*='/tiles/']").first
+    assert tile.evaluate("tile => tile.src").startswith(f"{base}/jobs/{job}/tiles/")
     for name in "new", "share":
         page.goto(f"{base}/#/{name}")
         expect(page.locator(f"link[href$='{name}.css']")).to_be_attached()
