@@ -376,7 +376,8 @@ class Elsewhere(Case):
             self.assertEqual(done.returncode, 0, done.stderr)
             self.call("fetch", done.stdout.split()[0], "--out", out := fresh(), *node)
         self.assertEqual((out / "m.tif").read_bytes(), (self.out / "m.tif").read_bytes())
-        self.assertLess(store.bytes(), 1.1 * alone)
+        # On a busy machine, a speculative copy reads a task's part again. No second node reads everything.
+        self.assertLess(store.bytes(), 1.9 * alone)
 
     def test_the_rows_of_a_search_keep_their_login(self):
         server = Server(self.home, lambda ask: ask.file() if ask.headers["Authorization"] else ask.say(403))
