@@ -4,9 +4,6 @@ import PackageDescription
 // The program can do without the data share: ARBUTUS_SHARE=no leaves it and the tests out.
 let hasShare = Context.environment["ARBUTUS_SHARE"] != "no"
 
-// TLS takes minutes to compile, so scripts/build leaves it out of quick builds: ARBUTUS_TLS=no.
-let hasTLS = Context.environment["ARBUTUS_TLS"] != "no"
-
 // ARBUTUS_TESTS=RasterTests,EngineTests builds these test targets alone.
 let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").map(String.init)
 
@@ -92,6 +89,7 @@ let package = Package(
                 "Transport", "Gazetteer", "API", "Engine", "Vectors",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
+                .product(name: "HummingbirdTLS", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
@@ -263,11 +261,6 @@ if Context.environment["ARBUTUS_WARNINGS"] == "error" {
         target.swiftSettings = (target.swiftSettings ?? []) + [.treatAllWarnings(as: .error)]
         target.cSettings = (target.cSettings ?? []) + [.treatAllWarnings(as: .error)]
     }
-}
-
-for target in package.targets where hasTLS && target.name == "Web" {
-    target.dependencies.append(.product(name: "HummingbirdTLS", package: "hummingbird"))
-    target.swiftSettings?.append(.define("ARBUTUS_TLS"))
 }
 
 if !hasShare {

@@ -1,14 +1,11 @@
 import Foundation
 import HummingbirdCore
+import HummingbirdTLS
 package import Logging
 import NIOCore
+import NIOSSL
 import NodeRuntime
 import Synchronization
-
-#if ARBUTUS_TLS
-    import HummingbirdTLS
-    import NIOSSL
-#endif
 
 /// A node's certificate and key. Each new connection gets what the files hold now, or the last pair that
 /// fitted.
@@ -50,29 +47,25 @@ package final class TLSFiles: Sendable {
         if let place = contents.firstIndex(of: nil) {
             throw RuntimeError("cannot read \(names[place]); check its path and owner")
         }
-        #if ARBUTUS_TLS
-            let bytes = contents.map { Array($0 ?? Data()) + [0x0A] }
-            guard let chain = try? NIOSSLCertificate.fromPEMBytes(bytes[0]), let own = chain.first else {
-                throw RuntimeError(
-                    "\(names[0]) has no certificate in PEM; create one with arbutus certificates")
-            }
-            guard let key = try? NIOSSLPrivateKey(bytes: bytes[1], format: .pem) else {
-                throw RuntimeError("\(names[1]) has no private key in PEM; save it without a passphrase")
-            }
-            guard own.notValidAfter > time(nil) else {
-                throw RuntimeError("\(names[0]) has expired; renew it")
-            }
-            var configuration = TLSConfiguration.makeServerConfiguration(
-                certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
-            configuration.minimumTLSVersion = .tlsv12
-            guard let tls = try? TLSChannel(BareChannel(), tlsConfiguration: configuration) else {
-                throw RuntimeError(
-                    "\(names[1]) does not belong to the first certificate of \(paths[0]); check both")
-            }
-            return { tls.setup(channel: $0, logger: logger).map { _ in } }
-        #else
-            throw RuntimeError("web.tls: this is a quick build without TLS; build it with scripts/build")
-        #endif
+        let bytes = contents.map { Array($0 ?? Data()) + [0x0A] }
+        guard let chain = try? NIOSSLCertificate.fromPEMBytes(bytes[0]), let own = chain.first else {
+            throw RuntimeError(
+                "\(names[0]) has no certificate in PEM; create one with arbutus certificates")
+        }
+        guard let key = try? NIOSSLPrivateKey(bytes: bytes[1], format: .pem) else {
+            throw RuntimeError("\(names[1]) has no private key in PEM; save it without a passphrase")
+        }
+        guard own.notValidAfter > time(nil) else {
+            throw RuntimeError("\(names[0]) has expired; renew it")
+        }
+        var configuration = TLSConfiguration.makeServerConfiguration(
+            certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
+        configuration.minimumTLSVersion = .tlsv12
+        guard let tls = try? TLSChannel(BareChannel(), tlsConfiguration: configuration) else {
+            throw RuntimeError(
+                "\(names[1]) does not belong to the first certificate of \(paths[0]); check both")
+        }
+        return { tls.setup(channel: $0, logger: logger).map { _ in } }
     }
 }
 
