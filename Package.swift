@@ -220,7 +220,7 @@ let package = Package(
             name: "ArbutusTests",
             dependencies: [
                 "arbutus", "Mosaic", "Engine", "Raster", "Services", "NodeRuntime", "Web", "Cluster", "CGDAL",
-                "Client", "API", "RealData",
+                "Client", "API", "RealData", "Yams",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
     ],

@@ -240,7 +240,7 @@ struct NodeCommand: ParsableCommand {
     }
 
     /// File, variables and options, one over the other.
-    private func table(_ complain: SettingsTable.Complaint = { throw $0 }) throws -> SettingsTable {
+    func table(_ complain: SettingsTable.Complaint = { throw $0 }) throws -> SettingsTable {
         var table = SettingsTable(known: NodeSettings.known)
         if let config { try table.lay(yaml: SettingsFile.text(config), from: config, complain) }
         do { try table.lay(environment: Self.environment) } catch { try complain(error) }

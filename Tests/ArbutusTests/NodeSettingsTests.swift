@@ -15,8 +15,7 @@ import Web
         try table.lay(yaml: yaml, from: "node.yaml")
         try table.lay(environment: environment)
         for (key, texts) in flags { try table.set(key, texts, from: "--flag") }
-        return try NodeSettings(
-            table, hostName: "vm 1", home: "/home/u", cores: 3, installed: 10_000_000_000, user: user)
+        return try NodeSettings(example: table, user: user)
     }
 
     private func refusal(_ yaml: String, environment: [String: String] = [:]) -> String {
@@ -233,15 +232,4 @@ import Web
 
     @Test(arguments: ["vm1", ":1", "a:0", "a b:1", "::1:80", "[a]:1", "a:b", ""])
     func refusesWhatIsNoAddress(_ text: String) { #expect(HostPort(text) == nil) }
-
-    /// The commented examples of cluster-configs are taken as they stand.
-    @Test(arguments: ["local-3/vm1", "local-3/vm2", "local-3/vm3", "lan/node"])
-    func theExamplesAreTaken(name: String) throws {
-        let repository = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent()
-        let file = repository.appending(path: "cluster-configs/\(name).yaml")
-        let settings = try settings(String(contentsOf: file, encoding: .utf8))
-        #expect(settings.seeds.count == 2)
-        #expect((settings.keyFile == nil) == settings.listen.isLoopback)
-    }
 }

@@ -55,20 +55,29 @@ struct SettingsTable {
         }
     }
 
+    /// Reads a setting, or a section with everything below it. Each dot of a key may be written as a dot or
+    /// as a level of the file: `web.tls.key_file: x` equals `web: { tls: { key_file: x } }`.
     private mutating func lay(
-        _ name: String, _ content: Node, from file: String, _ complain: Complaint
+        _ key: String, _ content: Node, from file: String, _ complain: Complaint
     ) throws {
-        if name == "sources" { return try services.lay(content, from: file) }
-        guard known.keys.contains(where: { $0.hasPrefix(name + ".") }) else {
+        if key == "sources" { return try services.lay(content, from: file) }
+        if known[key] != nil {
+            guard values[key]?.origin != file else {
+                throw SettingsError("\(key) is set twice in \(file); remove one of them")
+            }
+            return try set(key, Self.texts(content), from: file)
+        }
+        guard known.keys.contains(where: { $0.hasPrefix(key + ".") }) else {
             let sections = known.keys.compactMap { $0.split(separator: ".").first.map(String.init) }
-            throw unknown(name, in: file, of: Set(sections + ["sources"]))
+            throw unknown(
+                key, in: file, of: key.contains(".") ? Set(known.keys) : Set(sections + ["sources"]))
         }
         if case .scalar(let scalar) = content, scalar.string.isEmpty { return }
         guard case .mapping(let entries) = content else {
-            throw SettingsError("\(name) in \(file) is not a section; write for example: \(name): { … }")
+            throw SettingsError("\(key) in \(file) is not a section; write for example: \(key): { … }")
         }
-        for (key, value) in entries {
-            do { try set("\(name).\(key.string ?? "?")", Self.texts(value), from: file) } catch {
+        for (name, value) in entries {
+            do { try lay("\(key).\(name.string ?? "?")", value, from: file, complain) } catch {
                 try complain(error)
             }
         }
