@@ -81,7 +81,12 @@ import Testing
         #expect(after["arbutus_jobs{state=\"complete\"}"] == 1)
         #expect((after["arbutus_sent_bytes_total{kind=\"job\"}"] ?? 0) > 100)
         #expect((after["arbutus_sent_bytes_total{kind=\"gossip\"}"] ?? 0) > 100)
-        #expect((after["arbutus_store_bytes"] ?? 0) >= 0)
+        #expect(before["arbutus_store_bytes"] == 0)
+        #expect(try #require(after["arbutus_store_bytes"]) > 0)
+        #expect(before["arbutus_tasks_started_total"] == 0)
+        #expect(
+            try #require(after["arbutus_tasks_started_total"])
+                >= #require(after["arbutus_tasks_total{outcome=\"finished\"}"]))
         let ended =
             (after["arbutus_tasks_total{outcome=\"finished\"}"] ?? 0)
             + (after["arbutus_tasks_total{outcome=\"copied\"}"] ?? 0)

@@ -113,6 +113,10 @@ enum Metrics {
             "arbutus_tasks_at_work", .gauge, "Tasks running or queued on this node.",
             Double(node.tasksAtWork))
         page.add(
+            "arbutus_tasks_started_total", .counter,
+            "Tasks started on this node, including retries and speculative copies.", Double(node.startedTasks)
+        )
+        page.add(
             "arbutus_tasks_total", .counter, "Tasks finished on this node, and results copied to it.",
             by: "outcome", ["finished": 0, "failed": 0, "copied": 0].merging(node.tasks) { $1 })
         page.add(

@@ -21,6 +21,7 @@ extension JobShell {
         let pulse = Pulse(every: .seconds(1))
         let name = TaskLedger.Name(job, plan, task)
         let way: TaskPool.OtherWay? = isolated ? child(task, plan, open) : nil
+        startedTasks.add(1, ordering: .relaxed)
         pool.start(task.index, of: open, way: way) { [self] blocks in
             // A child's death is not ours.
             if blocks == 0, !isolated { parts.ledger.begin(name) }

@@ -58,6 +58,8 @@ final class JobShell: Sendable {
     let parts: Parts
     let contents: JobContents
     let pool: TaskPool
+    /// Counts the tasks that were handed to the pool, including repeated and speculative ones.
+    let startedTasks = Atomic(0)
     private let post: @Sendable (JobEvent) -> Void
     let state = Mutex<[JobID: Work]>([:])
     /// Held while blobs are pinned or let go. The protocol's thread never waits for it.

@@ -66,7 +66,9 @@ public struct NodeMeter: Sendable {
             checkedBytes: checks.bytes,
             damagedCopies: ["repaired": checks.repaired, "unrepaired": checks.unrepaired],
             coordinates: sight.coordinates, keeps: sight.keeps, tasksAtWork: node.shell.pool.count,
-            slots: node.shell.parts.limits.threads, tasks: counts.tasks, assemblies: counts.assemblies,
+            slots: node.shell.parts.limits.threads,
+            startedTasks: node.shell.startedTasks.load(ordering: .relaxed), tasks: counts.tasks,
+            assemblies: counts.assemblies,
             work: sight.tally, stealsOut: counts.stealsOut,
             sent: list(counts.sent), received: list(counts.received),
             datagramsSent: NodeFigures.Traffic(

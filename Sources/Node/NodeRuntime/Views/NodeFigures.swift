@@ -43,6 +43,8 @@ public struct NodeFigures: Sendable {
     /// Tasks on this node's workers.
     public let tasksAtWork: Int
     public let slots: Int
+    /// The number of tasks that this node has started, including repeated and speculative ones.
+    public let startedTasks: Int
     /// Tasks that ended here, by how.
     public let tasks: [String: Int]
     public let assemblies: Int
