@@ -149,7 +149,10 @@ import Testing
         }
         #expect(a.all == b.all)
         #expect(a.count == 500)
-        guard case .send(let root, _)? = a.compare(with: node(2)).first else { return }
+        guard case .send(let root, _)? = a.compare(with: node(2)).first else {
+            Issue.record("a comparison begins with no message")
+            return
+        }
         #expect(b.received(root, from: node(1), now: at(2)) == [])
     }
 
