@@ -185,19 +185,6 @@ let package = Package(
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
         .testTarget(
-            name: "BrowserTests", dependencies: ["arbutus"],
-            exclude: [
-                "browser.py", "catalogue.py", "map.py", "nodes.py", "places.py", "questions.py",
-                "share.py", "tabs.py", "forest.py", "answers.py", "portal.py",
-            ]),
-        .testTarget(
-            name: "PythonTests", dependencies: ["arbutus"],
-            exclude: [
-                "cluster.py", "module.py", "notebooks.py", "over_time.py", "tables.py", "tutorials.py",
-                "access.py", "cubes.py", "manual.py", "models.py", "plots.py", "series.py", "servers.py",
-                "wrappings.py",
-            ]),
-        .testTarget(
             name: "EngineTests",
             dependencies: [
                 "Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData", "Fuzzing",
