@@ -21,19 +21,21 @@ struct Arbutus: ParsableCommand {
             CommandGroup(
                 name: "Mosaic and table",
                 subcommands: [
-                    RunCommand.self, PlanCommand.self, ExplainCommand.self, TableCommand.self,
+                    WithRequest<RunCommand>.self, WithRequest<PlanCommand>.self,
+                    WithRequest<ExplainCommand>.self, TableCommand.self,
                     ViewCommand.self,
                 ]),
             CommandGroup(
                 name: "Scene",
                 subcommands: [
-                    InspectCommand.self, SearchCommand.self, ScenesCommand.self, ProductsCommand.self,
+                    WithRequest<InspectCommand>.self, WithRequest<SearchCommand>.self, ScenesCommand.self,
+                    ProductsCommand.self,
                     SampleCommand.self,
                 ]),
             CommandGroup(
                 name: "Job",
                 subcommands: [
-                    SubmitCommand.self, JobsCommand.self, JobCommand.self, WatchCommand.self,
+                    WithRequest<SubmitCommand>.self, JobsCommand.self, JobCommand.self, WatchCommand.self,
                     FetchCommand.self,
                     CancelCommand.self, ResumeCommand.self, VerifyCommand.self, RemoveCommand.self,
                 ]),

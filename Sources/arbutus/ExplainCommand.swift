@@ -2,7 +2,7 @@ import ArgumentParser
 import Engine
 import Mosaic
 
-struct ExplainCommand: ParsableCommand {
+struct ExplainCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain",
         abstract: "Explains the value of one pixel: what each scene contributes, and which rule decides.",
@@ -11,8 +11,7 @@ struct ExplainCommand: ParsableCommand {
             arbutus explain <scene> ... --fields <file> --field <name> [--period <date>] [<options>]
             """)
 
-    @OptionGroup
-    var request: RequestOptions
+    var request = RequestOptions()
 
     @OptionGroup(title: "Cluster, for --stac nodes")
     var cluster: ClientOptions

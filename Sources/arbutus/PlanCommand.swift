@@ -3,15 +3,14 @@ import Blobs
 import Engine
 import Mosaic
 
-struct PlanCommand: ParsableCommand {
+struct PlanCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan",
         abstract:
             "Shows what a job would do, without starting it: scenes, input size, tasks, memory and time.",
         usage: "arbutus plan <scene> ... [<options>]")
 
-    @OptionGroup
-    var request: RequestOptions
+    var request = RequestOptions()
 
     @OptionGroup(title: "Cluster, for --stac nodes")
     var cluster: ClientOptions

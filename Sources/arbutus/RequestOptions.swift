@@ -35,7 +35,10 @@ struct RequestOptions: ParsableArguments {
     var search: SearchOptions
 
     @OptionGroup(title: "Area")
-    var area: AreaOptions
+    var box: BoxOptions
+
+    @OptionGroup(title: "Area")
+    var area: OptionFlags<AreaGroup>
 
     @OptionGroup(title: "Table")
     var table: OptionFlags<TableGroup>
@@ -80,14 +83,6 @@ struct BoxOptions: ParsableArguments {
     }
 }
 
-struct AreaOptions: ParsableArguments {
-    @OptionGroup
-    var box: BoxOptions
-
-    @OptionGroup
-    var flags: OptionFlags<AreaGroup>
-}
-
 extension RequestOptions {
     /// The request that the flags and the request file make together; not yet validated.
     ///
@@ -106,9 +101,9 @@ extension RequestOptions {
             throw RequestError("\(date) is no file; write a period with a slash: --datetime FIRST/\(date)")
         }
         request.product = try request.product.map(ProfileFile.product)
-        request.area = try area.box.area() ?? request.area
-        try area.flags.apply(to: &request, except: ["resolution"])
-        if let size = area.flags.given["resolution"]?.last {
+        request.area = try box.area() ?? request.area
+        try area.apply(to: &request, except: ["resolution"])
+        if let size = area.given["resolution"]?.last {
             request.resolution = try PixelSize.units(size, in: request.crs)
         }
         try table.apply(to: &request)

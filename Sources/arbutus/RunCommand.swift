@@ -6,7 +6,7 @@ import Mosaic
 import NodeRuntime
 import Raster
 
-struct RunCommand: ParsableCommand {
+struct RunCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
         abstract: "Creates a mosaic on this machine.",
@@ -18,8 +18,7 @@ struct RunCommand: ParsableCommand {
             SCENES --out mosaic --together meeting
             """)
 
-    @OptionGroup
-    var request: RequestOptions
+    var request = RequestOptions()
 
     @OptionGroup(title: "Cluster, for --stac nodes")
     var cluster: ClientOptions

@@ -16,15 +16,14 @@ import Testing
 
     private func plan(_ words: String...) throws -> MosaicPlan {
         let line = ["plan", "--bands", "red=1,nir=2"] + words
-        let command = try #require(try Arbutus.parseAsRoot(GroupedNumbers.joined(line)) as? PlanCommand)
+        let command = try parsed(line, as: PlanCommand.self)
         return try JobPlanner(command.request.validated()).plan()
     }
 
     private func refusal(_ words: String...) -> String {
         do {
             let line = ["plan", "--bands", "red=1,nir=2"] + words
-            let command = try Arbutus.parseAsRoot(GroupedNumbers.joined(line)) as? PlanCommand
-            _ = try command.map { try JobPlanner($0.request.validated()).plan() }
+            _ = try JobPlanner(parsed(line, as: PlanCommand.self).request.validated()).plan()
             return "no error"
         } catch { return "\(error)" }
     }

@@ -11,8 +11,7 @@ import Testing
 @Suite struct ExplanationTests {
     private func explain(_ words: String...) throws -> Explanation {
         let scenes = try ["20160805", "20160815"].map(RealData.forest)
-        let line = GroupedNumbers.joined(["explain"] + scenes + words)
-        let command = try #require(try Arbutus.parseAsRoot(line) as? ExplainCommand)
+        let command = try parsed(["explain"] + scenes + words, as: ExplainCommand.self)
         let place = try command.place()
         let plan = try JobPlanner(command.request.validated()).plan()
         return try Explanation(plan, longitude: place.longitude, latitude: place.latitude)

@@ -182,8 +182,7 @@ import Testing
     func aWrongValueEndsInASentence(words: [String], expected: String) throws {
         var ending: Ending?
         do {
-            let command = try Arbutus.parseAsRoot(GroupedNumbers.joined(["run"] + words))
-            _ = try (command as? RunCommand)?.request.validated()
+            _ = try parsed(["run"] + words, as: RunCommand.self).request.validated()
         } catch {
             ending = Ending(error)
         }

@@ -62,8 +62,7 @@ import Testing
     ])
     func aWrongSearchEndsInASentence(words: [String], expected: String) throws {
         do {
-            let command = try Arbutus.parseAsRoot(GroupedNumbers.joined(["run"] + words))
-            _ = try (command as? RunCommand)?.request.validated()
+            _ = try parsed(["run"] + words, as: RunCommand.self).request.validated()
             Issue.record("\(words) were taken")
         } catch {
             #expect(Ending(error).complaint == expected)

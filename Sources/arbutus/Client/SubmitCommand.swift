@@ -4,7 +4,7 @@ import Client
 import Foundation
 import Mosaic
 
-struct SubmitCommand: ParsableCommand {
+struct SubmitCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "submit",
         abstract: "Submits a job to the cluster and prints its id.",
@@ -15,8 +15,7 @@ struct SubmitCommand: ParsableCommand {
             stop the job.
             """)
 
-    @OptionGroup
-    var request: RequestOptions
+    var request = RequestOptions()
 
     @OptionGroup(title: "Cluster")
     var cluster: ClientOptions

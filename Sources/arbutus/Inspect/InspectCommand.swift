@@ -6,7 +6,7 @@ import Raster
 import Scenes
 import Services
 
-struct InspectCommand: ParsableCommand {
+struct InspectCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "inspect",
         abstract:
@@ -17,8 +17,7 @@ struct InspectCommand: ParsableCommand {
             --product, --nodata and --filter show what a job with them would read.
             """)
 
-    @OptionGroup(title: "Request")
-    var request: RequestOptions
+    var request = RequestOptions()
 
     @Flag(help: "Write the description as JSON to stdout.")
     var json = false

@@ -4,7 +4,7 @@ import Foundation
 import Mosaic
 import Scenes
 
-struct SearchCommand: ParsableCommand {
+struct SearchCommand: RequestCommand {
     static let configuration = CommandConfiguration(
         commandName: "search",
         abstract: "Finds scenes by place, date and cloud cover.",
@@ -15,8 +15,7 @@ struct SearchCommand: ParsableCommand {
             --request FILE.
             """)
 
-    @OptionGroup(title: "Request")
-    var request: RequestOptions
+    var request = RequestOptions()
 
     @OptionGroup(title: "Cluster, for --stac nodes")
     var cluster: ClientOptions
