@@ -17,16 +17,19 @@ jobs:
       # Tests mount small disks and make network namespaces, and they need an init that reaps killed nodes.
       options: --privileged --init --shm-size 2g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Install what fetches micromamba
         run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 curl
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
+      - uses: ./.github/actions/cache-packages
+        with:
+          name: nightly
       - run: .ci/nightly
       - name: Keep failed seeds and inputs, and the pictures of the pages
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: findings
           path: |

@@ -21,7 +21,7 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Compare the tag with the program's version
@@ -29,10 +29,14 @@ jobs:
         run: grep -F "let string = \"${GITHUB_REF_NAME#v}\"" Sources/Pixels/Mosaic/Version.swift
       - name: Install what packaging needs
         run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 curl python3-venv
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         if: matrix.kind == 'wheel'
+      - uses: ./.github/actions/cache-packages
+        with:
+          name: ${{ matrix.kind }}
+          folder: .build-package
       - run: scripts/package ${{ matrix.kind }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.kind }}
           path: |
@@ -57,7 +61,7 @@ jobs:
             image: python:3.13-slim-trixie
             install: pip install ./arbutus_eo-*manylinux*.whl
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: ${{ matrix.kind }}
       - run: ${{ matrix.install }}
@@ -70,7 +74,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           path: dist
           merge-multiple: true
