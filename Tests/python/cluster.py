@@ -3,26 +3,16 @@
 import contextlib
 import os
 import random
+import re
 import socket
 import subprocess
-import sys
 import time
-import urllib.error
 import urllib.request
-from pathlib import Path
 
+from harness import PROGRAM
 
-def install(folder):
-    """The module as pip installs it, for this process and those that it starts."""
-    pip = [sys.executable, "-m", "pip", "install", "-q", "--disable-pip-version-check", "--no-deps"]
-    source = Path(__file__).resolve().parents[2] / "Sources/Python"
-    subprocess.run(
-        [*pip, "--target", folder, source], check=True, env=os.environ | {"ARBUTUS_MODULE_ONLY": "1"}
-    )
-    os.environ["PYTHONPATH"] = str(folder)
-    sys.path.insert(0, str(folder))
-
-
+# Tests share the cores with nodes, browsers and other tests. This limit only ends a test that hangs.
+PATIENCE = 120
 PORTS = iter(random.sample(range(20_000, 32_000), 1000))
 
 
@@ -35,25 +25,38 @@ def free_port():
     raise OSError("no port is free")
 
 
-def until(what, condition, seconds=60):
-    """Waits for a condition and returns its value."""
-    end = time.monotonic() + seconds
+def free_ports():
+    """Returns the first digits of three free ports that end with 1, 2 and 3."""
+    while True:
+        start = free_port() // 10
+        with contextlib.suppress(OSError):
+            for last in (1, 2, 3):
+                socket.create_server(("127.0.0.1", start * 10 + last)).close()
+            return str(start)
+
+
+def until(what, condition):
+    """Waits for a condition and returns its value. A node that does not answer yet is asked again."""
+    end = time.monotonic() + PATIENCE
+    failure = None
     while time.monotonic() < end:
-        value = condition()
-        if value:
-            return value
+        try:
+            if value := condition():
+                return value
+        except OSError as error:
+            failure = error
         time.sleep(0.1)
-    raise TimeoutError(f"not within {seconds} s: {what}")
+    raise AssertionError(f"not within {PATIENCE} s: {what}") from failure
 
 
 class Cluster:
     """Nodes that end with the block."""
 
-    def __init__(self, program, folder, nodes, scenes, variables=None, options=()):
+    def __init__(self, folder, nodes, scenes, variables=None, options=(), scheme="http"):
         self.web = [free_port() for _ in range(nodes)]
         ports = [free_port() for _ in range(nodes)]
         self.processes = []
-        self.scheme = "https" if "--tls-key-file" in options else "http"
+        self.scheme = scheme
         for number, port in enumerate(ports):
             own = folder / f"vm{number}"
             own.mkdir(parents=True)
@@ -77,7 +80,7 @@ class Cluster:
             with open(own / "log", "wb") as log:
                 home = {**os.environ, "HOME": str(own), **(variables or {}).get(number, {})}
                 self.processes.append(
-                    subprocess.Popen([program, "node", *words, *options], stdout=log, stderr=log, env=home)
+                    subprocess.Popen([PROGRAM, "node", *words, *options], stdout=log, stderr=log, env=home)
                 )
 
     def __enter__(self):
@@ -101,8 +104,13 @@ class Cluster:
         self.processes[number].wait()
 
     def _is_ready(self, number):
-        try:
-            with urllib.request.urlopen(self.address(number) + "/readyz", timeout=5) as answer:
-                return answer.status == 200
-        except urllib.error.URLError:
-            return False
+        with urllib.request.urlopen(self.address(number) + "/readyz", timeout=PATIENCE) as answer:
+            return answer.status == 200
+
+    def metric(self, name):
+        """Returns the sum of a metric over all nodes."""
+        total = 0
+        for number in range(len(self.web)):
+            with urllib.request.urlopen(self.address(number) + "/metrics", timeout=PATIENCE) as answer:
+                total += float(re.search(f"^{name} (.*)", answer.read().decode(), re.M)[1])
+        return total

@@ -1,7 +1,6 @@
 """Series of scenes for tests, and statistics over time as numpy computes them."""
 
 import json
-import sys
 import threading
 from http.server import ThreadingHTTPServer
 from pathlib import Path
@@ -9,12 +8,9 @@ from pathlib import Path
 import numpy as np
 import pandas
 import rasterio
+from benchmarks.catalogue import Answers
 from rasterio.transform import from_origin
 from rasterio.warp import transform_bounds
-
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "scripts/benchmarks"))
-from catalogue import Answers  # noqa: E402
 
 CODES = {"blue": "B02", "green": "B03", "red": "B04", "nir": "B08", "swir16": "B11", "swir22": "B12"}
 LEFT, TOP = 500_000, 5_200_000

@@ -1,0 +1,74 @@
+"""Prepares the Python tests: a clean environment, the installed module, and an empty folder for each file."""
+
+import contextlib
+import json
+import os
+import runpy
+import shutil
+import sys
+import zipfile
+from unittest import mock
+
+import pytest
+from harness import PROGRAM, ROOT, SITE, TEMPORARY, WORK
+from testing import environment
+
+
+def pytest_addoption(parser):
+    parser.addoption(
+        "--events", help="write the tests and their results as JSON lines, for scripts/run-tests"
+    )
+    parser.addoption("--update-notebooks", action="store_true", help="store new outputs in the notebooks")
+
+
+def pytest_configure(config):
+    config.add_cleanup(lambda: shutil.rmtree(TEMPORARY))
+    environment.isolate(TEMPORARY / "home")
+    os.environ["ARBUTUS"] = PROGRAM
+    install_module()
+    if path := config.getoption("events"):
+        config.pluginmanager.register(EventLog(path))
+
+
+def install_module():
+    """Unpacks the module's wheel for this process and its children, so the tests notice a missing file."""
+    backend = runpy.run_path(str(ROOT / "Sources/Python/wheels.py"))
+    with mock.patch.dict(os.environ, ARBUTUS_MODULE_ONLY="1"):
+        name = backend["build_wheel"](str(TEMPORARY))
+    with zipfile.ZipFile(TEMPORARY / name) as wheel:
+        wheel.extractall(SITE)
+    os.environ["PYTHONPATH"] = str(SITE)
+    sys.path.insert(0, str(SITE))
+
+
+def pytest_itemcollected(item):
+    item.add_marker(pytest.mark.system)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def work_folder():
+    assert os.access(PROGRAM, os.X_OK), f"{PROGRAM} is not built; run scripts/build --quick"
+    WORK.mkdir()
+    with contextlib.chdir(WORK), mock.patch.dict(os.environ, XDG_CACHE_HOME=str(WORK / "cache")):
+        yield
+    shutil.rmtree(WORK)
+
+
+class EventLog:
+    """Writes what scripts/testing/python_testing.py reads."""
+
+    def __init__(self, path):
+        self.path = os.path.abspath(path)
+
+    def write(self, **event):
+        with open(self.path, "a") as file:
+            print(json.dumps(event), file=file)
+
+    def pytest_collection_finish(self, session):
+        for item in session.items:
+            self.write(id=item.nodeid, tags=[marker.name for marker in item.iter_markers()])
+
+    def pytest_runtest_logreport(self, report):
+        reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else report.longreprtext
+        times = {"start": report.start, "stop": report.stop}
+        self.write(id=report.nodeid, phase=report.when, outcome=report.outcome, reason=reason, **times)

@@ -1,0 +1,13 @@
+"""The paths that all Python tests use. Tests/conftest.py prepares them."""
+
+import os
+import tempfile
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+PROGRAM = str(Path(os.environ.get("ARBUTUS_TEST_PROGRAM", ROOT / ".build/debug/arbutus")).resolve())
+TEMPORARY = Path(tempfile.mkdtemp(prefix="arbutus-python.")).resolve()
+# The module arbutus_eo is installed here.
+SITE = TEMPORARY / "site"
+# Each test file finds this folder empty, and runs in it.
+WORK = TEMPORARY / "work"

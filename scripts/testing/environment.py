@@ -1,0 +1,34 @@
+"""Gives the tests the same process state, whatever the shell that started them has set."""
+
+import os
+import re
+import signal
+import time
+from pathlib import Path
+
+# Only these variables reach the tests: the paths of tools, and the options of the tests themselves.
+# Proxies, credentials, certificates and the settings of Arbutus and GDAL do not.
+INHERITED = re.compile(
+    r"PATH|LD_LIBRARY_PATH|TMPDIR|USER|LOGNAME|CI|OPENBLAS_\w+|SWIFT_\w+|PYTEST_\w+"
+    r"|ARBUTUS_(TEST_\w+|FUZZ_\w+|KILL_\w+|DECODER_SECONDS|MEASURE|SCREENSHOTS)"
+)
+# Python ignores these two signals itself, and restores them in the processes that it starts.
+IGNORED_BY_PYTHON = {signal.SIGPIPE, signal.SIGXFSZ}
+
+
+def isolate(home: Path) -> None:
+    """Resets the variables, home folder, locale, time zone, umask and signals that children inherit."""
+    for name in [name for name in os.environ if not INHERITED.fullmatch(name)]:
+        del os.environ[name]
+    os.umask(0o022)
+    home.mkdir(parents=True, exist_ok=True)
+    os.environ.update(HOME=str(home), LANG="C.UTF-8", TZ="UTC")
+    time.tzset()
+    # The threads of numerical libraries would spin on the cores that other tests need.
+    os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1")
+    for number in signal.valid_signals() - IGNORED_BY_PYTHON:
+        if signal.getsignal(number) == signal.SIG_IGN:
+            # A child inherits an ignored signal, but not a handler. With an empty handler, this process still
+            # survives what nohup protects it from.
+            signal.signal(number, lambda *_: None)
+    signal.pthread_sigmask(signal.SIG_SETMASK, [])
