@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
-"""Files at servers on loopback: logins, certificates, odd answers, and what is kept of them.
-
-usage: servers.py ARBUTUS WORK-FOLDER [TEST …]
-"""
+"""Files at servers on loopback: logins, certificates, odd answers, and what is kept of them."""
 
 import base64
 import gzip
@@ -18,22 +14,19 @@ import threading
 import unittest
 from email.utils import formatdate
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
+import arbutus_eo as ab
 import numpy as np
 import rasterio
-from cluster import Cluster, install, until
+from cluster import Cluster, until
+from harness import PROGRAM, ROOT, WORK
 from numpy.testing import assert_allclose
 from rasterio.transform import from_origin
 
-PROGRAM, WORK = sys.argv[1], Path(sys.argv[2]).resolve()
 NUMBERS = itertools.count()
 BASIC = "Basic " + base64.b64encode(b"me:word").decode()
 KEYS = {"LAB_ACCESS_KEY_ID": "key", "LAB_SECRET_ACCESS_KEY": "secret"}
-for variable in list(os.environ):
-    if re.search("(?i)proxy|CERT|CA_BUNDLE|^(AWS|GDAL|XDG|CDSE|EDS)_", variable):
-        del os.environ[variable]
 
 
 def fresh():
@@ -135,7 +128,7 @@ class Case(unittest.TestCase):
         (self.home / "files").mkdir()
         self.draw(2)
 
-    def draw(self, dates, size=256, **options):
+    def draw(self, dates, size=256, overviews=(), **options):
         self.values = np.random.default_rng(next(NUMBERS)).integers(1, 9000, (dates, size, size), "uint16")
         self.names = [f"files/rain_2024-07-{day + 1:02}.tif" for day in range(dates)]
         options = {"tiled": True, "compress": "deflate", "blockxsize": 128, "blockysize": 128} | options
@@ -145,6 +138,8 @@ class Case(unittest.TestCase):
                 self.home / name, "w", "GTiff", size, size, 1, *place, "uint16", **options
             ) as file:
                 file.write(plane, 1)
+                if overviews:
+                    file.build_overviews(overviews)
 
     def at(self, base, query=""):
         return [f"{base}/{name}{query}" for name in self.names]
@@ -167,7 +162,7 @@ class Case(unittest.TestCase):
         return ["--stac", "lab", "--like", self.home / self.names[0], "--datetime", "2024-07"]
 
     def call(self, *words, program=PROGRAM, **variables):
-        own = os.environ | {"HOME": str(self.home)} | variables
+        own = os.environ | {"HOME": str(self.home), "XDG_CACHE_HOME": str(self.home / ".cache")} | variables
         return subprocess.run([program, *words], env=own, capture_output=True, text=True)
 
     def attempt(self, *words, **variables):
@@ -349,16 +344,18 @@ class Elsewhere(Case):
             self.refused(reason, *self.at(Server(self.home, answer).url))
 
     def test_one_node_has_the_keys(self):
-        self.draw(20, 2048, blockxsize=1024, blockysize=1024, zlevel=1)
+        # The node that plans also samples pixels, which the node of the task then downloads again. Overviews
+        # and a given colour range keep that sample small, so that the bound below measures the tasks.
+        self.draw(17, 2048, overviews=[16], blockxsize=1024, blockysize=1024, zlevel=1)
         store = Server(
             self.home,
             lambda ask: ask.file() if "=key/" in (ask.headers["Authorization"] or "") else ask.say(403),
         )
-        words = self.catalogue("s3:/", storage=store.url)
+        words = [*self.catalogue("s3:/", storage=store.url), "--range", "0,9000"]
         self.right(*words, **KEYS)
         alone = store.bytes()
         settings = ["--config", self.home / ".config/arbutus/config.yaml"]
-        with Cluster(PROGRAM, fresh(), 3, self.home, {0: KEYS}, settings) as cluster:
+        with Cluster(fresh(), 3, self.home, {0: KEYS}, settings) as cluster:
             node = ["--node", cluster.address(1)]
             until(
                 "the nodes have met",
@@ -374,26 +371,31 @@ class Elsewhere(Case):
                 *node,
             )
             self.assertEqual(done.returncode, 0, done.stderr)
-            self.call("fetch", done.stdout.split()[0], "--out", out := fresh(), *node)
+            job = done.stdout.split()[0]
+            self.call("fetch", job, "--out", out := fresh(), *node)
+            tasks = len(ab.Client(cluster.address(1)).ask(f"/jobs/{job}/tasks")["tasks"])
+            copies = cluster.metric("arbutus_tasks_started_total") - tasks
         self.assertEqual((out / "m.tif").read_bytes(), (self.out / "m.tif").read_bytes())
-        # On a busy machine, a speculative copy reads a task's part again. No second node reads everything.
-        self.assertLess(store.bytes(), 1.9 * alone)
+        # The tasks are equally large, and each speculative copy may download its task's part once more.
+        self.assertTrue(tasks >= 4 and copies >= 0, f"{copies} copies of {tasks} tasks")
+        self.assertLess(
+            store.bytes() - copies * alone / tasks, 1.1 * alone, f"{copies} copies of {tasks} tasks"
+        )
 
     def test_the_rows_of_a_search_keep_their_login(self):
         server = Server(self.home, lambda ask: ask.file() if ask.headers["Authorization"] else ask.say(403))
         self.catalogue("s3:/", storage=server.url)
-        install(fresh())
         script = f"""import arbutus_eo as ab
 found = ab.search(stac="lab", bbox=(14.9, 46.7, 15.4, 47), datetime=2024, index="rain")
 made = ab.run(found[found.date < "2024-07-02"], index="rain", select="max", out="{fresh()}", progress=False)
 print(int(made.to_xarray().rain.astype(float).sum()))"""
-        done = self.call("-c", script, program=sys.executable, ARBUTUS=PROGRAM, **KEYS)
+        done = self.call("-c", script, program=sys.executable, **KEYS)
         self.assertEqual(done.stdout.strip(), str(self.values[0].sum()), done.stderr)
 
     def test_the_check_of_catalogues(self):
         server = Server(self.home)
         self.catalogue(server.url)
-        script = Path(__file__).resolve().parents[2] / "scripts/check-catalogues"
+        script = ROOT / "scripts/check-catalogues"
         words = ["--arbutus", PROGRAM, "--index", "rain", "lab"]
         done = self.call(*words, program=script)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -401,7 +403,3 @@ print(int(made.to_xarray().rain.astype(float).sum()))"""
         done = self.call(*words, program=script)
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stdout, "lab: FAILED to open.*\n.*login")
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
