@@ -1,26 +1,30 @@
-#!/usr/bin/env python3
-"""Named tokens and TLS on real nodes.
-
-usage: access.py ARBUTUS WORK-FOLDER [TEST …]; `Encrypted` needs a build with TLS.
-"""
+"""Named tokens and TLS on real nodes."""
 
 import contextlib
 import http.client
 import os
 import ssl
 import subprocess
-import sys
 import unittest
 import urllib.request
 from pathlib import Path
+from unittest import mock
 
+import arbutus_eo as ab
 import pandas
+import pytest
 import series
-from cluster import Cluster, install, until
+from cluster import Cluster, until
+from harness import PROGRAM, WORK
 from numpy.testing import assert_allclose
 
-PROGRAM, WORK = str(Path(sys.argv[1]).resolve()), Path(sys.argv[2]).resolve()
 PRIVATE = ["--web-token-file", "web.token", "--web-private"]
+
+
+@pytest.fixture(autouse=True, scope="module")
+def token_file():
+    Path("web.token").touch(0o600)
+    Path("web.token").write_text("the nodes' own")
 
 
 def call(*words, token="the nodes' own"):
@@ -30,13 +34,18 @@ def call(*words, token="the nodes' own"):
     return done.stderr if done.returncode else done.stdout.strip()
 
 
-class Named(unittest.TestCase):
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.cube = series.land(WORK / "land", pandas.to_datetime(["2024-07-01"]))
+
+
+class Named(Case):
     def test_owners_and_a_node_that_was_away(self):
-        with Cluster(PROGRAM, WORK / "named", 2, WORK, options=PRIVATE) as nodes:
+        with Cluster(WORK / "named", 2, WORK, options=PRIVATE) as nodes:
             first, second = (f"--node={nodes.address(number)}" for number in (0, 1))
             soil, snow = (call("token", "new", name, "--role", "submit", first) for name in ("soil", "snow"))
             until("the other node has them", lambda: "snow" in call("token", "list", second))
-            job = ab.Client(nodes.address(0), token=soil).submit(CUBE.scenes)
+            job = ab.Client(nodes.address(0), token=soil).submit(self.cube.scenes)
             job.wait(progress=False)
             until("the other node names the owner", lambda: "soil" in call("jobs", second, token=snow))
             self.assertIn("by soil", str(job.client.ask(f"/jobs/{job.id}/history")))
@@ -65,7 +74,7 @@ class Named(unittest.TestCase):
         self.assertFalse(soil.encode() in stored or cookie["Cookie"][-64:].encode() in stored)
 
 
-class Encrypted(unittest.TestCase):
+class Encrypted(Case):
     def test_commands_module_and_renewal(self):
         call("certificates", "vm1,10.0.0.7", "vm2")
         files = ["--tls-certificate-file", "tls/vm1.pem", "--tls-key-file", "tls/vm1.key"]
@@ -77,18 +86,24 @@ class Encrypted(unittest.TestCase):
             "x": "cannot read",
         }.items():
             self.assertIn(said, call(*check, f"tls/{key}"))
-        os.environ["SSL_CERT_FILE"] = str(WORK / "tls/ca.pem")
+        self.enterContext(mock.patch.dict(os.environ, SSL_CERT_FILE=str(WORK / "tls/ca.pem")))
+        # The opener keeps the certificates that it has loaded.
+        self.addCleanup(urllib.request.install_opener, None)
         urllib.request.install_opener(urllib.request.build_opener())
-        with Cluster(PROGRAM, WORK / "encrypted", 2, WORK, options=PRIVATE + files) as nodes:
+        Path("node.yaml").write_text(
+            "web:\n  tls: { certificate_file: tls/vm1.pem, key_file: tls/vm1.key }\n"
+        )
+        options = [*PRIVATE, "--config", "node.yaml"]
+        with Cluster(WORK / "encrypted", 2, WORK, options=options, scheme="https") as nodes:
             self.assertIn("use https://", call("jobs", f"--node=127.0.0.1:{nodes.web[0]}"))
             token = call("token", "new", "soil", f"--node={nodes.address(0)}")
             until(
                 "nodes tell their addresses",
                 lambda: nodes.address(1) in ab.Client(nodes.address(0), token=token).nodes,
             )
-            job = ab.Client(nodes.address(0), token=token).submit(CUBE.scenes)
+            job = ab.Client(nodes.address(0), token=token).submit(self.cube.scenes)
             for mosaic in job.wait(progress=False), job.fetch("fetched"):
-                assert_allclose(mosaic.to_xarray().ndvi, CUBE.index("nir", "red"))
+                assert_allclose(mosaic.to_xarray().ndvi, self.cube.index("nir", "red"))
             self.assertTrue(job.client.ask("/stac")["links"][0]["href"].startswith("https:"))
             before = Path("tls/vm1.pem").read_text()
             Path("tls/vm1.pem").write_text("half written")
@@ -99,18 +114,5 @@ class Encrypted(unittest.TestCase):
             )
             self.assertEqual(job.status["owner"], "soil")
             del os.environ["SSL_CERT_FILE"]
-            os.environ.pop("CURL_CA_BUNDLE", None)
             self.assertIn("CURL_CA_BUNDLE", call("jobs", f"--node={nodes.address(0)}"))
             self.assertRaisesRegex(ab.ArbutusError, "SSL_CERT_FILE", ab.Client, nodes.address(0))
-
-
-if __name__ == "__main__":
-    install(WORK / "site")
-    import arbutus_eo as ab
-
-    os.chdir(WORK)
-    os.environ["ARBUTUS"] = PROGRAM
-    Path("web.token").touch(0o600)
-    Path("web.token").write_text("the nodes' own")
-    CUBE = series.land(WORK / "land", pandas.to_datetime(["2024-07-01"]))
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -1,36 +1,29 @@
-#!/usr/bin/env python3
-"""Cubes as xarray, netCDF4, zarr and GDAL write them: from disks, servers and other nodes.
-
-usage: cubes.py ARBUTUS WORK-FOLDER [TEST …]
-"""
+"""Cubes as xarray, netCDF4, zarr and GDAL write them: from disks, servers and other nodes."""
 
 import itertools
 import json
-import os
 import re
 import shutil
 import subprocess
-import sys
 import threading
 import unittest
 import warnings
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 
 import netCDF4
 import numpy as np
 import pandas
 import pyproj
+import pytest
 import rasterio
 import rasterio.shutil
 import xarray
 import zarr
 from cluster import Cluster, until
+from harness import PROGRAM, WORK
 from numpy.testing import assert_allclose, assert_array_equal
 from rasterio.transform import from_origin
 
-PROGRAM, WORK = sys.argv[1], Path(sys.argv[2]).resolve()
-os.environ["XDG_CACHE_HOME"] = str(WORK / "cache")
 NUMBERS = itertools.count()
 RANDOM = np.random.default_rng(72)
 
@@ -127,10 +120,6 @@ class Files(BaseHTTPRequestHandler):
         )
 
 
-SERVER = ThreadingHTTPServer(("127.0.0.1", 0), Files)
-BASE = f"http://127.0.0.1:{SERVER.server_port}"
-
-
 class Case(unittest.TestCase):
     def setUp(self):
         warnings.simplefilter("ignore")
@@ -166,7 +155,15 @@ class Case(unittest.TestCase):
 
 class Places(Case):
     def test_any_order_direction_and_chunks(self):
-        for number in range(int(os.environ.get("CUBES", 24))):
+        self.check_layouts(range(7))
+
+    @pytest.mark.nightly
+    def test_more_orders_directions_and_chunks(self):
+        self.check_layouts(range(7, 24))
+
+    def check_layouts(self, numbers):
+        """The number chooses the type, the order of the axes, and one of seven ways to store a cube."""
+        for number in numbers:
             kind = ["float32", "int16", "float64", "int8", "int32"][number % 5]
             data = cube(
                 5, *RANDOM.permutation([RANDOM.integers(2, 40), RANDOM.integers(2, 600)]), kind, 1 / 64
@@ -406,12 +403,19 @@ class Meanings(Case):
 
 class Chunks(Case):
     def test_each_is_decoded_once(self):
+        self.count_decoded([((14, 350, 350), 12)])
+
+    @pytest.mark.nightly
+    def test_whole_dates_and_whole_series_are_decoded_once(self):
+        self.count_decoded([((1, 700, 700), 40), ((40, 100, 100), 49)])
+
+    def count_decoded(self, layouts):
         data = cube(40, 700, 700, "float64", 1 / 64)
         (plots := fresh(".csv")).write_text(
             "name,lon,lat\n"
             + "".join(f"p{x}_{y},{10.1 + x},{49.9 - y}\n" for y in range(11) for x in range(11))
         )
-        for chunks, count in [((1, 700, 700), 40), ((40, 100, 100), 49), ((14, 350, 350), 12)]:
+        for chunks, count in layouts:
             path = netcdf(data, chunksizes=chunks)
             for words in (
                 ["--select", "max"],
@@ -448,6 +452,13 @@ class Chunks(Case):
 
 
 class Elsewhere(Case):
+    def setUp(self):
+        super().setUp()
+        server = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Files))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        self.base = f"http://127.0.0.1:{server.server_port}"
+
     def test_servers_and_archives(self):
         data = cube().where(lambda own: own.lat > 49).assign(w=cube().v)
         for path in (
@@ -456,16 +467,16 @@ class Elsewhere(Case):
             store(data, chunks=(1, 2, 8), shards=(3, 2, 8)),
             store(data, 2, chunks=(1, 2, 8)),
         ):
-            for address in f"{BASE}/{path.name}", f"{BASE}/signed/{path.name}?sig=1":
+            for address in f"{self.base}/{path.name}", f"{self.base}/signed/{path.name}?sig=1":
                 with self.subTest(address):
                     self.gives(address, data.v)
         self.gives(shutil.make_archive(path, "zip", path), data.v)
         self.gives(path / "v", data.v)
         self.gives(bare := shutil.copytree(path, fresh()), data.v)
-        self.gives(f"{BASE}/{bare.name}", data.v)
-        self.refuses(f"{BASE}/signed/{path.name}", "403")
+        self.gives(f"{self.base}/{bare.name}", data.v)
+        self.refuses(f"{self.base}/signed/{path.name}", "403")
         Files.faults[f"{path.name}/v/1.0.0"] = 403
-        self.refuses(f"{BASE}/{path.name}", "403")
+        self.refuses(f"{self.base}/{path.name}", "403")
 
     def search(self, assets, dates, *words, **properties):
         Files.items = [
@@ -478,7 +489,7 @@ class Elsewhere(Case):
                 "assets": assets,
             }
         ]
-        return self.made("--stac", BASE, "--collection", "c", "--datetime", dates, *words)
+        return self.made("--stac", self.base, "--collection", "c", "--datetime", dates, *words)
 
     def test_the_dates_of_an_asset(self):
         data, period = (
@@ -486,7 +497,7 @@ class Elsewhere(Case):
             {"start_datetime": "2021-01-01T00:00:00Z", "end_datetime": "2021-01-03T23:59:59Z"},
         )
         for path, kind in (netcdf(data), "application/netcdf"), (stack(data.v.values), "image/tiff"):
-            asset = {"href": f"{BASE}/{path.relative_to(WORK)}", "type": kind}
+            asset = {"href": f"{self.base}/{path.relative_to(WORK)}", "type": kind}
             found = self.search(
                 {"v": asset},
                 "2021-01-02/2021-03",
@@ -533,7 +544,7 @@ class Elsewhere(Case):
             )
             assert_allclose(self.made(path)["ndvi"], wanted, rtol=1e-6)
             assets = {
-                key: {"href": f"{BASE}/{path.name}/{place}", "type": "application/vnd+zarr"}
+                key: {"href": f"{self.base}/{path.name}/{place}", "type": "application/vnd+zarr"}
                 for key, place in (places | {"SCL_20m": f"{mask}/scl"}).items()
             }
             assets.get("reflectance", {})["bands"] = [{"name": "b04"}, {"name": "b08"}]
@@ -555,7 +566,7 @@ class Elsewhere(Case):
             store(data, chunks=(7, 30, 400)),
         ]
         (empty := fresh()).mkdir()
-        with Cluster(PROGRAM, fresh(), 3, [WORK, empty, empty]) as cluster:
+        with Cluster(fresh(), 3, [WORK, empty, empty]) as cluster:
 
             def ask(*words):
                 return subprocess.run(
@@ -572,8 +583,3 @@ class Elsewhere(Case):
                 self.assertEqual(done.returncode, 0, done.stderr + done.stdout)
                 ask("fetch", done.stdout.split()[0], "--out", out := fresh())
                 self.assertEqual((out / "m.tif").read_bytes(), (self.out / "m.tif").read_bytes())
-
-
-if __name__ == "__main__":
-    threading.Thread(target=SERVER.serve_forever, daemon=True).start()
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

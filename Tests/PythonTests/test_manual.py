@@ -1,23 +1,20 @@
-"""Runs the commands of the README and the how-to pages: manual.py ARBUTUS WORK-FOLDER.
+"""Runs the commands of the README and the how-to pages.
 
 They get sample scenes, fields, and a catalogue and a node on loopback. Of a command that needs the reader's
 own data or machines, only the request or the options are checked.
 """
 
-import os
 import re
 import subprocess
-import sys
-import time
 from pathlib import Path
 
+import catalogue
 import geopandas
 import pandas
+import pytest
 import shapely
-from tutorials import ROOT, free_ports
-
-sys.path.append(str(ROOT / "Tests/BrowserTests"))
-import catalogue
+from cluster import free_port, until
+from harness import PROGRAM, ROOT, WORK
 
 RUNNABLE = [
     "run",
@@ -63,31 +60,28 @@ def fault(command, job):
     return f"{command}\n{done.stderr}\n" if done.returncode else ""
 
 
-def main():
-    program = Path(sys.argv[1]).resolve()
-    os.chdir(sys.argv[2])
-    here, web = Path.cwd(), f"127.0.0.1:{free_ports()}1"
-    os.environ.update(PATH=f"{program.parent}:{os.environ['PATH']}", ARBUTUS_NODES=f"http://{web}")
-    os.environ.update(XDG_CACHE_HOME=str(here), XDG_CONFIG_HOME=str(here))
+@pytest.mark.nightly
+def test_every_command_of_the_manual_runs(monkeypatch, subtests):
+    web = f"127.0.0.1:{free_port()}"
+    monkeypatch.setenv("PATH", str(Path(PROGRAM).parent), prepend=":")
+    monkeypatch.setenv("ARBUTUS_NODES", f"http://{web}")
     shell("arbutus sample --size 128 --out scenes").check_returncode()
     shell(f"{ROOT}/scripts/fetch-forest forest.nc").check_returncode()
     shell("umask 077; arbutus key new > token").check_returncode()
-    os.environ["ARBUTUS_TOKEN"] = Path("token").read_text().strip()
-    url = catalogue.serve(here / "scenes")
+    monkeypatch.setenv("ARBUTUS_TOKEN", Path("token").read_text().strip())
+    url = catalogue.serve(WORK / "scenes")
     for name in ["EARTH_SEARCH", "PLANETARY_COMPUTER", "CDSE", "EARTHDAILY"]:
-        os.environ[f"ARBUTUS_SOURCES_{name}_URL"] = url
+        monkeypatch.setenv(f"ARBUTUS_SOURCES_{name}_URL", url)
     field = shapely.box(15.002, 46.945, 15.006, 46.949)
     for name in ["parcels", "labels", "austria"]:
         geopandas.GeoDataFrame({"id": ["A17"], "class": [1]}, geometry=[field], crs=4326).to_file(
             f"{name}.gpkg"
         )
     pandas.DataFrame({"id": ["a"], "lon": [15.004], "lat": [46.947]}).to_csv("plots.xlsx", index=False)
-    words = f"node --data node --listen 127.0.0.1:0 --web {web} --web-token-file token --scene-root {here}"
-    with subprocess.Popen([program, *words.split()], stderr=subprocess.DEVNULL) as node:
+    words = f"node --data node --listen 127.0.0.1:0 --web {web} --web-token-file token --scene-root {WORK}"
+    with subprocess.Popen([PROGRAM, *words.split()], stderr=subprocess.DEVNULL) as node:
         try:
-            while "S2" not in shell("arbutus scenes").stdout:
-                assert node.poll() is None, "the node has ended"
-                time.sleep(0.3)
+            until("the node lists the scenes", lambda: "S2" in shell("arbutus scenes").stdout)
             job = shell("arbutus submit scenes --watch").stdout.split()[0]
             # The sample covers a corner of the areas.
             found = [
@@ -99,9 +93,8 @@ def main():
                 for one in commands()
             ]
             assert len(found) > 60, "the manual has too few commands"
-            sys.exit("".join(fault(command, job) for command in dict.fromkeys(found)) or None)
+            for command in dict.fromkeys(found):
+                with subtests.test(command):
+                    assert fault(command, job) == ""
         finally:
             node.kill()
-
-
-main()

@@ -1,14 +1,9 @@
-#!/usr/bin/env python3
-"""Trained models beside their libraries, steps along a series beside pandas and scipy, areas beside pyproj.
-
-usage: models.py ARBUTUS WORK-FOLDER [TEST …]
-"""
+"""Compares trained models with their libraries, series with pandas and scipy, and areas with pyproj."""
 
 import json
 import pickle
-import sys
-import unittest
 
+import arbutus_eo as ab
 import geopandas
 import numpy as np
 import pandas
@@ -16,12 +11,13 @@ import pyproj
 import rasterio
 import series
 import shapely
-from cluster import Cluster, install, until
+from cluster import Cluster, until
+from expression_case import ExpressionCase
+from harness import ROOT, WORK
 from numpy.testing import assert_allclose, assert_array_equal
-from over_time import PROGRAM, WORK, Case
 from rasterio.transform import from_origin
 from scipy import stats
-from series import LEFT, ROOT, TOP, Cube, read
+from series import LEFT, TOP, Cube, read
 from sklearn import cluster, decomposition, ensemble, linear_model, neural_network, preprocessing
 from sklearn.pipeline import make_pipeline
 
@@ -39,7 +35,7 @@ def plots(*boxes):
     return geopandas.GeoDataFrame(geometry=shapes, crs=32633)
 
 
-class Forest(Case):
+class Forest(ExpressionCase):
     """A corner of the forest's 140 dates."""
 
     @classmethod
@@ -158,7 +154,7 @@ class Boosted(Forest):
         )
 
 
-class Land(Case):
+class Land(ExpressionCase):
     size = 16
 
     @classmethod
@@ -270,7 +266,7 @@ class OnNodes(Land):
     def test_the_same_bytes_after_a_kill(self):
         formulas = {"kind": "crop()", "drop": "min(ndvi - lag(ndvi, 1))"}
         options = {"expression": formulas, "model": {"crop": self.folder / "crop.onnx"}, "select": "median"}
-        with Cluster(PROGRAM, WORK / "nodes", nodes=3, scenes=self.folder) as nodes:
+        with Cluster(WORK / "nodes", nodes=3, scenes=self.folder) as nodes:
             until("all nodes know each other", lambda: len(ab.Client(nodes.address(0)).nodes) == 3)
             client = ab.Client(nodes.address(0))
             table = client.submit(self.scenes, by="kind", **options)
@@ -291,10 +287,3 @@ class OnNodes(Land):
             assert_array_equal(read(WORK / f"sheets/{name}.vrt"), read(self.out / f"{name}.tif"))
         with rasterio.open(self.out / "kind.tif", overview_level=0) as small:
             self.assertLessEqual(set(np.nan_to_num(small.read(1)).flat), {0, 1, 2, 3})
-
-
-if __name__ == "__main__":
-    install(WORK / "site")
-    import arbutus_eo as ab
-
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

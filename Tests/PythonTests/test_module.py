@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
-"""The module `arbutus_eo` with the program and with real nodes on loopback.
-
-usage: module.py ARBUTUS WORK-FOLDER
-"""
+"""The module `arbutus_eo` with the program and with real nodes on loopback."""
 
 import io
 import json
@@ -13,9 +9,9 @@ import sys
 import unittest
 import warnings
 import zipfile
-from pathlib import Path
 from unittest import mock
 
+import arbutus_eo as ab
 import geopandas
 import numpy as np
 import odc.stac
@@ -23,21 +19,17 @@ import pandas
 import pystac
 import pystac_client
 import rasterio
-from cluster import Cluster, install, until
+from cluster import Cluster, until
+from harness import PROGRAM, ROOT, WORK
 from shapely.geometry import Polygon, box
 
-PROGRAM, WORK = sys.argv[1], Path(sys.argv[2]).resolve()
 SCENES = f"{WORK}/scenes/*33TWM*"  # 10, 20 and 30 July 2024
-os.environ["ARBUTUS"] = PROGRAM
 
 
 def setUpModule():
-    global ab
     subprocess.run(
         [PROGRAM, "sample", "--granules", "5", "--size", "512", "--out", WORK / "scenes"], check=True
     )
-    install(WORK / "site")
-    import arbutus_eo as ab
 
 
 def parcels():
@@ -173,12 +165,11 @@ class ThisMachine(unittest.TestCase):
     def test_pip_builds_the_program_where_it_can(self):
         """A script stands in for Swift: a real build takes minutes."""
         copy, tools = WORK / "checkout", WORK / "tools"
-        root = Path(__file__).resolve().parents[2]
         for part in ("Python", "Node/Web/Resources", "Share/ShareWeb/Resources", "Pixels/Mosaic"):
             shutil.copytree(
-                root / "Sources" / part, copy / "Sources" / part, ignore=shutil.ignore_patterns(".*")
+                ROOT / "Sources" / part, copy / "Sources" / part, ignore=shutil.ignore_patterns(".*")
             )
-        shutil.copy(root / "LICENSE", copy)
+        shutil.copy(ROOT / "LICENSE", copy)
         tools.mkdir()
         (tools / "swift").write_text(
             '#!/bin/sh\n[ "$1" = --version ] && exec echo "Swift version $VERSION"\n'
@@ -268,6 +259,12 @@ class ThisMachine(unittest.TestCase):
             ab.Mosaic(WORK)
 
     def test_the_module_needs_nothing_but_python(self):
+        pip = [sys.executable, "-m", "pip", "install", "--no-index", "--disable-pip-version-check"]
+        subprocess.run(
+            [*pip, "--target", WORK / "site", ROOT / "Sources/Python"],
+            check=True,
+            env=os.environ | {"ARBUTUS_MODULE_ONLY": "1"},
+        )
         words = f"import sys; sys.path.append({str(WORK / 'site')!r}); import arbutus_eo as a"
         found = subprocess.run(
             [sys.executable, "-I", "-S", "-c", words + "; print(a.__version__)"],
@@ -305,7 +302,7 @@ class ThisMachine(unittest.TestCase):
 class OnACluster(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(Cluster(PROGRAM, WORK, nodes=3, scenes=WORK / "scenes"))
+        cls.cluster = cls.enterClassContext(Cluster(WORK, nodes=3, scenes=WORK / "scenes"))
         cls.lab = ab.Client(cls.cluster.address(0))
         until("all nodes know each other", lambda: len(ab.Client(cls.cluster.address(0)).nodes) == 3)
         cls.lab = ab.Client(cls.cluster.address(0))
@@ -386,7 +383,3 @@ class OnACluster(unittest.TestCase):
         mosaic = job.wait()
         self.assertNotIn(dead, mosaic.files["evi_2024-07-20"])
         self.assertGreater(float(mosaic.to_xarray().savi.notnull().mean()), 0.3)
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:], verbosity=2)

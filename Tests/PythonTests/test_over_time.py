@@ -1,64 +1,25 @@
-#!/usr/bin/env python3
-"""Questions about time: a real forest against numpy, the manual's recipes, and a cluster.
-
-usage: over_time.py ARBUTUS WORK-FOLDER
-"""
+"""Questions about time: a real forest against numpy, the manual's recipes, and a cluster."""
 
 import json
-import os
 import re
-import shlex
 import shutil
-import subprocess
-import sys
-import unittest
 import warnings
-from pathlib import Path
 
+import arbutus_eo as ab
 import geopandas
 import numpy as np
 import pandas
+import pytest
 import rasterio
 import series
-from cluster import Cluster, install, until
-from series import LEFT, ROOT, TOP, Cube, days, earliest, holds, read
+from cluster import Cluster, until
+from expression_case import ExpressionCase
+from harness import ROOT, WORK
+from series import LEFT, TOP, Cube, days, earliest, holds, read
 from shapely.geometry import box
 
-PROGRAM, WORK = sys.argv[1], Path(sys.argv[2]).resolve()
-os.environ["ARBUTUS"] = PROGRAM
 
-
-def setUpModule():
-    global ab
-    install(WORK / "site")
-    import arbutus_eo as ab
-
-
-class Case(unittest.TestCase):
-    def setUp(self):
-        warnings.simplefilter("ignore")
-        self.out = WORK / self.id()
-
-    def call(self, *words, code=0):
-        done = subprocess.run([PROGRAM, *map(str, words)], capture_output=True, text=True, cwd=WORK)
-        self.assertEqual(done.returncode != 0, code != 0, done.stderr)
-        return done.stdout + done.stderr
-
-    def make(self, scenes, line, *more, code=0):
-        places = ["--out", self.out, "--store", WORK / "store"]
-        return self.call("run", *scenes, *shlex.split(line), *more, *places, code=code)
-
-    def ask(self, scenes, line="", **formulas):
-        return self.make(scenes, line, *(f"--expression={name}={text}" for name, text in formulas.items()))
-
-    def expect(self, name, wanted, within=1e-5):
-        found = read(self.out / f"{name}.tif")
-        self.assertTrue(np.isfinite(wanted).any(), name)
-        np.testing.assert_array_equal(np.isnan(found), np.isnan(wanted), name)
-        self.assertLessEqual(np.nanmax(abs(found - wanted) / np.maximum(1, abs(wanted))), within, name)
-
-
-class ARealForest(Case):
+class ARealForest(ExpressionCase):
     """140 dates, of which a corner is taken."""
 
     @classmethod
@@ -196,7 +157,7 @@ class ARealForest(Case):
         self.assertAlmostEqual(said["decision"][0]["value"], values["p90(ndvi)"] - values["mean(red)"], 5)
 
 
-class TheRecipes(Case):
+class TheRecipes(ExpressionCase):
     """Those of the manual, as they stand there."""
 
     @classmethod
@@ -224,6 +185,7 @@ class TheRecipes(Case):
         self.assertLess(np.nanmean(read(self.out / "trend.tif")[:, 8:12]), -0.01)  # the forest that is cut
         self.assertLess(np.isfinite(read(self.out / "trend.tif")[:, 4:8]).mean(), 0.2)  # the lake
 
+    @pytest.mark.nightly
     def test_southern_season(self):
         self.follow("season_day")
         own = self.cube.within("2023-10", "2024-04")
@@ -237,17 +199,20 @@ class TheRecipes(Case):
         ]
         self.expect("rgb", np.nan_to_num(np.nanmedian(bands, axis=1)), within=0.01)
 
+    @pytest.mark.nightly
     def test_water(self):
         self.follow("wet =")
         ndwi = self.ndwi[self.cube.within("2020", "2025")]
         self.expect("wet", np.nanmean(holds(ndwi > 0, ndwi), axis=0))
 
+    @pytest.mark.nightly
     def test_greening(self):
         self.follow("greening =")
         starts = days(pandas.to_datetime([str(year) for year in range(2017, 2027)]))
         middles = (starts[:-1] + starts[1:]) / 2 / 365.25
         self.expect("greening", series.sen(self.cube.summers(self.ndvi, self.years), middles))
 
+    @pytest.mark.nightly
     def test_anomaly(self):
         self.follow("z =")
         julys = self.cube.summers(self.ndvi, range(2017, 2027), months=[7])
@@ -265,6 +230,7 @@ class TheRecipes(Case):
             earliest(np.where(is_green, np.asarray(middles.day_of_year)[own, None, None], np.nan)),
         )
 
+    @pytest.mark.nightly
     def test_bare_soil(self):
         self.follow("geomedian")
         is_bare = (self.ndvi < 0.25) & (self.ndwi < 0) & self.cube.within("2019", "2025")[:, None, None]
@@ -275,6 +241,7 @@ class TheRecipes(Case):
             read(self.out / "truecolor.tif"), np.nan_to_num(series.geomedian(bands)), atol=1
         )
 
+    @pytest.mark.nightly
     def test_snow(self):
         self.follow("melt =")
         has_snow = (self.cube.index("green", "swir16") > 0.4) & self.cube.within("2025-02", "2025-08")[
@@ -287,6 +254,7 @@ class TheRecipes(Case):
             ),
         )
 
+    @pytest.mark.nightly
     def test_lakes(self):
         shore = box(LEFT + 60, TOP - 160, LEFT + 100, TOP)
         geopandas.GeoDataFrame({"name": ["shore"]}, geometry=[shore], crs=32633).to_file(WORK / "lakes.gpkg")
@@ -304,6 +272,7 @@ class TheRecipes(Case):
         for day, name in (("06", "01_2025-06-10"), ("16", "11_2025-06-20"), ("26", "21_2025-06-30")):
             self.expect(f"ndvi_2025-06-{name}", filled[middles == f"2025-06-{day}"][0])
 
+    @pytest.mark.nightly
     def test_logging(self):
         self.follow("cut =")
         nbr = self.cube.summers(self.nbr, self.years)
@@ -311,7 +280,7 @@ class TheRecipes(Case):
         self.expect("cut", np.where(earliest(nbr) > 0.5, cut, np.nan))
 
 
-class TheSameBytes(Case):
+class TheSameBytes(ExpressionCase):
     """More dates than a task keeps by itself, on more than one block."""
 
     @classmethod
@@ -352,7 +321,7 @@ class TheSameBytes(Case):
             )
 
     def test_in_sheets_with_a_killed_node(self):
-        with Cluster(PROGRAM, WORK / "nodes", nodes=3, scenes=WORK / "wide") as cluster:
+        with Cluster(WORK / "nodes", nodes=3, scenes=WORK / "wide") as cluster:
             until("all nodes know each other", lambda: len(ab.Client(cluster.address(0)).nodes) == 3)
             job = ab.Client(cluster.address(0)).submit(self.scenes, sheets=512, **self.options)
             until("the job is planned", lambda: job.status["phase"] not in ("accepted", "planning"))
@@ -361,7 +330,3 @@ class TheSameBytes(Case):
             self.call("fetch", job.id, "--node", cluster.address(0), "--out", self.out)
         for name in self.names:
             np.testing.assert_array_equal(read(self.out / f"{name}.vrt"), read(WORK / f"alone/{name}.tif"))
-
-
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

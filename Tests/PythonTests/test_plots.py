@@ -1,28 +1,22 @@
-#!/usr/bin/env python3
-"""Plots in people's files and frames, and arrays of xarray as scenes.
+"""Plots in people's files and frames, and arrays of xarray as scenes."""
 
-usage: plots.py ARBUTUS WORK-FOLDER [TEST …]
-"""
-
-import os
 import subprocess
-import sys
 import unittest
 import warnings
 from pathlib import Path
 
+import arbutus_eo as ab
 import geopandas
 import numpy as np
 import pandas
 import rasterio
 import shapely
 import xarray
-from cluster import Cluster, install
+from cluster import Cluster
+from harness import PROGRAM, WORK
 from numpy.testing import assert_allclose, assert_array_equal
 from rasterio.transform import from_origin
 
-PROGRAM, WORK = sys.argv[1], Path(sys.argv[2]).resolve()
-os.environ |= {"ARBUTUS": PROGRAM, "XDG_CACHE_HOME": str(WORK / "cache")}
 STEPS = np.arange(10_000).reshape(100, 100)
 SQUARE = shapely.box(15.01, 47.01, 15.05, 47.05)
 
@@ -32,6 +26,10 @@ def raster(name, values=STEPS, crs=4326, corner=(15, 47.1), pixel=0.001):
     with rasterio.open(name, "w", "GTiff", *values.shape[::-1], 1, *place, "float32") as file:
         file.write(values, 1)
     return name
+
+
+def setUpModule():
+    raster("v_20200101.tif")
 
 
 def text(content):
@@ -122,7 +120,7 @@ class Plots(unittest.TestCase):
         metres = text(f"n;a b;c\n+7;{points.geometry.x[0]:.1f};{points.geometry.y[0]:.1f}".replace(".", ","))
         self.assertRaisesRegex(ab.ArbutusError, "line 2.*field.crs", run, fields=metres, field_place="a b,c")
         made = run(out="made")
-        with Cluster(PROGRAM, WORK / "nodes", 1, WORK) as cluster:
+        with Cluster(WORK / "nodes", 1, WORK) as cluster:
             node = ab.Client(cluster.address(0))
             for fields, options in (
                 ("farm.gpkg", {"field_layer": "samples"}),
@@ -200,12 +198,3 @@ class Plots(unittest.TestCase):
         assert_array_equal((after - before).v, np.ones((1, 100, 100)))
         self.assertEqual(after.v.sel(latitude=slice(47.1, 47.09)).shape, (1, 10, 100))
         self.assertRaisesRegex(ab.ArbutusError, "no coordinate system", run, array.rename(lon="x", lat="y"))
-
-
-if __name__ == "__main__":
-    install(WORK / "site")
-    import arbutus_eo as ab
-
-    os.chdir(WORK)
-    raster("v_20200101.tif")
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])

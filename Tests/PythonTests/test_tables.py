@@ -1,30 +1,23 @@
-#!/usr/bin/env python3
-"""Tables of fields from any file and on any grids, with the program and with real nodes on loopback.
-
-usage: tables.py ARBUTUS WORK-FOLDER
-"""
+"""Tables of fields from any file and on any grids, with the program and with real nodes on loopback."""
 
 import csv
 import json
-import os
 import subprocess
-import sys
 import tempfile
 import unittest
 import warnings
 import zipfile
 from pathlib import Path
 
+import arbutus_eo as ab
 import geopandas
 import numpy as np
 import rasterio
-from cluster import Cluster, install
+from cluster import Cluster
+from harness import PROGRAM, WORK
 from rasterio.transform import from_origin
 from shapely.geometry import MultiPoint, Point, box
 
-PROGRAM, WORK = sys.argv[1], Path(sys.argv[2]).resolve()
-os.environ["ARBUTUS"] = PROGRAM
-os.environ["XDG_CACHE_HOME"] = str(WORK / "cache")
 # System, upper left corner, pixel and day. `east` and `west` overlap at 12° E; `coarse` lies in `home`.
 PLACES = {
     "home": (32633, 500000, 5200000, 10, "2024-07-01"),
@@ -51,11 +44,8 @@ def scene(name, crs, left, top, pixel, day, side=64, **options):
 
 
 def setUpModule():
-    global ab
     for name, place in PLACES.items():
         scene(name, *place)
-    install(WORK / "site")
-    import arbutus_eo as ab
 
 
 def at(name, column, row, wide=0, high=0):
@@ -217,7 +207,7 @@ class Files(unittest.TestCase):
 
     def test_each_format_gives_fields_a_clip_and_entries(self):
         means = [NDVI["home"][3:8, 2:6].mean(), NDVI["home"][3:8, 12:16].mean()]
-        with Cluster(PROGRAM, Path(tempfile.mkdtemp(dir=WORK)), nodes=1, scenes=WORK / "scenes") as cluster:
+        with Cluster(Path(tempfile.mkdtemp(dir=WORK)), nodes=1, scenes=WORK / "scenes") as cluster:
             lab = ab.Client(cluster.address(0))
             for path in self.written():
                 with self.subTest(path.name), warnings.catch_warnings(action="ignore"):
@@ -275,7 +265,7 @@ class OnNodes(unittest.TestCase):
     def test_a_cluster_writes_the_same_bytes_and_excel_gets_a_mark(self):
         path = WORK / "world.gpkg"
         frame(everywhere() | {"plot": at("south", 30.5, 30.5)}, crop=list("äbcdefg")).to_file(path)
-        with Cluster(PROGRAM, Path(tempfile.mkdtemp(dir=WORK)), nodes=2, scenes=WORK / "scenes") as cluster:
+        with Cluster(Path(tempfile.mkdtemp(dir=WORK)), nodes=2, scenes=WORK / "scenes") as cluster:
             lab = ab.Client(cluster.address(0))
             for name, more in (("ndvi", []), ("pixels", ["--pixels"])):
                 words = ["--each", "date", "--radius", "25", "--keep", "crop", *more]
@@ -295,7 +285,7 @@ class OnNodes(unittest.TestCase):
 
     def test_fields_far_apart_search_around_each(self):
         fields = frame({name: at(name, 2, 3, 4, 5) for name in ("home", "south")} | {"sea": Point(0, 0)})
-        with Cluster(PROGRAM, Path(tempfile.mkdtemp(dir=WORK)), nodes=1, scenes=WORK / "scenes") as cluster:
+        with Cluster(Path(tempfile.mkdtemp(dir=WORK)), nodes=1, scenes=WORK / "scenes") as cluster:
             job = ab.Client(cluster.address(0)).submit(
                 stac="nodes", datetime="2024", fields=fields, each="date"
             )
@@ -303,7 +293,3 @@ class OnNodes(unittest.TestCase):
                 table = job.wait().table()
         # The scenes at 12° E lie between the fields, and one of them has a day of its own.
         self.assertEqual(sorted(set(table["from"].dt.day)), [1, 11, 21])
-
-
-if __name__ == "__main__":
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])

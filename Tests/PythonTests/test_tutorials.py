@@ -1,4 +1,4 @@
-"""Follows a tutorial as a reader would: tutorials.py ARBUTUS WORK-FOLDER PAGE.
+"""Follows a tutorial as a reader would.
 
 All commands of its `console` blocks run in one shell, in an empty folder. The lines below a command have to
 be among what it prints, in their order; `…` stands for any text. A `python` block has to print what its
@@ -8,14 +8,14 @@ comments show.
 import os
 import re
 import signal
-import socket
 import subprocess
 import sys
 from pathlib import Path
 
-from cluster import install
+import pytest
+from cluster import free_ports
+from harness import PROGRAM, ROOT, WORK
 
-ROOT = Path(__file__).resolve().parents[2]
 MARK = "--- next step ---"
 
 
@@ -32,30 +32,18 @@ def steps(page):
     return found
 
 
-def free_ports():
-    """The first digits of three free ports that end with 1, 2 and 3."""
-    while True:
-        with socket.create_server(("127.0.0.1", 0)) as server:
-            start = server.getsockname()[1] // 10
-        try:
-            for last in (1, 2, 3):
-                socket.create_server(("127.0.0.1", start * 10 + last)).close()
-        except OSError:
-            continue
-        return str(start)
-
-
-def follow(program, work, page):
+@pytest.mark.nightly
+@pytest.mark.parametrize("name", ["FirstMosaic", "ThreeMachines"])
+def test_a_tutorial_prints_what_it_shows(name):
+    work, page = WORK / name, (ROOT / f"docs/tutorials/{name}.md").read_text(encoding="utf-8")
     ports = {"748": free_ports(), "848": free_ports()}
     found = steps(re.sub(r"(?<=127\.0\.0\.1:)[78]48", lambda port: ports[port[0]], page))
     assert len(found) > 5, "the page has too few steps"
     work.mkdir(parents=True, exist_ok=True)
     (work / "scripts").symlink_to(ROOT / "scripts")
     script = "set -e\n" + f"\necho '{MARK}'\n".join(command for command, _ in found)
-    if "```python" in page:
-        install(work / "site")
     environment = os.environ | {
-        "PATH": f"{program.parent}:{os.environ['PATH']}",
+        "PATH": f"{Path(PROGRAM).parent}:{os.environ['PATH']}",
         "PYTHONDONTWRITEBYTECODE": "1",
         "XDG_CACHE_HOME": str(work / "cache"),
     }
@@ -64,7 +52,7 @@ def follow(program, work, page):
             ["bash", "-c", script], cwd=work, env=environment, stdout=log, stderr=log, start_new_session=True
         )
         try:
-            code = shell.wait(timeout=280)
+            code = shell.wait()
         finally:
             # Nodes that a failed step has left.
             subprocess.run(
@@ -77,8 +65,3 @@ def follow(program, work, page):
         for line in (line for line in wanted if line != "…"):
             pattern = ".*".join(re.escape(part) for part in " ".join(line.split()).split("…"))
             assert any(re.fullmatch(pattern, one) for one in lines), f"{command}\nlacks {line!r}:{output}"
-
-
-if __name__ == "__main__":
-    text = (ROOT / "docs/tutorials" / sys.argv[3]).read_text(encoding="utf-8")
-    follow(Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve(), text)

@@ -1,34 +1,28 @@
-#!/usr/bin/env python3
 """A drawn cube in every wrapping that Arbutus reads gives the drawn numbers through every way out.
-
-usage: wrappings.py ARBUTUS WORK-FOLDER FIRST-SEED COUNT
 
 A new wrapping is one more function in WRAPPINGS, and a new way out is one more in WAYS.
 """
 
+import itertools
 import json
-import os
 import shlex
 import subprocess
-import sys
 import threading
-import unittest
-import warnings
 from http.server import ThreadingHTTPServer
-from pathlib import Path
 
+import arbutus_eo as ab
 import numpy as np
 import pandas
+import pytest
 import rasterio
 import rasterio.shutil
 import xarray
-from cluster import Cluster, install
+from cluster import Cluster
+from harness import PROGRAM, WORK
 from rasterio.transform import from_origin
 from rasterio.warp import transform, transform_bounds
 from series import Answers, read
 
-PROGRAM, WORK = sys.argv[1], Path(sys.argv[2]).resolve()
-os.environ |= {"ARBUTUS": PROGRAM, "XDG_CACHE_HOME": str(WORK / "cache")}
 BANDS = ["rain", "heat"]
 PLACES = [
     ("EPSG:32633", 500_000, 5_200_000, 1),
@@ -301,38 +295,31 @@ WRAPPINGS += [results, renamed_results, netcdf_of_xarray, zarr, stack_of_dates]
 WAYS = [Job.mosaic, Job.fields, Job.table, Job.series, Job.to_xarray, Job.on_a_node]
 
 
-class Wrappings(unittest.TestCase):
-    def test_all_give_what_was_drawn(self):
-        global ab
-        install(WORK / "site")
-        import arbutus_eo as ab
-
-        warnings.simplefilter("ignore")
-        with Cluster(PROGRAM, WORK / "nodes", 1, WORK) as cluster:
-            for seed in range(int(sys.argv[3]), int(sys.argv[3]) + int(sys.argv[4])):
-                for number, wrapping in enumerate(WRAPPINGS):
-                    with self.subTest(seed=seed, wrapping=wrapping.__name__):
-                        cube, place = Cube(101 * seed + number), WORK / f"{wrapping.__name__}-s{seed}"
-                        self.check(
-                            Job(cube, wrapping(cube, place / "in"), place, ab.Client(cluster.address(0)))
-                        )
-
-    def check(self, job):
-        drawn = job.cube.values
-        for way in WAYS:
-            with self.subTest(way=way.__name__):
-                np.testing.assert_array_equal(np.array(way(job), float).reshape(drawn.shape), drawn)
-        shown = ab.inspect(**job.request)
-        self.assertEqual(sorted(band["names"][0] for band in shown["bands"]), sorted(BANDS))
-        self.assertEqual(
-            (shown["dates"]["count"], shown["dates"]["first"][:10]), (3, str(job.cube.dates[0])[:10])
-        )
-        for band in shown["bands"]:
-            self.assertTrue(np.isin(band["sample"], drawn).all(), band)
-        words = [PROGRAM, *shlex.split(shown["command"])[1:]]
-        done = subprocess.run(words, capture_output=True, text=True, cwd=job.out)
-        self.assertEqual(done.returncode, 0, shown["command"] + done.stderr)
+@pytest.fixture(scope="module")
+def node():
+    with Cluster(WORK / "nodes", 1, WORK) as cluster:
+        yield ab.Client(cluster.address(0))
 
 
-if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+def cases():
+    """Each change tries four wrappings that the other tests cover least. The whole sweep is nightly."""
+    for seed, wrapping in itertools.product(range(1, 10), WRAPPINGS):
+        is_quick = seed == 1 and wrapping in (profile, catalogue, results, zarr)
+        yield pytest.param(seed, wrapping, marks=[] if is_quick else pytest.mark.nightly)
+
+
+@pytest.mark.parametrize(("seed", "wrapping"), list(cases()))
+def test_every_way_gives_what_was_drawn(seed, wrapping, node, subtests):
+    cube, place = Cube(101 * seed + WRAPPINGS.index(wrapping)), WORK / f"{wrapping.__name__}-s{seed}"
+    job, drawn = Job(cube, wrapping(cube, place / "in"), place, node), cube.values
+    for way in WAYS:
+        with subtests.test(way=way.__name__):
+            np.testing.assert_array_equal(np.array(way(job), float).reshape(drawn.shape), drawn)
+    shown = ab.inspect(**job.request)
+    assert sorted(band["names"][0] for band in shown["bands"]) == sorted(BANDS)
+    assert (shown["dates"]["count"], shown["dates"]["first"][:10]) == (3, str(cube.dates[0])[:10])
+    for band in shown["bands"]:
+        assert np.isin(band["sample"], drawn).all(), band
+    words = [PROGRAM, *shlex.split(shown["command"])[1:]]
+    done = subprocess.run(words, capture_output=True, text=True, cwd=job.out)
+    assert done.returncode == 0, shown["command"] + done.stderr
