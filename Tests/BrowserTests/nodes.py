@@ -1,34 +1,32 @@
 """Real nodes on loopback for the browser's tests, and what all of these need."""
-import contextlib
 import json
 import os
-import random
 import signal
-import socket
 import subprocess
-import sys
-import time
 import urllib.request
 
-from playwright.sync_api import expect
-
-# The browser shares two cores with nodes and other tests. This limit only ends a test that hangs.
-PATIENCE = 120
-expect.set_options(timeout=PATIENCE * 1000)
+from cluster import PATIENCE, until
+from harness import PROGRAM
 
 
 class Node:
     """One `arbutus node`."""
 
-    def __init__(self, program, folder, port, web, seed, settings=()):
+    def __init__(self, folder, port, web, seed, settings=()):
         folder.mkdir(parents=True, exist_ok=True)
-        self.web = web
-        self.log = open(folder / "log", "wb")
-        self.process = subprocess.Popen(
-            [program, "node", "--name", folder.name, "--data", str(folder / "data"), "--slots", "1",
-             "--memory", "1GB", "--listen", f"127.0.0.1:{port}", "--seed", f"127.0.0.1:{seed}",
-             "--web", f"127.0.0.1:{web}"],
-            stdout=self.log, stderr=self.log, env={**os.environ, "HOME": str(folder), **dict(settings)})
+        self.folder, self.web, self.address = folder, web, f"http://127.0.0.1:{web}"
+        self.words = [PROGRAM, "node", "--name", folder.name, "--data", str(folder / "data"), "--slots", "1",
+                      "--memory", "1GB", "--listen", f"127.0.0.1:{port}", "--seed", f"127.0.0.1:{seed}",
+                      "--web", f"127.0.0.1:{web}"]
+        self.environment = {**os.environ, "HOME": str(folder), **dict(settings)}
+        self.start()
+
+    def start(self):
+        with open(self.folder / "log", "ab") as log:
+            self.process = subprocess.Popen(self.words, stdout=log, stderr=log, env=self.environment)
+
+    def alive(self):
+        return sum(member["state"] == "alive" for member in self.get("/members")["members"])
 
     def get(self, path):
         with urllib.request.urlopen(f"http://127.0.0.1:{self.web}{path}", timeout=PATIENCE) as answer:
@@ -38,40 +36,11 @@ class Node:
         if self.process.poll() is None:
             self.process.send_signal(signal.SIGKILL)
         self.process.wait()
-        self.log.close()
 
 
-PORTS = iter(random.sample(range(20_000, 32_000), 1000))
-
-
-def free_port():
-    """None twice, and none that the system may hand to another test before a node takes it."""
-    for port in PORTS:
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            return port
-    raise OSError("no port is free")
-
-
-def until(what, condition):
-    """Waits for a condition; its value, or the end with a sentence."""
-    end = time.monotonic() + PATIENCE
-    while time.monotonic() < end:
-        try:
-            value = condition()
-            if value:
-                return value
-        except OSError:
-            pass
-        time.sleep(0.1)
-    sys.exit(f"browser: not within {PATIENCE} s: {what}")
-
-
-def launch(player, chromium):
-    """A browser in which each action waits as long as an expectation does."""
-    browser = player.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
-    browser.on("context", lambda context: context.set_default_timeout(PATIENCE * 1000))
-    return browser
+def granules(folder):
+    """The paths of the scenes in a folder of `arbutus sample`."""
+    return [str(path) for path in sorted(folder.iterdir()) if path.is_dir()]
 
 
 def at_rest(element):

@@ -1,48 +1,44 @@
-#!/usr/bin/env python3
-"""The form's six questions, asked of a real forest without edits, get the answers of numpy.
-
-usage: answers.py ARBUTUS UNUSED WORK-FOLDER CHROMIUM
-"""
+"""The form's six questions, asked of a real forest without edits, get the answers of numpy."""
 
 import csv
+import functools
 import io
 import itertools
 import json
-import pathlib
 import re
-import sys
 import urllib.request
-import warnings
 
 import catalogue
 import numpy as np
+import pytest
 import rasterio
 import rasterio.warp
-from nodes import Node, estimate, free_port, launch, shoot, until
-from playwright.sync_api import expect, sync_playwright
+from cluster import until
+from harness import ROOT, WORK
+from nodes import estimate, shoot
+from playwright.sync_api import expect
 
-PROGRAM, WORK = sys.argv[1], pathlib.Path(sys.argv[3])
-FOREST = pathlib.Path(__file__).resolve().parents[2] / ".build-data/forest"
+FOREST = ROOT / ".build-data/forest"
 SCENES = sorted(FOREST.iterdir(), key=lambda path: path.name[10:18])
 DAYS = np.array([re.sub(r".*_(\d{4})(\d\d)(\d\d)_.*", r"\1-\2-\3", path.name) for path in SCENES])
 BOX = [22.1449, 45.1996, 22.1595, 45.21]
 PLOT = (22.15448, 45.2002)
 # The middle of a summer, which a change must not compare with a whole one.
 TODAY = "2020-07-20"
-warnings.simplefilter("ignore", RuntimeWarning)
 
 
+@functools.cache
 def read_ndvi(scene):
     red, nir, classes = (rasterio.open(scene / f"{band}.tif").read(1) * 1.0 for band in ["B04", "B08", "SCL"])
     is_clear = ~np.isin(classes, [0, 1, 3, 8, 9, 10]) & (red > 0) & (nir > 0)
     return np.where(is_clear, (nir - red) / (nir + red), np.nan)
 
 
-NDVI = np.array([read_ndvi(scene) for scene in SCENES])
 GRID = rasterio.open(SCENES[0] / "B04.tif")
 
 
-def serve_forest():
+@pytest.fixture(scope="module")
+def forest_catalogue():
     west, south, east, north = box = rasterio.warp.transform_bounds(GRID.crs, "EPSG:4326", *GRID.bounds)
     ring = [[west, south], [east, south], [east, north], [west, north], [west, south]]
     bands = {"blue": "B02", "green": "B03", "red": "B04", "nir": "B08", "scl": "SCL"}
@@ -72,7 +68,8 @@ class Answer:
         estimate(page)
         first, last = (page.locator(f"[name={name}]").input_value() for name in ["from", "to"])
         is_asked = (first <= DAYS) & (last >= DAYS)
-        self.days, self.ndvi = DAYS[is_asked], NDVI[is_asked]
+        self.days = DAYS[is_asked]
+        self.ndvi = np.array([read_ndvi(scene) for scene in SCENES])[is_asked]
         page.get_by_role("button", name="Start").click()
         expect(page).to_have_url(re.compile("#/job/."))
         self.node, self.job = node, page.url.split("/")[-1]
@@ -156,7 +153,7 @@ CHECKS = {
 }
 
 
-def drag_periods(page):
+def drag_periods(page, shots):
     """A drag replaces the nearer period, and a period of another season gets a warning."""
     strip = page.locator(".timeline .strip")
     before = page.get_by_label("Before", exact=True).input_value()
@@ -170,7 +167,7 @@ def drag_periods(page):
     expect(page.get_by_label("Before", exact=True)).to_have_value(before)
     estimate(page)
     expect(page.locator(".estimate")).to_contain_text("season")
-    shoot(page, WORK, "dragged")
+    shoot(page, shots, "dragged")
 
 
 def choose_another_index(page):
@@ -182,7 +179,7 @@ def choose_another_index(page):
     expect(formula).to_have_value(edited.replace("ndvi", "savi"))
 
 
-def ask(page, node, service, question):
+def ask(page, node, service, question, shots):
     name = f"{service}-{question.split()[1]}"
     page.goto(f"http://127.0.0.1:{node.web}/#/new/{','.join(map(str, BOX))}")
     estimate(page)
@@ -191,50 +188,38 @@ def ask(page, node, service, question):
         page.locator("details:has([name=fields]) input[type=file]").set_input_files(WORK / "plots.csv")
         expect(page.locator(".table-rules")).to_be_visible()
     estimate(page)
-    shoot(page, WORK, name)
+    shoot(page, shots, name)
     answer = Answer(page, node)
     file = CHECKS[question](answer, service)
-    shoot(page, WORK, f"{name}-job")
+    shoot(page, shots, f"{name}-job")
     if question != "A table":
         page.goto(page.url.replace("/job/", "/map/"))
         if question == "A change":
             expect(page.locator("img.backdrop")).to_have_css("opacity", "1")
-        shoot(page, WORK, f"{name}-map")
+        shoot(page, shots, f"{name}-map")
     page.get_by_role("link", name="Edit and run again").click()
     expect(page.get_by_label(question)).to_be_checked()
     assert Answer(page, node).file(file) == answer.file(file), f"{name} differs when it runs again"
     if name == "nodes-change":
         page.get_by_role("link", name="Edit and run again").click()
         estimate(page)
-        drag_periods(page)
+        drag_periods(page, shots)
         choose_another_index(page)
 
 
-def main():
-    services = {
-        "nodes": {"ARBUTUS_WORK_SCENE_ROOTS": str(FOREST)},
-        "catalogue": {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": serve_forest()},
-    }
+@pytest.mark.parametrize(
+    ("service", "question"),
+    [
+        pytest.param(*case, marks=[] if case == ("nodes", "A change") else pytest.mark.nightly)
+        for case in itertools.product(["nodes", "catalogue"], CHECKS)
+    ],
+)
+def test_a_question_is_answered_without_edits(service, question, page, start_nodes, forest_catalogue, shots):
     (WORK / "plots.csv").write_text(f"name,lon,lat\ncut,{PLOT[0]},{PLOT[1]}\n")
-    problems = []
-    with sync_playwright() as player:
-        browser = launch(player, sys.argv[4])
-        for service, settings in services.items():
-            port = free_port()
-            node = Node(PROGRAM, WORK / service, port, free_port(), port, settings)
-            count = len(SCENES) if service == "nodes" else 0
-            try:
-                until("the node is ready", lambda n=node, c=count: len(n.get("/scenes")["scenes"]) == c)
-                for question in CHECKS:
-                    page = browser.new_page(viewport={"width": 1360, "height": 860}, locale="en-US")
-                    page.on("pageerror", lambda error: problems.append(str(error)))
-                    if service == "catalogue":
-                        page.clock.set_system_time(f"{TODAY}T12:00:00Z")
-                    ask(page, node, service, question)
-                    page.close()
-            finally:
-                node.kill()
-    assert not problems, problems
-
-
-main()
+    if service == "nodes":
+        [node] = start_nodes(1, {"ARBUTUS_WORK_SCENE_ROOTS": str(FOREST)})
+        until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == len(SCENES))
+    else:
+        [node] = start_nodes(1, {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": forest_catalogue})
+        page.clock.set_system_time(f"{TODAY}T12:00:00Z")
+    ask(page, node, service, question, shots)

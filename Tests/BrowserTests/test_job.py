@@ -1,27 +1,24 @@
-#!/usr/bin/env python3
 """The web UI in Chromium without a window, against three real nodes on loopback.
-
-usage: browser.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
 
 Submits a job by drawing a box and choosing among the scenes of a catalogue, watches it run, kills its coordinator,
 waits until the cluster page says so and the job is complete, opens the result on the map, clicks a pixel and compares
-it with the COG. With ARBUTUS_SCREENSHOTS set, writes pictures to WORK-FOLDER/shots for people to look at. Also: a
-page of another site commands no node, and a private node asks for its token. Exit code 0: all of it held.
+it with the COG.
+Also: a page of another site commands no node, and a private node asks for its token.
 """
 import datetime
 import functools
 import http.server
-import pathlib
 import subprocess
-import sys
 import threading
 import urllib.request
 import zipfile
 
-from playwright.sync_api import expect, sync_playwright
+from playwright.sync_api import expect
 
 import catalogue
-from nodes import Node, estimate, free_port, launch, shoot, until
+from cluster import free_port, until
+from harness import WORK
+from nodes import Node, estimate, granules, shoot
 
 
 def press(page, *keys):
@@ -131,7 +128,7 @@ def look_aside(page):
     form.wait_for()
     box = form.bounding_box()
     assert box["x"] > 600 and box["width"] < 500, f"the form is not beside the map: {box}"
-    # A map may be left while it zooms: `play` sees what the browser says of it.
+    # A map may be left while it zooms: the test sees what the browser says of it.
     page.evaluate("document.querySelector('.leaflet-control-zoom-in').click(); history.back()")
 
 
@@ -174,9 +171,10 @@ def press_enter(page):
     expect(area).to_be_focused()
 
 
-def visit_other_site(browser, node, work):
+def test_a_page_of_another_site_starts_no_job(browser, start_nodes):
     """A page of another site hands in a job, with and without asking ahead."""
-    folder = work / "other-site"
+    [node] = start_nodes(1)
+    folder = WORK / "other-site"
     folder.mkdir(parents=True, exist_ok=True)
     folder.joinpath("index.html").write_text("<title>Another site</title>")
     handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=str(folder))
@@ -194,13 +192,13 @@ def visit_other_site(browser, node, work):
     assert not node.get("/jobs")["jobs"], "a page of another site started a job"
 
 
-def visit_private(browser, program, work):
+def test_a_private_node_asks_for_its_token(browser):
     """A node that wants its token for reading: the page asks for it, and its streams read with a cookie."""
-    token = work / "web.token"
+    token = WORK / "web.token"
     token.touch(mode=0o600)
     token.write_text("secret word\n")
     port, web = free_port(), free_port()
-    node = Node(program, work / "private", port, web, port,
+    node = Node(WORK / "private", port, web, port,
                 {"ARBUTUS_WEB_TOKEN_FILE": str(token), "ARBUTUS_WEB_PRIVATE": "true"})
     address = f"http://127.0.0.1:{web}"
     try:
@@ -228,12 +226,15 @@ def visit_private(browser, program, work):
         node.kill()
 
 
-def play(page, nodes, scenes, work):
-    shots = work / "shots"
-    shots.mkdir(parents=True, exist_ok=True)
+def test_a_job_is_drawn_watched_and_survives_its_coordinator(page, start_nodes, sample, shots):
+    folder, work = sample(2048), WORK
+    scenes = granules(folder)
+    # The job waits for the kill: a mosaic that has only just ended may lie on the coordinator alone.
+    (work / "hold").write_text("2")
+    services = {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": catalogue.serve(folder), "ARBUTUS_HOLD": str(work / "hold")}
+    nodes = start_nodes(3, services)
     home = nodes[0]
     problems = []
-    page.on("pageerror", lambda error: problems.append(str(error)))
     page.on("console", lambda message: problems.append(message.text)
             if message.type == "error" and "Failed to load resource" not in message.text else None)
     page.goto(f"http://127.0.0.1:{home.web}/#/new")
@@ -281,34 +282,3 @@ def play(page, nodes, scenes, work):
     shoot(page, shots, "node-gone")
     assert page.locator("#banner a").count() >= 1, "no other node is offered"
     assert not problems, f"the browser complains: {problems[:5]}"
-
-
-def main():
-    if len(sys.argv) < 4:
-        sys.exit(__doc__)
-    program, folder, work = sys.argv[1], pathlib.Path(sys.argv[2]), pathlib.Path(sys.argv[3])
-    chromium = sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium"
-    scenes = [str(path) for path in sorted(folder.iterdir()) if path.is_dir()]
-    ports = [free_port() for _ in range(6)]
-    services = {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": catalogue.serve(folder), "ARBUTUS_HOLD": str(work / "hold")}
-    # The job waits for the kill: a mosaic that has only just ended may lie on the coordinator alone.
-    (work / "hold").write_text("2")
-    nodes = [Node(program, work / f"n{place + 1}", ports[place], ports[3 + place], ports[0], services)
-             for place in range(3)]
-    try:
-        until("three nodes know each other", lambda: all(
-            sum(member["state"] == "alive" for member in node.get("/members")["members"]) == 3 for node in nodes))
-        with sync_playwright() as player:
-            browser = launch(player, chromium)
-            visit_other_site(browser, nodes[0], work)
-            visit_private(browser, program, work)
-            page = browser.new_page(viewport={"width": 1360, "height": 860})
-            play(page, nodes, scenes, work)
-            browser.close()
-    finally:
-        for node in nodes:
-            node.kill()
-    print(f"browser: all held; screenshots in {work / 'shots'}")
-
-
-main()

@@ -1,12 +1,8 @@
-#!/usr/bin/env python3
 """The pages with maps in Chromium without a window, against one real node on loopback.
-
-usage: map.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
 
 Makes two mosaics and opens the map: it shows the newest one, compares it with the other, and reads a pixel by
 keyboard. Then on a phone: index, legend and opacity are there, and a finger draws the area of a new mosaic. What tells
-mosaics and their files apart is checked, too, true colour behind an index, and fields with their curves. Writes
-screenshots to WORK-FOLDER/shots. Exit code 0: all of it held.
+mosaics and their files apart is checked, too, true colour behind an index, and fields with their curves.
 """
 import csv
 import io
@@ -15,13 +11,15 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import urllib.request
 
-from playwright.sync_api import expect, sync_playwright
+import pytest
+from playwright.sync_api import expect
 
 import catalogue
-from nodes import Node, at_rest, free_port, launch, shoot, until
+from cluster import until
+from harness import PROGRAM, WORK
+from nodes import at_rest, granules, shoot
 
 
 def submit(node, scenes, title, indices, end="complete", **rules):
@@ -461,58 +459,60 @@ def use_phone(page, address, shots):
     page.screenshot(path=str(shots / "new-phone.png"))
 
 
-def main():
-    if len(sys.argv) < 4:
-        sys.exit(__doc__)
-    program, folder, work = sys.argv[1], pathlib.Path(sys.argv[2]), pathlib.Path(sys.argv[3])
-    chromium = sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium"
-    scenes = [str(path) for path in sorted(folder.iterdir()) if path.is_dir()]
-    shots = work / "shots"
-    shots.mkdir(parents=True, exist_ok=True)
-    port = free_port()
-    services = {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": catalogue.serve(folder)}
-    node = Node(program, work / "map", port, free_port(), port, services)
-    address = f"http://127.0.0.1:{node.web}"
-    try:
-        until("the node answers", lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
-        old, new = submit(node, scenes, "Old", ["ndvi"]), submit(node, scenes, "New", ["ndwi", "ndmi"])
-        times = {old: "2024-07-01T12:00:00Z", new: "2024-07-02T12:00:00Z"}
-        with sync_playwright() as player:
-            browser = launch(player, chromium)
-            page = browser.new_page(viewport={"width": 1360, "height": 860})
-            problems = []
-            page.on("pageerror", lambda error: problems.append(str(error)))
-            date(page, times)
-            page.goto(address)
-            see_newest(page, old, new)
-            shoot(page, shots, "map-newest")
-            expect(page.locator(".mosaics a").first).to_contain_text("Scenes Jul")
-            tell_apart(page)
-            compare(page, old, new)
-            read_by_keyboard(page)
-            phone = browser.new_context(viewport={"width": 390, "height": 844}, has_touch=True, is_mobile=True)
-            page = phone.new_page()
-            page.on("pageerror", lambda error: problems.append(str(error)))
-            date(page, times)
-            use_phone(page, address, shots)
-            land = submit(node, scenes, "Land", ["truecolor", "ndvi"])
-            see_land(browser.new_page(viewport={"width": 1360, "height": 860}), address, land)
-            page = browser.new_page(viewport={"width": 1360, "height": 860})
-            page.on("pageerror", lambda error: problems.append(str(error)))
-            measure_fields(page, node, address, scenes, land, shots)
-            move_through_time(browser.new_page(), node, address, scenes)
-            start_untitled(browser.new_page(), address, scenes)
-            paste_area(browser.new_page(), address)
-            see_request(browser.new_page(), address, scenes)
-            ask_for_all(browser.new_page(viewport={"width": 1360, "height": 860}), program, address, scenes)
-            cut_to_entry(browser.new_page(), node, address, scenes, land)
-            colour_by_hand(browser.new_page(viewport={"width": 1360, "height": 860}), address, land)
-            see_resumed(browser.new_page(), node, address, scenes, work)
-            assert not problems, f"the browser complains: {problems[:5]}"
-            browser.close()
-    finally:
-        node.kill()
-    print(f"map: all held; screenshots in {shots}")
+@pytest.fixture
+def scenes(sample):
+    return granules(sample(512))
 
 
-main()
+@pytest.fixture
+def node(start_nodes, sample):
+    return start_nodes(1, {"ARBUTUS_SOURCES_EARTH_SEARCH_URL": catalogue.serve(sample(512))})[0]
+
+
+def test_mosaics_are_compared_and_read_with_each_input(new_page, node, scenes, shots):
+    old, new = submit(node, scenes, "Old", ["ndvi"]), submit(node, scenes, "New", ["ndwi", "ndmi"])
+    times = {old: "2024-07-01T12:00:00Z", new: "2024-07-02T12:00:00Z"}
+    page = new_page()
+    date(page, times)
+    page.goto(node.address)
+    see_newest(page, old, new)
+    shoot(page, shots, "map-newest")
+    expect(page.locator(".mosaics a").first).to_contain_text("Scenes Jul")
+    tell_apart(page)
+    compare(page, old, new)
+    read_by_keyboard(page)
+    page.close()
+    phone = new_page(viewport={"width": 390, "height": 844}, has_touch=True, is_mobile=True)
+    date(phone, times)
+    use_phone(phone, node.address, shots)
+
+
+def test_a_mosaic_is_coloured_measured_and_cut(new_page, node, scenes, shots):
+    land = submit(node, scenes, "Land", ["truecolor", "ndvi"])
+    with new_page() as page:
+        see_land(page, node.address, land)
+    with new_page() as page:
+        measure_fields(page, node, node.address, scenes, land, shots)
+    with new_page() as page:
+        cut_to_entry(page, node, node.address, scenes, land)
+    with new_page() as page:
+        colour_by_hand(page, node.address, land)
+
+
+def test_a_slider_moves_through_a_series(page, node, scenes):
+    move_through_time(page, node, node.address, scenes)
+
+
+def test_the_form_takes_every_option_and_shows_its_request(new_page, node, scenes):
+    with new_page() as page:
+        start_untitled(page, node.address, scenes)
+    with new_page() as page:
+        paste_area(page, node.address)
+    with new_page() as page:
+        see_request(page, node.address, scenes)
+    with new_page() as page:
+        ask_for_all(page, PROGRAM, node.address, scenes)
+
+
+def test_a_job_page_notices_that_the_job_is_resumed(page, node, scenes):
+    see_resumed(page, node, node.address, scenes, WORK)

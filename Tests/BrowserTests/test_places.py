@@ -1,20 +1,17 @@
-#!/usr/bin/env python3
 """Where a reader is and what there is, in Chromium without a window, against one real node on loopback.
-
-usage: places.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
 
 The map has coasts, borders and names from the node alone, and OpenStreetMap's tiles when its button is
 pressed. A search finds places and coordinates. *New mosaic* shows the node's scenes and their dates
-before any search. Writes screenshots to WORK-FOLDER/shots. Exit code 0: all of it held.
+before any search.
 """
 
 import base64
-import pathlib
-import sys
 import urllib.request
 
-from nodes import Node, estimate, free_port, launch, shoot, until
-from playwright.sync_api import expect, sync_playwright
+import pytest
+from cluster import until
+from nodes import estimate, shoot
+from playwright.sync_api import expect
 
 TILE = base64.b64decode(
     "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg=="
@@ -141,49 +138,35 @@ def estimate_early(page, address, folder):
     expect(page.locator(".estimate")).to_contain_text("to read")
 
 
-def main():
-    if len(sys.argv) < 4:
-        sys.exit(__doc__)
-    program, folder, work = sys.argv[1], pathlib.Path(sys.argv[2]).resolve(), pathlib.Path(sys.argv[3])
-    chromium = sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium"
-    shots = work / "shots"
-    shots.mkdir(parents=True, exist_ok=True)
-    port = free_port()
-    node = Node(program, work / "places", port, free_port(), port, {"ARBUTUS_WORK_SCENE_ROOTS": str(folder)})
-    address = f"http://127.0.0.1:{node.web}"
-    try:
-        until("the node answers", lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
-        until("it has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
-        until("it knows Graz", lambda: node.get("/basemap/places?name=graz")["places"])
-        with sync_playwright() as player:
-            browser = launch(player, chromium)
-            page = browser.new_page(viewport={"width": 1360, "height": 860})
-            problems, asked = [], []
-            page.on("pageerror", lambda error: problems.append(str(error)))
-
-            def elsewhere(route):
-                asked.append(route.request.url)
-                route.fulfill(body=TILE, content_type="image/png")
-
-            page.route(lambda url: not url.startswith((address, "data:", "blob:")), elsewhere)
-            page.goto(address)
-            page.locator("canvas.leaflet-tile-loaded").first.wait_for()
-            expect(page.locator(".leaflet-control-attribution")).to_contain_text("Natural Earth")
-            preload_all(page)
-            shoot(page, shots, "map-empty")
-            read_coordinates(page)
-            find_places(page)
-            shoot(page, shots, "map-graz")
-            press_streets(page, asked)
-            see_own_scenes(page, address, shots)
-            estimate_early(browser.new_page(), address, folder)
-            assert not problems, f"the browser complains: {problems[:5]}"
-            browser.close()
-        urllib.request.urlopen(f"{address}/basemap/coast-fine.bin").read()
-        assert "HDF5" not in (work / "places" / "log").read_text(), "reading the coasts fills the node's log"
-    finally:
-        node.kill()
-    print(f"places: all held; screenshots in {shots}")
+@pytest.fixture
+def node(start_nodes, sample):
+    [node] = start_nodes(1, {"ARBUTUS_WORK_SCENE_ROOTS": str(sample(256))})
+    until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
+    return node
 
 
-main()
+def test_places_and_scenes_are_found_without_another_server(page, node, shots):
+    address, asked = node.address, []
+    until("the node knows Graz", lambda: node.get("/basemap/places?name=graz")["places"])
+
+    def elsewhere(route):
+        asked.append(route.request.url)
+        route.fulfill(body=TILE, content_type="image/png")
+
+    page.route(lambda url: not url.startswith((address, "data:", "blob:")), elsewhere)
+    page.goto(address)
+    page.locator("canvas.leaflet-tile-loaded").first.wait_for()
+    expect(page.locator(".leaflet-control-attribution")).to_contain_text("Natural Earth")
+    preload_all(page)
+    shoot(page, shots, "map-empty")
+    read_coordinates(page)
+    find_places(page)
+    shoot(page, shots, "map-graz")
+    press_streets(page, asked)
+    see_own_scenes(page, address, shots)
+    urllib.request.urlopen(f"{address}/basemap/coast-fine.bin").read()
+    assert "HDF5" not in (node.folder / "log").read_text(), "reading the coasts fills the node's log"
+
+
+def test_an_estimate_stays_when_the_scenes_of_the_node_arrive(page, node, sample):
+    estimate_early(page, node.address, sample(256))

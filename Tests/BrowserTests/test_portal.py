@@ -1,18 +1,13 @@
-#!/usr/bin/env python3
-"""A private node under two paths of nginx: one that it takes off the address, and one that it leaves there.
-
-usage: portal.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
-"""
+"""A private node under two paths of nginx: one that it removes from the URL, and one that it keeps."""
 
 import subprocess
-import sys
 import urllib.request
-from pathlib import Path
 
-from nodes import Node, free_port, launch, until
-from playwright.sync_api import expect, sync_playwright
+from cluster import free_port, until
+from harness import PROGRAM, WORK
+from nodes import Node
+from playwright.sync_api import expect
 
-PROGRAM, SCENES, WORK = sys.argv[1], Path(sys.argv[2]), Path(sys.argv[3])
 PORT, WEB, PORTAL = free_port(), free_port(), free_port()
 SITE, PATHS = f"http://127.0.0.1:{PORTAL}", ["/user/soil/proxy/8480", "/node/vm1/8480"]
 FOLDERS = "".join(
@@ -55,14 +50,13 @@ def visit(page, base, job):
     assert [SITE + cookie["path"] for cookie in page.context.cookies()] == [base + "/"]
 
 
-def main():
+def test_pages_work_under_the_path_of_a_portal(new_page, sample):
     (WORK / "nginx.conf").write_text(SETTINGS)
     (WORK / "token").touch(0o600)
     (WORK / "token").write_text("secret word")
     settings = {"TOKEN_FILE": str(WORK / "token"), "PRIVATE": "true", "ADVERTISE": SITE + PATHS[1]}
     nginx = subprocess.Popen(["/usr/sbin/nginx", "-p", WORK, "-c", "nginx.conf", "-e", "errors"])
     node = Node(
-        PROGRAM,
         WORK / "vm1",
         PORT,
         WEB,
@@ -73,19 +67,16 @@ def main():
         until("the portal answers", lambda: urllib.request.urlopen(f"{SITE}{PATHS[0]}/readyz").status == 200)
         access = ["--node", SITE + PATHS[0], "--token-file", WORK / "token"]
         job = subprocess.check_output(
-            [PROGRAM, "submit", min(SCENES.glob("S2*")), "--watch", *access], text=True
+            [PROGRAM, "submit", min(sample(256).glob("S2*")), "--watch", *access], text=True
         ).split()[0]
         subprocess.run([PROGRAM, "fetch", job, "--out", WORK / "fetched", *access], check=True)
-        with sync_playwright() as player:
-            browser = launch(player, sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium")
-            for path in PATHS:
-                with browser.new_context(viewport={"width": 1360, "height": 860}) as context:
-                    visit(context.new_page(), SITE + path, job)
+        for path in PATHS:
+            page = new_page()
+            visit(page, SITE + path, job)
+            page.close()
         strays = [line for line in (WORK / "asked").read_text().split() if not line.startswith(tuple(PATHS))]
         assert not strays, strays
     finally:
         node.kill()
         nginx.kill()
-
-
-main()
+        nginx.wait()

@@ -1,19 +1,12 @@
-#!/usr/bin/env python3
-"""From a question to a link and a picture, in Chromium without a window, against one real node on loopback.
-
-usage: questions.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
-
-Writes screenshots to WORK-FOLDER/shots. Exit code 0: all of it held.
-"""
+"""From a question to a link and a picture, in Chromium, against one real node on loopback."""
 
 import json
-import pathlib
 import re
-import sys
 import urllib.request
 
-from nodes import Node, estimate, free_port, launch, shoot, until
-from playwright.sync_api import expect, sync_playwright
+from cluster import until
+from nodes import estimate, granules, shoot
+from playwright.sync_api import expect
 
 # Where both scenes lie.
 OVERLAP = {"north": 46.944, "west": 15.0305, "south": 46.942, "east": 15.0331}
@@ -111,43 +104,16 @@ def doubt(page):
     assert marks == [3, 1], marks
 
 
-def main():
-    if len(sys.argv) < 4:
-        sys.exit(__doc__)
-    program, folder, work = sys.argv[1], pathlib.Path(sys.argv[2]).resolve(), pathlib.Path(sys.argv[3])
-    chromium = sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium"
-    shots = work / "shots"
-    shots.mkdir(parents=True, exist_ok=True)
-    port = free_port()
-    node = Node(
-        program, work / "questions", port, free_port(), port, {"ARBUTUS_WORK_SCENE_ROOTS": str(folder)}
-    )
-    address = f"http://127.0.0.1:{node.web}"
-    try:
-        until("the node answers", lambda: urllib.request.urlopen(f"{address}/readyz").status == 200)
-        until("it has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
-        with sync_playwright() as player:
-            browser = launch(player, chromium)
-            page = browser.new_page(viewport={"width": 1360, "height": 860})
-            problems = []
-            page.on("pageerror", lambda error: problems.append(str(error)))
-            ask(page, address, shots)
-            expect(page).to_have_url(re.compile("#/job/."))
-            job = page.url.split("/")[-1]
-            until("the change is made", lambda: node.get(f"/jobs/{job}")["status"] == "successful")
-            title = node.get(f"/jobs/{job}")["title"]
-            assert re.fullmatch("change (near|at) .*: NDVI, 2024-07-13 .* minus 2024-07-10 .*", title), title
-            read_map(page, address, job, shots)
-            scenes = sorted(str(path) for path in folder.iterdir() if path.is_dir())
-            compare_fields(
-                page, address, node, node.get(f"/jobs/{job}/tilejson.json")["bounds"], scenes, shots
-            )
-            doubt(page)
-            assert not problems, f"the browser complains: {problems[:5]}"
-            browser.close()
-    finally:
-        node.kill()
-    print(f"questions: all held; screenshots in {shots}")
-
-
-main()
+def test_a_question_becomes_a_link_and_a_picture(page, start_nodes, sample, shots):
+    [node] = start_nodes(1, {"ARBUTUS_WORK_SCENE_ROOTS": str(sample(256))})
+    until("the node has read its folder", lambda: len(node.get("/scenes")["scenes"]) == 2)
+    ask(page, node.address, shots)
+    expect(page).to_have_url(re.compile("#/job/."))
+    job = page.url.split("/")[-1]
+    until("the change is made", lambda: node.get(f"/jobs/{job}")["status"] == "successful")
+    title = node.get(f"/jobs/{job}")["title"]
+    assert re.fullmatch("change (near|at) .*: NDVI, 2024-07-13 .* minus 2024-07-10 .*", title), title
+    read_map(page, node.address, job, shots)
+    bounds = node.get(f"/jobs/{job}/tilejson.json")["bounds"]
+    compare_fields(page, node.address, node, bounds, granules(sample(256)), shots)
+    doubt(page)

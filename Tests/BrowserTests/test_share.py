@@ -1,31 +1,22 @@
-#!/usr/bin/env python3
 """The page *Data share* in Chromium without a window, against two real nodes on loopback.
-
-usage: share.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
 
 Adds a point with a photo without a connection, and finds it once at the nodes after connecting; changes it by two
 people and joins their versions; imports a CSV file, and a Shapefile twice; puts a photo where it was taken; opens a
 GeoTIFF on the map.
-Writes screenshots to WORK-FOLDER/shots for people to look at. Exit code 0: all of it held.
 """
-import pathlib
-import sys
-
 import geopandas
 from PIL import Image
-from playwright.sync_api import expect, sync_playwright
+from playwright.sync_api import expect
 
-from nodes import Node, free_port, launch, shoot, until
+from cluster import until
+from harness import WORK
+from nodes import shoot
 
 PLACES = "name;latitude;longitude;date\nHut;47,01;15,2;01.07.2024\nSpring;47,02;15,3;02.07.2024\nNowhere;;;\n"
 
 
-def visit(browser, node, name):
+def visit(page, node, name):
     """A person with a browser of their own, on the page."""
-    context = browser.new_context(viewport={"width": 1360, "height": 860})
-    page = context.new_page()
-    page.problems = []
-    page.on("pageerror", lambda error: page.problems.append(str(error)))
     page.goto(f"http://127.0.0.1:{node.web}/#/share")
     page.get_by_text("Files and name").click()
     page.get_by_label("Your name").fill(name)
@@ -171,10 +162,10 @@ def open_overlay(page, raster):
     page.get_by_role("button", name="All entries").click()
 
 
-def play(browser, nodes, raster, work):
-    shots = work / "shots"
-    shots.mkdir(parents=True, exist_ok=True)
-    first, second = visit(browser, nodes[0], "Ada"), visit(browser, nodes[1], "Grace")
+def test_entries_are_added_offline_merged_and_imported(new_page, start_nodes, sample, shots):
+    raster, work = sorted(sample(512).rglob("*.tif"))[0], WORK
+    nodes = start_nodes(2)
+    first, second = visit(new_page(), nodes[0], "Ada"), visit(new_page(), nodes[1], "Grace")
     photo = work / "photo.jpg"
     first.screenshot(path=str(photo), type="jpeg")
     add_unconnected(first, nodes[0], photo)
@@ -189,30 +180,3 @@ def play(browser, nodes, raster, work):
     until("the other node has the same entries", lambda: nodes[1].get("/entries")["numberMatched"] == 5)
     take_back(first, nodes[0], work)
     take_shapefile(first, nodes[0], work)
-    problems = first.problems + second.problems
-    assert not problems, f"the browser complains: {problems[:5]}"
-
-
-def main():
-    if len(sys.argv) < 4:
-        sys.exit(__doc__)
-    program, folder, work = sys.argv[1], pathlib.Path(sys.argv[2]), pathlib.Path(sys.argv[3])
-    chromium = sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium"
-    raster = sorted(folder.rglob("*.tif"))[0]
-    ports = [free_port() for _ in range(4)]
-    nodes = [Node(program, work / f"s{place + 1}", ports[place], ports[2 + place], ports[0]) for place in range(2)]
-    try:
-        until("two nodes know each other", lambda: all(
-            sum(member["state"] == "alive" for member in node.get("/members")["members"]) == 2 for node in nodes))
-        with sync_playwright() as player:
-            browser = launch(player, chromium)
-            play(browser, nodes, raster, work)
-            browser.close()
-    finally:
-        for node in nodes:
-            node.kill()
-    print(f"share: all held; screenshots in {work / 'shots'}")
-
-
-if __name__ == "__main__":
-    main()

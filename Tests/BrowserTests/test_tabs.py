@@ -1,23 +1,19 @@
-#!/usr/bin/env python3
 """Many tabs of one browser, and a node that stops answering behind them, against two real nodes on loopback.
-
-usage: tabs.py ARBUTUS SCENE-FOLDER WORK-FOLDER [CHROMIUM]
 
 Browsers open six connections to a host: eight tabs with the page of a job have to load all the same, while it runs and
 after its end. Then the node is frozen: each page says so and leads to the same page of the other node, until
 the node answers again. The same holds in a browser whose tabs cannot share a stream. A job's page tells what is
-repeated once. Exit code 0: all of it held.
+repeated once.
 """
 import json
-import pathlib
 import signal
-import sys
 import urllib.parse
 import urllib.request
 
-from playwright.sync_api import expect, sync_playwright
+from playwright.sync_api import expect
 
-from nodes import Node, free_port, launch, shoot, until
+from cluster import until
+from nodes import granules, shoot
 
 
 def submit(node, scenes):
@@ -155,9 +151,12 @@ def hide(page):
         page.evaluate(turn, False)
 
 
-def play(browser, nodes, scenes, shots):
-    home, other = nodes
-    job = submit(home, scenes)
+def test_many_tabs_share_a_stream_and_say_that_their_node_is_frozen(browser, start_nodes, sample, shots):
+    home, other = start_nodes(2)
+    until("two nodes know each other's pages", lambda: all(
+        sum("pages" in member.get("facts", {}) for member in node.get("/members")["members"]) == 2
+        for node in (home, other)))
+    job = submit(home, granules(sample(256)))
     address = f"http://127.0.0.1:{home.web}/#/job/{job}"
     context = browser.new_context(viewport={"width": 1360, "height": 860})
     tabs = open_tabs(context, address, 4)
@@ -179,44 +178,13 @@ def play(browser, nodes, scenes, shots):
     open_anew(home, browser.new_page())
 
 
-def come_back(browser, node, start):
-    """A page that its node could not give comes when the node answers again. Returns the new node."""
+def test_a_page_appears_when_its_node_answers_again(browser, start_nodes):
+    [node] = start_nodes(1)
     page = browser.new_page()
     page.goto(f"http://127.0.0.1:{node.web}/#/cluster")
     expect(page.locator("main h1")).to_have_text("Cluster")
     node.kill()
     page.evaluate("location.hash = '#/map'")
     expect(page.locator("main")).to_contain_text("This page appears as soon as the node answers")
-    node = start()
+    node.start()
     expect(page.locator("main .aside")).to_be_visible()
-    return node
-
-
-def main():
-    if len(sys.argv) < 4:
-        sys.exit(__doc__)
-    program, folder, work = sys.argv[1], pathlib.Path(sys.argv[2]), pathlib.Path(sys.argv[3])
-    chromium = sys.argv[4] if len(sys.argv) > 4 else "/usr/bin/chromium"
-    scenes = [str(path) for path in sorted(folder.iterdir()) if path.is_dir()]
-    shots = work / "shots"
-    shots.mkdir(parents=True, exist_ok=True)
-    ports = [free_port() for _ in range(4)]
-    def start(place):
-        return Node(program, work / f"n{place + 1}", ports[place], ports[2 + place], ports[0])
-
-    nodes = [start(place) for place in range(2)]
-    try:
-        until("two nodes know each other's pages", lambda: all(
-            sum("pages" in member.get("facts", {}) for member in node.get("/members")["members"]) == 2 for node in nodes))
-        with sync_playwright() as player:
-            browser = launch(player, chromium)
-            play(browser, nodes, scenes, shots)
-            nodes[0] = come_back(browser, nodes[0], lambda: start(0))
-            browser.close()
-    finally:
-        for node in nodes:
-            node.kill()
-    print("tabs: all held")
-
-
-main()

@@ -13,7 +13,7 @@ def main():
     url, count = sys.argv[1], int(sys.argv[2])
     times = []
     with sync_playwright() as player:
-        browser = player.chromium.launch(executable_path="/usr/bin/chromium", args=["--no-sandbox"])
+        browser = player.chromium.launch(executable_path="/usr/bin/chromium-headless-shell", args=["--no-sandbox"])
         for _ in range(count):
             context = browser.new_context(viewport={"width": 1280, "height": 800})
             page = context.new_page()

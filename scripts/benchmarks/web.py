@@ -122,7 +122,7 @@ def page(node, verdicts):
     weight = sum(len(node.ask(name, headers={"Accept-Encoding": "gzip"})[0]) for name in PAGE_FILES)
     print("\nThe map page")
     verdicts.most("without its map", weight / 1000, 300, " kB")
-    if not PLAYER.exists() or not shutil.which("chromium"):
+    if not PLAYER.exists() or not shutil.which("chromium-headless-shell"):
         return print("  first paint: skipped, scripts/setup --test installs the browser")
     script = pathlib.Path(__file__).with_name("paint.py")
     told = subprocess.run([PLAYER, script, f"http://127.0.0.1:{node.web}/", "11"], check=True, capture_output=True)
