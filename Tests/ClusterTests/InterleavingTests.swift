@@ -1,6 +1,7 @@
 // Random interleavings with loss, doubling, reordering, kills and restarts: whatever happens, no undone task
 // is lost (S4), no task gets two digests (S6), manifests only rise (S7), and the job ends.
 
+import TestSupport
 import Testing
 
 @testable import Cluster
@@ -67,7 +68,10 @@ extension InterleavingTests {
         return world
     }
 
-    @Test(arguments: 0..<8)
+    @Test(.tags(.nightly), arguments: 2..<8)
+    func theJobEndsWithMoreSeeds(part: UInt64) { whateverHappensTheJobEndsAndNothingIsLost(part: part) }
+
+    @Test(arguments: 0..<2)
     func whateverHappensTheJobEndsAndNothingIsLost(part: UInt64) {
         for seed in part * 30..<part * 30 + 30 {
             let world = Self.run(seed: seed)

@@ -2,6 +2,7 @@ import CGDAL
 import Foundation
 import Fuzzing
 import Mosaic
+import TestSupport
 import Testing
 
 @testable import Engine
@@ -13,6 +14,8 @@ import Testing
         "first", "last", "newest", "min", "max", "count", "mean", "median", "quartile", "medoid", "sum",
         "p25",
     ]
+    /// One rule of each kind: it picks a scene, folds the dates, sorts them, or compares whole spectra.
+    private static let typicalRules = ["first", "mean", "median", "medoid"]
     private static let plain = ["ndvi", "nir / red", "ndwi > 0", "ndvi * doy"]
     private static let statistics = [
         "count(ndvi)", "mean(ndvi)", "max(ndwi)", "sum(ndvi > 0)", "median(ndvi)", "p90(ndvi)", "std(ndwi)",
@@ -75,10 +78,15 @@ import Testing
         return found
     }
 
-    @Test(arguments: rules.indices) func eachOutputIsThatOfItsOwnJob(rule: Int) throws {
+    @Test(.tags(.nightly), arguments: rules.filter { !typicalRules.contains($0) })
+    func eachOutputIsThatOfItsOwnJobUnderTheOtherRules(rule: String) throws {
+        try eachOutputIsThatOfItsOwnJob(rule: rule)
+    }
+
+    @Test(arguments: typicalRules) func eachOutputIsThatOfItsOwnJob(rule: String) throws {
         let (trial, seed) = (try tiles(), Fuzzer.seed(otherwise: 70))
-        var chance = Fuzzer(seed: seed &+ UInt64(rule))
-        trial.request.select = try #require(SelectionRule(rawValue: Self.rules[rule]))
+        var chance = Fuzzer(seed: seed &+ UInt64(try #require(Self.rules.firstIndex(of: rule))))
+        trial.request.select = try #require(SelectionRule(rawValue: rule))
         trial.request.range = ValueRange(low: 0, high: 1)
         for time in [Self.times[0]] + Self.times.shuffled(using: &chance).prefix(2) {
             (trial.request.each, trial.request.step, trial.request.fill) = (time.each, time.step, time.fill)

@@ -1,5 +1,6 @@
 import Cluster
 import Simulator
+import TestSupport
 import Testing
 
 @Suite struct OwnerTests {
@@ -18,9 +19,18 @@ import Testing
         return outcome.makespan?.seconds ?? .infinity
     }
 
-    @Test(arguments: [1, 3, 5], [UInt64(1), 2])
+    @Test(arguments: [(1, UInt64(2)), (3, 1)])
+    func twentyJobsOfOneOwnerDelayAnotherNoMoreThanOne(nodes: Int, seed: UInt64) {
+        expectTheDelayOfOneJob(beside: 20, nodes: nodes, seed: seed)
+    }
+
+    @Test(.tags(.nightly), arguments: [1, 3, 5], [UInt64(1), 2])
     func aHundredJobsOfOneOwnerDelayAnotherNoMoreThanOne(nodes: Int, seed: UInt64) {
-        let times = [0, 1, 100].map { seconds(beside: $0, of: "large", nodes: nodes, seed: seed) }
+        expectTheDelayOfOneJob(beside: 100, nodes: nodes, seed: seed)
+    }
+
+    private func expectTheDelayOfOneJob(beside count: Int, nodes: Int, seed: UInt64) {
+        let times = [0, 1, count].map { seconds(beside: $0, of: "large", nodes: nodes, seed: seed) }
         // A task that runs is not interrupted.
         #expect(times[2] <= times[1] + 1.1 && times[1] <= 2 * times[0] + 2, "\(times)")
     }
