@@ -1,10 +1,11 @@
 import Foundation
 import Logging
-import NodeRuntime
+import Synchronization
 import TestSupport
 import Testing
 
 @testable import Client
+@testable import NodeRuntime
 @testable import Web
 @testable import arbutus
 
@@ -77,6 +78,8 @@ import Testing
         let id = ClusterClient.newJobID()
         _ = try await asking.submit(request, id: id)
         _ = try await JobWatch(asking, job: id).run { _ in }
+        // The node would report the earlier size of its store for another 15 s.
+        stations.all[0].node.storeCount.withLock { $0 = nil }
         let after = try await figures()
         #expect(after["arbutus_jobs{state=\"complete\"}"] == 1)
         #expect((after["arbutus_sent_bytes_total{kind=\"job\"}"] ?? 0) > 100)
