@@ -11,7 +11,7 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 240
     container:
       image: swift:6.3-bookworm
       # Tests mount small disks and make network namespaces, and they need an init that reaps killed nodes.

@@ -2,8 +2,7 @@
 
 Submits a job by drawing a box and choosing among the scenes of a catalogue, watches it run, kills its coordinator,
 waits until the cluster page says so and the job is complete, opens the result on the map, clicks a pixel and compares
-it with the COG.
-Also: a page of another site commands no node, and a private node asks for its token.
+it with the COG. Also: a page of another site commands no node, and a private node asks for its token.
 """
 import datetime
 import functools

@@ -7,7 +7,7 @@ import Testing
 @testable import Engine
 @testable import Raster
 
-/// What the numbers of other people's files are taken for. `wrappings.py` has all wrappings and ways out.
+/// What the numbers of other people's files are taken for. `test_wrappings.py` tries every file layout.
 @Suite struct DescriptionTests {
     private static func tagged(_ numbers: [Double], _ type: GDALDataType, _ tags: [String: String])
         -> ProductFile

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Models
 
-/// Models that are written here field by field; Tests/PythonTests/models.py has those of real converters.
+/// These models are written field by field. `test_models.py` tests the models of real converters.
 @Suite struct ModelTests {
     typealias Bytes = [UInt8]
 

@@ -302,7 +302,7 @@ def node():
 
 
 def cases():
-    """Each change tries four wrappings that the other tests cover least. The whole sweep is nightly."""
+    """Four wrappings run with one seed for each change. The whole sweep is nightly."""
     for seed, wrapping in itertools.product(range(1, 10), WRAPPINGS):
         is_quick = seed == 1 and wrapping in (profile, catalogue, results, zarr)
         yield pytest.param(seed, wrapping, marks=[] if is_quick else pytest.mark.nightly)
