@@ -26,6 +26,8 @@ def isolate(home: Path) -> None:
     time.tzset()
     # The threads of numerical libraries would spin on the cores that other tests need.
     os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1")
+    # GDAL asks the cloud's metadata service when it has no keys for s3://. No test may leave the machine.
+    os.environ["CPL_AWS_EC2_API_ROOT_URL"] = "http://127.0.0.1:9"
     for number in signal.valid_signals() - IGNORED_BY_PYTHON:
         if signal.getsignal(number) == signal.SIG_IGN:
             # A child inherits an ignored signal, but not a handler. With an empty handler, this process still
