@@ -1,8 +1,7 @@
-import Mosaic
-import Raster
+package import Mosaic
 
 /// A row of a table.
-struct FieldRow {
+package struct FieldRow {
     private static let quantiles = [0.1, 0.25, 0.5, 0.75, 0.9]
 
     private let sum: FieldSum
@@ -14,7 +13,7 @@ struct FieldRow {
     /// - Parameters:
     ///   - area: of the field, in pixels.
     ///   - scenes: those of the period that touch it.
-    init(_ sum: FieldSum, area: Double, scenes: Int) {
+    package init(_ sum: FieldSum, area: Double, scenes: Int) {
         (self.sum, self.area, self.scenes) = (sum, area, scenes)
         let rest = area - sum.record.weight - sum.record.masked - sum.record.noData
         // Below it there are only the rounding errors of the shares.
@@ -22,7 +21,7 @@ struct FieldRow {
     }
 
     /// The field's pixels by what became of them.
-    var pixels: [(Reason, Double)] {
+    package var pixels: [(Reason, Double)] {
         let record = sum.record
         return [
             (.valid, record.weight), (.masked, record.masked), (.nodata, record.noData), (.outside, noScene),
@@ -30,7 +29,9 @@ struct FieldRow {
     }
 
     /// Appends the row; numbers of a field without a value are left empty.
-    func write(_ name: [UInt8], _ days: (from: String, to: String), _ kept: [UInt8], to text: inout [UInt8]) {
+    package func write(
+        _ name: [UInt8], _ days: (from: String, to: String), _ kept: [UInt8], to text: inout [UInt8]
+    ) {
         text += name
         text += ",\(days.from),\(days.to),\(scenes)".utf8
         TableCell.put(share(sum.record.weight), &text)
@@ -60,9 +61,9 @@ struct FieldRow {
 }
 
 /// Text as a cell of a table (RFC 4180).
-enum TableCell {
+package enum TableCell {
     /// The text quoted where that is needed, and such that no spreadsheet calculates it.
-    static func text(_ text: String) -> [UInt8] {
+    package static func text(_ text: String) -> [UInt8] {
         let text = CellText.guarded(text)
         guard text.utf8.contains(where: { [0x22, 0x2C, 0x0A, 0x0D].contains($0) }) else {
             return Array(text.utf8)
@@ -71,10 +72,12 @@ enum TableCell {
     }
 
     /// The first line of a table.
-    static func line(_ titles: [String]) -> [UInt8] { titles.map(text).joined(separator: [0x2C]) + [0x0A] }
+    package static func line(_ titles: [String]) -> [UInt8] {
+        titles.map(text).joined(separator: [0x2C]) + [0x0A]
+    }
 
     /// What kept columns are called: as in their file, with `_1` where a table has that name itself.
-    static func titles(of kept: [FieldColumn], beside own: [String]) -> [String] {
+    package static func titles(of kept: [FieldColumn], beside own: [String]) -> [String] {
         var taken = Set(own)
         return kept.map { column in
             var (title, number) = (column.name, 0)
@@ -86,7 +89,7 @@ enum TableCell {
     }
 
     /// The cells of a field in kept columns, each behind a comma. Numbers stay numbers.
-    static func values(of kept: [FieldColumn], in field: Int) -> [UInt8] {
+    package static func values(of kept: [FieldColumn], in field: Int) -> [UInt8] {
         kept.flatMap { column in
             let value = column.values[field]
             let isNumber = column.kind != .text && !value.hasPrefix("+") && Double(value)?.isFinite == true
@@ -95,7 +98,7 @@ enum TableCell {
     }
 
     /// Appends a comma and a number: seven decimals, and more where a value is small.
-    static func put(_ number: Double, _ text: inout [UInt8]) {
+    package static func put(_ number: Double, _ text: inout [UInt8]) {
         text.append(UInt8(ascii: ","))
         guard !number.isNaN else { return }
         guard number != 0 else { return text.append(UInt8(ascii: "0")) }
