@@ -146,8 +146,9 @@ import Testing
         let sent = try JobContent(reading: bytes).job
         #expect(sent.keys == job.keys)
         let files = try JobAssembler(
-            job: sent, store: try trial.store(), limits: MachineLimits(threads: 2, memory: 1 << 31)
-        ).run(into: "\(trial.folder)/cluster")
+            job: sent, store: try trial.store(), limits: MachineLimits(threads: 2, memory: 1 << 31),
+            into: "\(trial.folder)/cluster"
+        ).assemble().files
         #expect(files.map(\.name) == ["shown.csv", "mosaic.json", "provenance.json"])
         #expect(try Data(contentsOf: URL(fileURLWithPath: "\(trial.folder)/cluster/shown.csv")) == alone)
     }

@@ -15,7 +15,7 @@ public struct EngineFingerprint: Sendable {
     private static let rules = 4
     /// Counts what plans may say in addition, such as another index, where all that earlier plans say has the
     /// same pixels as before. No part of tasks' keys, so their results stay.
-    private static let plans = 8
+    private static let plans = 9
     private static let plansMark = ", plans "
 
     /// Renders the self-test, which takes some milliseconds.

@@ -32,6 +32,8 @@ public struct TaskEstimate: Hashable, Sendable {
         let scenes = zip(plan.scenes, plan.extents).map { sceneCost($0, at: $1, plan) }
         let isCube = plan.cubeBands.count >= plan.scenes.count
         let takesFirst = plan.stopsEarly
+        // A table of statistics keeps pixel values only for the fields that cross the edge of a task.
+        let bytesPerPixel = plan.fields?.listsPixels == false ? 0.25 : 5
         let zones = plan.zonePlans
         let shared = plan.sharesSteps ? SharedScenes(plan) : nil
         return plan.tasks.map { task in
@@ -53,7 +55,7 @@ public struct TaskEstimate: Hashable, Sendable {
             }
             let pixels = part * Double(task.window.count * plan.indices.count)
             return TaskEstimate(
-                inputBytes: Int(input), resultBytes: Int(pixels * 5), memory: memory,
+                inputBytes: Int(input), resultBytes: Int(pixels * bytesPerPixel), memory: memory,
                 cost: cost + pixels * (isCube && plan.fields != nil ? Cost.cubeSample : Cost.outputPixel))
         }
     }

@@ -9,8 +9,8 @@ struct FieldRecords {
     /// Bytes of a task that are read at once, about.
     private let usual: Int
     private var tasks: [TaskRecords]
-    /// Tasks by the field that they have next, in the order of the plan.
-    private var waiting: [Int: [Int]] = [:]
+    /// Each task with the field that it has next, in descending order.
+    private var waiting: [(field: Int, task: Int)] = []
 
     /// The records of a task that were not read yet.
     private struct TaskRecords {
@@ -38,17 +38,30 @@ struct FieldRecords {
                 fields: own.reversed().map { zone?.rows[$0] ?? $0 }, window: task.window,
                 rest: part.blobs.blob(task.number).fields[index])
         }
-        for number in tasks.indices { wait(number) }
+        waiting = tasks.enumerated().compactMap { task, own in own.fields.last.map { ($0, task) } }
+        waiting.sort { $0 > $1 }
     }
 
     private mutating func wait(_ task: Int) {
-        if let next = tasks[task].fields.last { waiting[next, default: []].append(task) }
+        guard let field = tasks[task].fields.last else { return }
+        var (low, high) = (0, waiting.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if waiting[middle] > (field, task) { low = middle + 1 } else { high = middle }
+        }
+        waiting.insert((field, task), at: low)
+    }
+
+    private mutating func takeTask(of field: Int) -> Int? {
+        waiting.last?.field == field ? waiting.removeLast().task : nil
     }
 
     /// The tasks that have records of a field, in the order of the plan; each field is asked for once, in
     /// ascending order, and `finish` follows for each task.
     mutating func tasks(of field: Int) -> [(number: Int, window: PixelWindow)] {
-        (waiting.removeValue(forKey: field) ?? []).sorted().map { ($0, tasks[$0].window) }
+        var found: [(number: Int, window: PixelWindow)] = []
+        while let task = takeTask(of: field) { found.append((task, tasks[task].window)) }
+        return found
     }
 
     /// A task's record of the field at hand is read.
@@ -58,19 +71,20 @@ struct FieldRecords {
         wait(task)
     }
 
-    /// The sum of a field's records, or one for each of its classes; each field is asked for once, in
-    /// ascending order.
+    /// Passes on the sum of a field's records, or one for each of its classes; each field is asked for once,
+    /// in ascending order.
     ///
     /// - Throws: `EngineError` when a blob is damaged.
-    mutating func sums(of field: Int) throws -> [(key: Double?, sum: FieldSum)] {
+    mutating func forEachSum(of field: Int, _ body: (_ key: Double?, FieldSum) throws -> Void) throws {
         var (whole, parts) = (FieldSum(), [Double: FieldSum]())
-        for (task, _) in tasks(of: field) {
+        while let task = takeTask(of: field) {
             let keys = rules?.by == nil ? [] : try numbers(of: task)
             if keys.isEmpty { try add(task, to: &whole) }
             for key in keys { try add(task, to: &parts[key, default: FieldSum()]) }
             finish(task)
         }
-        return parts.isEmpty ? [(nil, whole)] : parts.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+        guard !parts.isEmpty else { return try body(nil, whole) }
+        for (key, sum) in parts.sorted(by: { $0.key < $1.key }) { try body(key, sum) }
     }
 
     private mutating func add(_ task: Int, to sum: inout FieldSum) throws {

@@ -89,21 +89,25 @@ final class FieldTables: Sendable {
             let (days, scenes, zones) = (plan.days(ofMosaic: 0), plan.ownScenes(ofMosaic: 0), plan.zonePlans)
             let outlines = zones.compactMap(\.fields)
             var records = FieldRecords(mosaic.part, index: mosaic.index)
-            var last = (scenes: [Int](), days: days)
+            var last: (scenes: [Int], cells: [UInt8])?
             for (field, place) in plan.fieldPlaces(ofMosaic: 0).enumerated() {
                 let touching =
                     place.map { zones[$0].scenes(among: scenes, in: outlines[$0].window(of: $1)) } ?? []
-                // Without periods, scenes elsewhere must not show in a row's dates.
-                if plan.periods == nil, touching != last.scenes {
-                    last = (touching, touching.isEmpty ? days : plan.days(ofScenes: touching))
+                if touching != last?.scenes {
+                    // Without periods, scenes elsewhere must not show in a row's dates.
+                    let own = plan.periods != nil || touching.isEmpty ? days : plan.days(ofScenes: touching)
+                    last = (touching, Array(",\(own.from),\(own.to),\(touching.count)".utf8))
                 }
                 let area = place.map { outlines[$0].areas[$1] } ?? fields.areas[field]
-                for (key, sum) in try records.sums(of: field) {
-                    let row = FieldRow(
-                        sum, area: key == nil ? area : sum.ground.pixels, scenes: touching.count)
-                    row.write(
-                        names[field], last.days, try added.cells(of: sum, key) + kept[field], to: &table.text)
-                    for (reason, pixels) in row.pixels { counts[Int(reason.rawValue)] += pixels }
+                try records.forEachSum(of: field) { key, sum in
+                    let row = FieldRow(sum, area: key == nil ? area : sum.ground.pixels)
+                    table.text += names[field]
+                    table.text += last?.cells ?? []
+                    row.appendStatistics(to: &table.text)
+                    table.text += try added.cells(of: sum, key)
+                    table.text += kept[field]
+                    table.text.append(UInt8(ascii: "\n"))
+                    row.addPixels(to: &counts)
                 }
                 try table.flush()
             }

@@ -122,7 +122,7 @@ final class FieldDigests {
     private var known: [PixelWindow: String] = [:]
 
     /// What is made of them.
-    private var kind: String { fields.listsPixels ? "pixels 1" : fields.isCropped ? "fields 2" : "fields 1" }
+    private var kind: String { fields.listsPixels ? "pixels 1" : fields.isCropped ? "fields 4" : "fields 3" }
 
     init(_ fields: FieldOutlines) {
         self.fields = fields
@@ -134,7 +134,10 @@ final class FieldDigests {
 
     func text(in window: PixelWindow) -> String {
         if let text = known[window] { return text }
-        let own = fields.fields(in: window).flatMap { digests[$0].bytes }
+        // A task formats the rows of the fields that are wholly inside it.
+        let own = fields.fields(in: window).flatMap { field -> [UInt8] in
+            digests[field].bytes + [window.contains(fields.window(of: field)) ? 1 : 0]
+        }
         let text = "\(kind) \(ContentHash(of: own))"
         known[window] = text
         return text

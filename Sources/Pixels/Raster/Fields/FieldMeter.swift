@@ -139,10 +139,13 @@ final class FieldMeter {
             areas.fill(strip, into: ground, stride: strip.width + 1)
             for plane in planes { plane.weigh(shares, by: ground, in: strip) }
         }
+        let isInside = window.contains(fields.window(of: field))
         for plane in planes {
             let count = plane.count
+            let area = key == nil ? fields.areas[field] : plane.sum.pixels
             plane.close(
-                scratch.pointer(for: count), packed: packed.pointer(for: Self.elementBytes * count))
+                scratch.pointer(for: count), packed: packed.pointer(for: Self.elementBytes * count),
+                wholeArea: isInside ? area : nil)
         }
     }
 
@@ -173,7 +176,8 @@ private final class FieldPlane {
     private var shares = [Double](repeating: 0, count: Reason.allCases.count)
 
     private var rules: AreaRules?
-    private var sum = AreaSum()
+    private(set) var sum = AreaSum()
+    private var cells: [UInt8] = []
 
     /// Begins with a task's window.
     func begin(_ window: PixelWindow, _ rules: AreaRules?) {
@@ -240,21 +244,33 @@ private final class FieldPlane {
     }
 
     /// Writes the field's record.
-    func close(_ scratch: UnsafeMutablePointer<UInt64>, packed: UnsafeMutablePointer<UInt8>) {
+    ///
+    /// - Parameter wholeArea: the field's area in pixels if no other task covers the field. Its cells are
+    ///   then formatted here, so that the node which assembles the table only copies them.
+    func close(
+        _ scratch: UnsafeMutablePointer<UInt64>, packed: UnsafeMutablePointer<UInt8>, wholeArea: Double?
+    ) {
         let all = elements.pointer(for: count)
         var sums = arb_field_sums()
         arb_field_sort(all, scratch, count)
         arb_field_sum(all, count, &sums)
         let length = arb_field_pack(all, count, packed)
-        let record = FieldRecord(
+        var record = FieldRecord(
             length: length, weight: sums.weight, mean: sums.mean, deviations: sums.deviations,
             masked: shares[Int(Reason.masked.rawValue)],
             noData: [.nodata, .undefined, .readFailed].reduce(0) {
                 $0 + shares[Int(($1 as Reason).rawValue)]
             },
             minimum: sums.minimum, maximum: sums.maximum)
+        let values = UnsafeRawBufferPointer(start: packed, count: length)
+        var whole = FieldSum()
+        if let wholeArea, whole.add(record, values) {
+            cells.removeAll(keepingCapacity: true)
+            FieldRow(whole, area: wholeArea).appendStatistics(to: &cells)
+            (record.length, record.isFormatted) = (cells.count, true)
+        }
         records.append(record.bytes)
-        records.append(UnsafeRawBufferPointer(start: packed, count: length))
+        if record.isFormatted { records.append(cells) } else { records.append(values) }
         if rules != nil { append(sum.numbers) }
     }
 }

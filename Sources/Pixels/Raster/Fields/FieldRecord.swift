@@ -2,6 +2,8 @@
 public struct FieldRecord: Hashable, Sendable {
     /// Bytes of the values behind the record.
     public var length = 0
+    /// Whether the record is followed by formatted table cells instead of values.
+    var isFormatted = false
     /// Pixels with a value, each by its share in the field.
     public var weight = 0.0
     public var mean = 0.0
@@ -16,6 +18,8 @@ public struct FieldRecord: Hashable, Sendable {
 
     /// Bytes of a record itself.
     public static let byteCount = 52
+    /// This bit of the stored length holds `isFormatted`.
+    private static let formattedBit: UInt32 = 1 << 31
 
     init(
         length: Int, weight: Double, mean: Double, deviations: Double, masked: Double, noData: Double,
@@ -38,15 +42,18 @@ public struct FieldRecord: Hashable, Sendable {
             UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: place, as: UInt32.self))
         }
         self.init(
-            length: Int(word(0)), weight: double(4), mean: double(12), deviations: double(20),
+            length: Int(word(0) & ~Self.formattedBit), weight: double(4), mean: double(12),
+            deviations: double(20),
             masked: double(28),
             noData: double(36), minimum: Float(bitPattern: word(44)), maximum: Float(bitPattern: word(48)))
+        isFormatted = word(0) & Self.formattedBit != 0
     }
 
     var bytes: [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(Self.byteCount)
-        withUnsafeBytes(of: UInt32(length).littleEndian) { bytes += $0 }
+        let first = UInt32(length) | (isFormatted ? Self.formattedBit : 0)
+        withUnsafeBytes(of: first.littleEndian) { bytes += $0 }
         for value in [weight, mean, deviations, masked, noData] {
             withUnsafeBytes(of: value.bitPattern.littleEndian) { bytes += $0 }
         }

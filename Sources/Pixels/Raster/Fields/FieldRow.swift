@@ -6,34 +6,28 @@ package struct FieldRow {
 
     private let sum: FieldSum
     private let area: Double
-    private let scenes: Int
     /// In the field's pixels.
     private let noScene: Double
 
-    /// - Parameters:
-    ///   - area: of the field, in pixels.
-    ///   - scenes: those of the period that touch it.
-    package init(_ sum: FieldSum, area: Double, scenes: Int) {
-        (self.sum, self.area, self.scenes) = (sum, area, scenes)
+    /// - Parameter area: the area of the field, in pixels.
+    package init(_ sum: FieldSum, area: Double) {
+        (self.sum, self.area) = (sum, area)
         let rest = area - sum.record.weight - sum.record.masked - sum.record.noData
         // Below it there are only the rounding errors of the shares.
         noScene = rest > (area < 0.01 ? 4 * FieldOutlines.leastShare(ofArea: area) : 1e-6 * area) ? rest : 0
     }
 
-    /// The field's pixels by what became of them.
-    package var pixels: [(Reason, Double)] {
-        let record = sum.record
-        return [
-            (.valid, record.weight), (.masked, record.masked), (.nodata, record.noData), (.outside, noScene),
-        ]
+    /// Adds the field's pixels to `counts`, which is indexed by `Reason`.
+    package func addPixels(to counts: inout [Double]) {
+        counts[Int(Reason.valid.rawValue)] += sum.record.weight
+        counts[Int(Reason.masked.rawValue)] += sum.record.masked
+        counts[Int(Reason.nodata.rawValue)] += sum.record.noData
+        counts[Int(Reason.outside.rawValue)] += noScene
     }
 
-    /// Appends the row; numbers of a field without a value are left empty.
-    package func write(
-        _ name: [UInt8], _ days: (from: String, to: String), _ kept: [UInt8], to text: inout [UInt8]
-    ) {
-        text += name
-        text += ",\(days.from),\(days.to),\(scenes)".utf8
+    /// Appends the cells from `valid` to `no_scene`. The statistics of a field without a value are empty.
+    package func appendStatistics(to text: inout [UInt8]) {
+        if let cells = sum.formattedCells { return text.append(contentsOf: cells) }
         TableCell.put(share(sum.record.weight), &text)
         let record = sum.record
         if record.weight > 0 {
@@ -53,8 +47,6 @@ package struct FieldRow {
             text += ",,,,,,,,,".utf8
         }
         for pixels in [record.masked, record.noData, noScene] { TableCell.put(share(pixels), &text) }
-        text += kept
-        text.append(UInt8(ascii: "\n"))
     }
 
     private func share(_ pixels: Double) -> Double { area > 0 ? min(1, pixels / area) : 0 }

@@ -6,6 +6,8 @@ public struct FieldSum {
     public private(set) var record = FieldRecord()
     /// Empty without `AreaRules`.
     public var ground = AreaSum()
+    /// The cells of the field's statistics, if one task covered the whole field and formatted them.
+    private(set) var formattedCells: [UInt8]?
     /// In order: a value, how many pixels have about that one, and the sum of their shares in the field.
     private var entries: [Entry] = []
 
@@ -23,6 +25,11 @@ public struct FieldSum {
     /// - Returns: false when they are damaged.
     public mutating func add(_ record: FieldRecord, _ packed: UnsafeRawBufferPointer) -> Bool {
         self.record += record
+        guard formattedCells == nil else { return false }
+        if record.isFormatted {
+            formattedCells = Array(packed)
+            return entries.isEmpty
+        }
         guard !packed.isEmpty else { return record.weight == 0 }
         let room = packed.count / 2 + 1
         let new = withUnsafeTemporaryAllocation(of: Float.self, capacity: room) { values in
