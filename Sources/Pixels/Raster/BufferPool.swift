@@ -96,13 +96,20 @@ final class BufferPool: Sendable {
     func plane<Value: BitwiseCopyable>(
         _ type: Value.Type = Value.self, count: Int
     ) -> UnsafeMutablePointer<Value> {
-        take(count * MemoryLayout<Value>.stride).bindMemory(to: type).baseAddress!
+        take(Self.sizeClass(count * MemoryLayout<Value>.stride)).bindMemory(to: type).baseAddress!
     }
 
     /// Takes back a plane of `count` values.
     func give<Value: BitwiseCopyable>(_ plane: UnsafeMutablePointer<Value>, count: Int) {
-        let byteCount = max(count * MemoryLayout<Value>.stride, 64)
+        let byteCount = Self.sizeClass(count * MemoryLayout<Value>.stride)
         give(UnsafeMutableRawBufferPointer(start: plane, count: byteCount))
+    }
+
+    /// Rounds a size up by at most a quarter. The windows around fields all differ a little, and could not
+    /// share their planes otherwise.
+    private static func sizeClass(_ byteCount: Int) -> Int {
+        let step = max(64, 1 << (Int.bitWidth - byteCount.leadingZeroBitCount - 3))
+        return (max(byteCount, 1) + step - 1) / step * step
     }
 }
 

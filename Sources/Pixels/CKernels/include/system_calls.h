@@ -24,6 +24,10 @@ void arb_set_aside(int file, int64_t offset, int64_t length);
 /// free(3). NULL when there is none.
 void *arb_allocate_large(size_t bytes);
 
+/// The most bytes for one write to the page cache. Larger writes get large pages, which the host of a virtual
+/// machine often has to supply first, at more than twice the CPU time.
+#define ARB_CACHED_WRITE (1 << 18)
+
 /// Buffers of at least so many bytes go back to the system when they are freed: mallopt(3), M_MMAP_THRESHOLD.
 void arb_return_buffers_from(size_t bytes);
 

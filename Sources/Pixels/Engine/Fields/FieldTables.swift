@@ -88,11 +88,14 @@ final class FieldTables: Sendable {
             let plan = mosaic.part.job.plan
             let (days, scenes, zones) = (plan.days(ofMosaic: 0), plan.ownScenes(ofMosaic: 0), plan.zonePlans)
             let outlines = zones.compactMap(\.fields)
+            // Taking a plan out of an array copies it, which costs more than a row does.
+            let finders = zip(zones, outlines).map { zone, outlines in
+                { (field: Int) in zone.scenes(among: scenes, in: outlines.window(of: field)) }
+            }
             var records = FieldRecords(mosaic.part, index: mosaic.index)
             var last: (scenes: [Int], cells: [UInt8])?
             for (field, place) in plan.fieldPlaces(ofMosaic: 0).enumerated() {
-                let touching =
-                    place.map { zones[$0].scenes(among: scenes, in: outlines[$0].window(of: $1)) } ?? []
+                let touching = place.map { finders[$0]($1) } ?? []
                 if touching != last?.scenes {
                     // Without periods, scenes elsewhere must not show in a row's dates.
                     let own = plan.periods != nil || touching.isEmpty ? days : plan.days(ofScenes: touching)

@@ -130,11 +130,16 @@ public struct FieldOutlines: Hashable, Sendable {
     public func windows(in block: PixelWindow) -> [PixelWindow] {
         let numbers = Self.blocks(of: block).flatMap { blocks[$0] ?? [] }
         guard isCropped, !numbers.isEmpty else { return numbers.isEmpty ? [] : [block] }
-        var seen: Set<PixelWindow> = []
-        let own = numbers.map { windows[Int($0)].intersection(block) }.filter { seen.insert($0).inserted }
-        let whole = Self.union(own)
-        // A window costs as much as some thousand pixels, however small it is.
-        return own.reduce(0) { $0 + $1.count + 8192 } < whole.count ? own : [whole]
+        let all = numbers.map { windows[Int($0)].intersection(block) }
+        let whole = Self.union(all)
+        var (seen, own, cost) = (Set<PixelWindow>(), [PixelWindow](), 0)
+        for window in all where seen.insert(window).inserted {
+            // A window costs as much as some thousand pixels, however small it is.
+            cost += window.count + 8192
+            guard cost < whole.count else { return [whole] }
+            own.append(window)
+        }
+        return own
     }
 
     // MARK: Places

@@ -32,7 +32,8 @@ package final class OutputDisk: Sendable {
     package func write(_ bytes: UnsafeRawBufferPointer, at place: Int) -> Int32 {
         state.withLock { state in
             if bytes.count % Self.blockBytes != 0 { useCache(&state) }
-            var code = file.put(bytes, at: place)
+            var code = file.put(
+                bytes, at: place, pieceBytes: state.bypassesCache ? .max : Int(ARB_CACHED_WRITE))
             if code == EINVAL && state.bypassesCache {
                 // Some file systems take the flag and refuse the write.
                 useCache(&state)

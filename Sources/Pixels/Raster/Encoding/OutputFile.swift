@@ -24,10 +24,10 @@ public struct OutputFile: Sendable {
     /// As `write`.
     ///
     /// - Returns: 0, or the system's reason.
-    func put(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> Int32 {
+    func put(_ bytes: UnsafeRawBufferPointer, at offset: Int, pieceBytes: Int = .max) -> Int32 {
         var done = 0
         while done < bytes.count {
-            let rest = bytes.count - done
+            let rest = min(bytes.count - done, pieceBytes)
             let written = pwrite(descriptor, bytes.baseAddress! + done, rest, off_t(offset + done))
             if written < 0 && errno == EINTR { continue }
             guard written >= 0 else { return errno }
