@@ -21,12 +21,30 @@ final class BulkConversation: BulkReceiver, Sendable {
 
     private struct State {
         var streams: [UInt32: [Part]] = [:]
+        /// The bytes that each stream's reply has announced, and that have not arrived.
+        var outstanding: [UInt32: Int] = [:]
         var lastStream: UInt32 = 0
         var waitingBytes = 0
         var isPaused = false
         var hasEnded = false
         /// When a frame came last, of any stream.
         var lastHeard = ContinuousClock.now
+
+        /// Queues a part, and returns whether its reader is to be woken. Waking it for every frame would
+        /// cost more than copying the frames does.
+        mutating func add(_ part: Part, to stream: UInt32) -> Bool {
+            streams[stream]?.append(part)
+            switch part {
+            case .reply(.follows(let length)), .reply(.restFollows(let length, _)):
+                outstanding[stream] = length
+            case .reply: break
+            case .data(let bytes):
+                waitingBytes += bytes.count
+                outstanding[stream]? -= bytes.count
+                return outstanding[stream, default: 0] <= 0 || streams[stream, default: []].count >= 4
+            }
+            return true
+        }
 
         /// - Returns: whether the peer may go on after a pause.
         mutating func took(_ bytes: Int) -> Bool {
@@ -87,6 +105,7 @@ final class BulkConversation: BulkReceiver, Sendable {
     /// What still comes of a stream is dropped.
     func forget(_ stream: UInt32) {
         state.withLock { state in
+            state.outstanding[stream] = nil
             let dropped = (state.streams.removeValue(forKey: stream) ?? []).reduce(0) { sum, part in
                 if case .data(let bytes) = part { sum + bytes.count } else { sum }
             }
@@ -113,16 +132,17 @@ final class BulkConversation: BulkReceiver, Sendable {
             part = .reply(reply)
         default: return
         }
-        state.change { state in
+        let wakesReaders = state.withLock { state in
             state.lastHeard = .now
-            guard state.streams[stream] != nil else { return }
-            state.streams[stream]?.append(part)
-            if case .data(let bytes) = part { state.waitingBytes += bytes.count }
+            guard state.streams[stream] != nil else { return false }
+            let isDue = state.add(part, to: stream)
             if state.waitingBytes > Self.maxWaiting, !state.isPaused {
                 state.isPaused = true
                 link.setReading(false)
             }
+            return isDue || state.isPaused
         }
+        if wakesReaders { state.change { _ in } }
     }
 
     func writabilityChanged(_ isWritable: Bool) {}

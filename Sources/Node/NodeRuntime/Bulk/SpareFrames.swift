@@ -3,22 +3,23 @@ import Synchronization
 /// The memory of data frames that were taken, for the next ones. Frames come in bursts, after which the
 /// allocator would hand it back, and the system would clear it again for the next burst.
 final class SpareFrames: Sendable {
-    /// A little more than a task's result.
-    private static let most = 24
+    /// This many hold the blocks that an assembly has requested ahead.
+    private static let most = 64
     private let spare = Mutex<[[UInt8]]>([])
 
     /// A copy of `payload`.
     func copy(_ payload: UnsafeRawBufferPointer) -> [UInt8] {
-        guard payload.count == BulkServer.pieceBytes, var frame = spare.withLock({ $0.popLast() }) else {
-            return [UInt8](payload)
-        }
-        frame.withUnsafeMutableBytes { $0.copyMemory(from: payload) }
+        guard payload.count >= BulkServer.pieceBytes / 4 else { return [UInt8](payload) }
+        var frame = spare.withLock { $0.popLast() } ?? []
+        frame.removeAll(keepingCapacity: true)
+        frame.reserveCapacity(BulkServer.pieceBytes)
+        frame.append(contentsOf: payload)
         return frame
     }
 
     /// Takes a frame that nobody needs any more.
     func give(_ frame: [UInt8]) {
-        guard frame.count == BulkServer.pieceBytes else { return }
+        guard frame.capacity >= BulkServer.pieceBytes else { return }
         spare.withLock { if $0.count < Self.most { $0.append(frame) } }
     }
 }
