@@ -274,7 +274,8 @@ struct HistoryWriter: Sendable {
 
     /// The chapter as it is written and sent; the next version of it.
     mutating func next() -> HistoryChapter {
-        chapter.revision += 1
+        // The number between two versions belongs to the snapshots that other nodes ask for, and may keep.
+        chapter.revision += 2
         return chapter
     }
 
