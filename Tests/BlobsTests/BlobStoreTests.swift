@@ -101,7 +101,10 @@ import Testing
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 1000)
         let blob = (0..<100).map(UInt8.init)
+        let counters = TaskCounters(bytesRead: 1 << 40, assumedNodata: 7, runTag: .max)
         func give(_ ends: [Int], _ take: (UnsafeRawBufferPointer) throws -> Void) throws {
+            try BlobHead(digest: ContentHash(of: blob), length: 100, counters: counters).bytes
+                .withUnsafeBytes(take)
             var start = 0
             for end in ends {
                 try blob[start..<end].withUnsafeBytes(take)
@@ -110,7 +113,7 @@ import Testing
         }
         let digest = ContentHash(of: blob)
         let whole = try store.put(key(1), digest: digest) { try give([30, 30, 99, 100], $0) }
-        #expect(whole != nil && whole == store.find(key(1)))
+        #expect(whole?.counters == counters && whole == store.find(key(1)))
         #expect(try store.put(key(2), digest: digest) { try give([30, 99], $0) } == nil)
         struct Broken: Error {}
         #expect(throws: Broken.self) {

@@ -12,13 +12,15 @@ public struct BlobDraft: Sendable {
     /// Open for reading and writing.
     let descriptor: Int32
     private(set) var length = 0
+    var counters = TaskCounters()
 
     /// - Returns: 0, or the system's reason.
     mutating func take(_ bytes: UnsafeRawBufferPointer) -> Int32 {
         var done = 0
         while done < bytes.count {
             let place = off_t(BlobStore.Entry.headBytes + length + done)
-            let count = pwrite(descriptor, bytes.baseAddress! + done, bytes.count - done, place)
+            let piece = min(bytes.count - done, Int(ARB_CACHED_WRITE))
+            let count = pwrite(descriptor, bytes.baseAddress! + done, piece, place)
             if count < 0, errno == EINTR { continue }
             guard count > 0 else { return errno }
             done += count
@@ -32,14 +34,16 @@ extension BlobStore {
     /// Keeps a blob, pinned once more; an older one under the same key is replaced.
     ///
     /// - Throws: `StoreError` when the disk is full or fails; then nothing is kept or pinned.
-    public func put(_ key: ContentHash, _ blob: UnsafeRawBufferPointer) throws -> Entry {
+    public func put(
+        _ key: ContentHash, _ blob: UnsafeRawBufferPointer, counters: TaskCounters = TaskCounters()
+    ) throws -> Entry {
         let digest = ContentHash(of: blob)
-        return try name(draft(key, blob), digest)
+        return try name(draft(key, blob, counters: counters), digest)
     }
 
     /// Keeps a blob that comes in pieces, if it is the one that `digest` names; as `put` otherwise.
     ///
-    /// - Parameter giveAll: hands all pieces over, in their order.
+    /// - Parameter giveAll: hands over the blob's file, including its head, in pieces.
     /// - Returns: nil when the pieces are not that blob; then nothing is kept or pinned.
     /// - Throws: `StoreError`, and what `giveAll` throws.
     public func put(
@@ -48,8 +52,12 @@ extension BlobStore {
     ) throws -> Entry? {
         var draft = try begin(key)
         let hasher = ContentHasher()
+        var head: [UInt8] = []
         do {
-            try giveAll { piece in
+            try giveAll { bytes in
+                let ofHead = bytes.prefix(Entry.headBytes - head.count)
+                head += ofHead
+                let piece = UnsafeRawBufferPointer(rebasing: bytes[ofHead.count...])
                 hasher.update(piece)
                 try take(piece, into: &draft)
             }
@@ -57,18 +65,22 @@ extension BlobStore {
             drop(draft)
             throw error
         }
-        guard hasher.finish() == digest else {
+        guard hasher.finish() == digest, let counters = BlobHead(head)?.counters else {
             drop(draft)
             return nil
         }
+        draft.counters = counters
         return try name(draft, digest)
     }
 
     /// Writes a blob's file, pinned once more; `keep` or `drop` it soon.
     ///
     /// - Throws: `StoreError` as `put`.
-    public func draft(_ key: ContentHash, _ blob: UnsafeRawBufferPointer) throws -> BlobDraft {
+    public func draft(
+        _ key: ContentHash, _ blob: UnsafeRawBufferPointer, counters: TaskCounters = TaskCounters()
+    ) throws -> BlobDraft {
         var draft = try begin(key)
+        draft.counters = counters
         arb_set_aside(draft.descriptor, 0, Int64(Entry.headBytes + blob.count))
         do { try take(blob, into: &draft) } catch {
             drop(draft)
@@ -131,9 +143,7 @@ extension BlobStore {
 
     /// Makes a draft a blob.
     private func name(_ draft: BlobDraft, _ digest: ContentHash) throws -> Entry {
-        var head = Self.magic + digest.bytes
-        withUnsafeBytes(of: UInt64(draft.length).littleEndian) { head.append(contentsOf: $0) }
-        head += [UInt8](repeating: 0, count: Entry.headBytes - head.count)
+        let head = BlobHead(digest: digest, length: draft.length, counters: draft.counters).bytes
         guard pwrite(draft.descriptor, head, head.count, 0) == head.count,
             rename(draft.part, draft.path) == 0
         else {
@@ -143,6 +153,7 @@ extension BlobStore {
         }
         verified(draft.key, draft.descriptor)
         close(draft.descriptor)
-        return Entry(key: draft.key, digest: digest, path: draft.path, length: draft.length)
+        return Entry(
+            key: draft.key, digest: digest, path: draft.path, length: draft.length, counters: draft.counters)
     }
 }

@@ -18,9 +18,10 @@ public final class BlobStore: Sendable {
         public let digest: ContentHash
         public let path: String
         /// Where the blob begins in the file.
-        public static let headBytes = 64
+        public static let headBytes = BlobHead.byteCount
         /// Bytes of the blob without the head.
         public let length: Int
+        public let counters: TaskCounters
     }
 
     /// What `store size` prints.
@@ -48,8 +49,6 @@ public final class BlobStore: Sendable {
         /// The file as this process hashed it last.
         var verified: FileStamp?
     }
-
-    static let magic = Array("ARBTILE1".utf8)
 
     /// A store that is looked at and not changed, as another user's.
     public init(reading folder: String) {
@@ -167,17 +166,11 @@ public final class BlobStore: Sendable {
     public func remove(_ key: ContentHash) { unlink(path(of: key)) }
 
     private func head(of file: Int32, key: ContentHash, path: String) -> Entry? {
-        var head = [UInt8](repeating: 0, count: Entry.headBytes)
-        guard pread(file, &head, head.count, 0) == head.count, Array(head[..<8]) == Self.magic else {
-            return nil
-        }
-        let length = head[40..<48].reversed().reduce(0) { $0 << 8 | UInt64($1) }
-        var facts = stat()
-        guard fstat(file, &facts) == 0, UInt64(facts.st_size) == length + UInt64(Entry.headBytes) else {
-            return nil
-        }
-        return Entry(
-            key: key, digest: ContentHash(bytes: Array(head[8..<40])), path: path, length: Int(length))
+        var (bytes, facts) = ([UInt8](repeating: 0, count: Entry.headBytes), stat())
+        guard pread(file, &bytes, bytes.count, 0) == bytes.count, let head = BlobHead(bytes),
+            fstat(file, &facts) == 0, facts.st_size == head.length + Entry.headBytes
+        else { return nil }
+        return Entry(key: key, digest: head.digest, path: path, length: head.length, counters: head.counters)
     }
 
     private func digest(of file: Int32, _ entry: Entry) -> ContentHash? {
