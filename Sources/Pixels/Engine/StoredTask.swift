@@ -5,13 +5,20 @@ import Raster
 
 /// One task's outcome, as the assembly needs it.
 struct StoredTask: Sendable {
-    let entry: BlobStore.Entry
+    /// Is nil if the blob is stored on another node.
+    let entry: BlobStore.Entry?
     let blob: Blob
-    let wasReused: Bool
-    let failures: [String]
-    let bytesRead: Int
-    /// Wall time on its worker.
-    let seconds: Double
+    var facts: TaskFacts
+}
+
+/// What the summary and `provenance.json` report about a task.
+struct TaskFacts: Codable, Sendable {
+    /// The blob's digest in hexadecimal.
+    let digest: String
+    let counters: TaskCounters
+    var failures: [String] = []
+    /// The wall time on its worker, if this process rendered it.
+    var seconds: Double?
 }
 
 extension StoredTask {
@@ -20,8 +27,12 @@ extension StoredTask {
     ///
     /// - Throws: `StoreError` when the blob vanishes meanwhile.
     init?(stored number: Int, of job: RenderPlan, in store: BlobStore) throws {
-        let started = ContinuousClock.now
         guard let entry = store.find(job.keys[number]) else { return nil }
+        try self.init(entry, ofTask: number, of: job, in: store)
+    }
+
+    /// Reads the directory of a stored blob. Returns nil, and removes the blob, if it does not fit the task.
+    init?(_ entry: BlobStore.Entry, ofTask number: Int, of job: RenderPlan, in store: BlobStore) throws {
         guard let blob = try Self.directory(of: entry, in: store),
             blob.fits(job.plan.tasks[number], of: job.plan)
         else {
@@ -29,8 +40,7 @@ extension StoredTask {
             return nil
         }
         self.init(
-            entry: entry, blob: blob, wasReused: true, failures: [], bytesRead: 0,
-            seconds: (ContinuousClock.now - started).inSeconds)
+            entry: entry, blob: blob, facts: TaskFacts(digest: "\(entry.digest)", counters: entry.counters))
     }
 
     /// The directory of a stored blob; nil when we did not write it.
@@ -52,5 +62,18 @@ extension StoredTask {
             return nil
         }
         return blob
+    }
+}
+
+/// Blobs that the assembly needs are not in the store.
+public struct MissingBlobs: Error, Hashable, Sendable, CustomStringConvertible {
+    /// Numbers of their tasks, ascending.
+    public let tasks: [Int]
+
+    public init(tasks: [Int]) { self.tasks = tasks }
+
+    public var description: String {
+        "the results of \(tasks.count) tasks, starting with #\(tasks.first ?? 0), are not in "
+            + "the cache; they must be copied or computed again"
     }
 }

@@ -10,6 +10,8 @@ final class TaskBlobs: Sendable {
     let plan: MosaicPlan
     private let results: [StoredTask]
     private let store: BlobStore
+    /// Reads the results that are not in the store, by the numbers that their tasks have in the whole job.
+    private let remote: (results: RemoteResults, tasks: [Int])?
     private let open = Mutex(Shared())
     /// Task number by cell (row × columns + column).
     private let cells: [Int: Int]
@@ -17,26 +19,26 @@ final class TaskBlobs: Sendable {
 
     /// Keeps the blobs open.
     final class Files: Sendable {
-        fileprivate let descriptors: [Int32]
+        fileprivate let descriptors: [Int32?]
 
         fileprivate init(_ results: [StoredTask], _ store: BlobStore) throws {
-            var files: [Int32] = []
+            var files: [Int32?] = []
             do {
-                for result in results { files.append(try store.open(result.entry)) }
+                for result in results { files.append(try result.entry.map(store.open)) }
             } catch {
-                for file in files { close(file) }
+                for case let file? in files { close(file) }
                 throw error
             }
             descriptors = files
         }
 
-        deinit { for file in descriptors { close(file) } }
+        deinit { for case let file? in descriptors { close(file) } }
     }
 
     private struct Shared { weak var files: Files? }
 
-    init(plan: MosaicPlan, results: [StoredTask], store: BlobStore) {
-        (self.plan, self.results, self.store) = (plan, results, store)
+    init(plan: MosaicPlan, results: [StoredTask], store: BlobStore, remote: (RemoteResults, [Int])?) {
+        (self.plan, self.results, self.store, self.remote) = (plan, results, store, remote)
         let edge = plan.taskEdge
         let columns = (plan.grid.columns + edge - 1) / edge
         cellColumns = columns
@@ -57,7 +59,32 @@ final class TaskBlobs: Sendable {
         }
     }
 
-    private func descriptor(_ number: Int) -> Int32 {
+    /// Delivers the bytes of a part of a remote task's blob.
+    typealias Prefetch = (Blob.Part, _ task: Int) throws -> [UInt8]
+
+    /// Prepares to read parts in the given order. Empty and local parts are left out.
+    func prefetch(_ parts: @autoclosure () -> [(task: Int, part: Blob.Part)]) -> Prefetch {
+        guard let remote else { return { throw MissingBlobs(tasks: [$1]) } }
+        let wanted = parts().filter { results[$0.task].entry == nil && $0.part.length > 0 }
+        let reader = RemoteParts(wanted.map { (remote.tasks[$0.task], $0.part) }, from: remote.results)
+        return { try reader.next($0, of: remote.tasks[$1]) }
+    }
+
+    /// Prepares to read the remnants of an index in Z-order, which is the order of `TopLevels`.
+    func prefetchRemnants(index: Int) -> Prefetch {
+        func position(_ cell: Int) -> Int {
+            let (row, column) = cell.quotientAndRemainder(dividingBy: cellColumns)
+            return (0..<31).reduce(0) { (sum: Int, bit: Int) in
+                let quarter: Int = (row >> bit & 1) * 2 + (column >> bit & 1)
+                return sum | quarter << (2 * bit)
+            }
+        }
+        return prefetch(
+            cells.map { (position($0), $1) }.sorted(by: <).map { ($1, blob($1).layers[index].remnant) })
+    }
+
+    /// Returns nil for a result on another node.
+    private func descriptor(_ number: Int) -> Int32? {
         guard let files = open.withLock({ $0.files }) else {
             preconditionFailure("blob \(number) is not open")
         }
@@ -109,14 +136,16 @@ final class TaskBlobs: Sendable {
         let mask = (1 << shift) - 1
         let part = blob.layers[index].levels[level][(row & mask) * across + (column & mask)]
         guard part.length > 0 else { return nil }
+        guard let file = descriptor(number) else { return BlockPlace(part, ofRemoteTask: number) }
         return BlockPlace(
-            fileDescriptor: descriptor(number), offset: BlobStore.Entry.headBytes + part.offset,
+            fileDescriptor: file, offset: BlobStore.Entry.headBytes + part.offset,
             length: part.length)
     }
 
     /// Fills a task's remnant, row by row; nil when none of its pixels has data.
     func remnant<Pixel: OutputPixel>(
-        index: Int, column: Int, row: Int, into target: UnsafeMutablePointer<Pixel>
+        index: Int, column: Int, row: Int, from ahead: @escaping Prefetch,
+        into target: UnsafeMutablePointer<Pixel>
     ) throws -> (columns: Int, rows: Int)? {
         guard let number = task(row: row, column: column) else { return nil }
         let blob = results[number].blob
@@ -126,7 +155,9 @@ final class TaskBlobs: Sendable {
         guard part.length == size.columns * size.rows * MemoryLayout<Pixel>.stride else {
             throw damaged(number)
         }
-        try read(part, of: number, into: UnsafeMutableRawBufferPointer(start: target, count: part.length))
+        try read(
+            part, of: number, from: ahead,
+            into: UnsafeMutableRawBufferPointer(start: target, count: part.length))
         return (size.columns, size.rows)
     }
 
@@ -143,6 +174,10 @@ final class TaskBlobs: Sendable {
         let rows = min(edge, plan.grid.rows - row * edge)
         let shift = levelCount - 1
         target.update(repeating: 0, count: rows * width)
+        let ahead = prefetch(
+            (0..<cellColumns).compactMap { task(row: row >> shift, column: $0) }.map {
+                ($0, blob($0).layers[index].palette[row & ((1 << shift) - 1)])
+            })
         for cell in 0..<cellColumns {
             guard let number = task(row: row >> shift, column: cell) else { continue }
             let blob = results[number].blob
@@ -150,7 +185,7 @@ final class TaskBlobs: Sendable {
             guard part.length > 0 else { continue }
             let length = blob.columns * pixelBytes
             guard part.length == rows * length else { throw damaged(number) }
-            try withBytes(part, of: number, scratch) { bytes in
+            try withBytes(part, of: number, from: ahead, scratch) { bytes in
                 let source = bytes.bindMemory(to: UInt8.self).baseAddress!
                 for line in 0..<rows {
                     (target + line * width + cell * plan.taskEdge * pixelBytes).update(
@@ -160,31 +195,21 @@ final class TaskBlobs: Sendable {
         }
     }
 
-    /// Bytes of the COG blocks of an index, overviews included.
-    func blockBytes(of index: Int) -> Int {
-        results.reduce(0) { $0 + $1.blob.layers[index].levels.joined().reduce(0) { $0 + $1.length } }
-    }
-
     /// Reads a part of a task's blob into `scratch` and hands it to `body`.
     func withBytes<T>(
-        _ part: Blob.Part, of number: Int, _ scratch: ByteSink, _ body: (UnsafeRawBufferPointer) throws -> T
+        _ part: Blob.Part, of number: Int, from ahead: Prefetch? = nil, _ scratch: ByteSink,
+        _ body: (UnsafeRawBufferPointer) throws -> T
     ) throws -> T {
-        try scratch.fill(part.length) { try read(part, of: number, into: $0) }
+        try scratch.fill(part.length) { try read(part, of: number, from: ahead, into: $0) }
         return try body(scratch.bytes)
     }
 
     func blob(_ number: Int) -> Blob { results[number].blob }
 
-    /// A part of a task's blob.
-    func bytes(_ part: Blob.Part, of number: Int) throws -> [UInt8] {
-        var bytes = [UInt8](repeating: 0, count: part.length)
-        try bytes.withUnsafeMutableBytes { try read(part, of: number, into: $0) }
-        return bytes
-    }
-
-    /// The same of a blob that need not be open: tables go through more tasks at a time than can be.
+    /// Reads a part of a blob that need not be open: tables go through more tasks at a time than can be.
     func bytesOnce(_ part: Blob.Part, of number: Int) throws -> [UInt8] {
-        let file = try store.open(results[number].entry)
+        guard let entry = results[number].entry else { return try prefetch([(number, part)])(part, number) }
+        let file = try store.open(entry)
         defer { close(file) }
         var bytes = [UInt8](repeating: 0, count: part.length)
         guard pread(file, &bytes, part.length, off_t(BlobStore.Entry.headBytes + part.offset)) == part.length
@@ -198,16 +223,23 @@ final class TaskBlobs: Sendable {
         column < cellColumns ? cells[row * cellColumns + column] : nil
     }
 
-    private func read(_ part: Blob.Part, of number: Int, into target: UnsafeMutableRawBufferPointer) throws {
+    private func read(
+        _ part: Blob.Part, of number: Int, from ahead: Prefetch?, into target: UnsafeMutableRawBufferPointer
+    ) throws {
+        guard let file = descriptor(number) else {
+            let read = ahead ?? prefetch([(number, part)])
+            return try read(part, number).withUnsafeBytes { target.copyMemory(from: $0) }
+        }
         let start = BlobStore.Entry.headBytes + part.offset
-        guard pread(descriptor(number), target.baseAddress!, part.length, off_t(start)) == part.length else {
+        guard pread(file, target.baseAddress!, part.length, off_t(start)) == part.length else {
             throw damaged(number)
         }
     }
 
     func damaged(_ number: Int) -> EngineError {
-        EngineError(
-            "the cached result \(results[number].entry.path) is damaged; remove it and run the "
+        let name = results[number].entry?.path ?? results[number].facts.digest
+        return EngineError(
+            "the cached result \(name) is damaged; remove it and run the "
                 + "job again to compute it anew"
         )
     }

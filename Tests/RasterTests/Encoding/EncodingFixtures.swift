@@ -131,7 +131,7 @@ struct TestImage {
     ) throws -> Int {
         let coder = FloatBlockCoder()
         let sink = ByteSink()
-        var places: [[Int]: BlockPlace] = [:]
+        var places: [[Int]: Range<Int>] = [:]
         var image = self
         for number in CogLayout(columns: columns, rows: rows).levels.indices {
             if number > 0 { image = image.halved }
@@ -148,8 +148,7 @@ struct TestImage {
                             columns: width, rows: height, into: sink)
                     }
                     guard let length else { continue }
-                    places[[number, row, column]] = BlockPlace(
-                        fileDescriptor: -1, offset: start, length: length)
+                    places[[number, row, column]] = start..<start + length
                 }
             }
         }
@@ -163,9 +162,10 @@ struct TestImage {
                 return try CogWriter.write(
                     cog, to: file,
                     place: { level, row, column in
-                        guard var place = places[[level, row, column]] else { return nil }
-                        place.fileDescriptor = spool.descriptor
-                        return place
+                        places[[level, row, column]].map {
+                            BlockPlace(
+                                fileDescriptor: spool.descriptor, offset: $0.lowerBound, length: $0.count)
+                        }
                     }, progress: progress)
             }
         }

@@ -97,6 +97,13 @@ extension Blob {
         return magic.count + 5 * 4 + indices * layer
     }
 
+    /// Returns the size of the header and directories of a plan's largest task.
+    public static func maxDirectoryBytes(of plan: MosaicPlan) -> Int {
+        directoryBytes(
+            indices: plan.indices.count, columns: plan.taskEdge, rows: plan.taskEdge,
+            taskEdge: plan.taskEdge, provenance: plan.rules.provenance)
+    }
+
     static let fieldMagic = Array("ARFIELD\n".utf8)
 
     /// Bytes before the numbers of fields.

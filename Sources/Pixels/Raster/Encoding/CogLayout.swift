@@ -28,17 +28,24 @@ public struct CogLayout: Hashable, Sendable {
     }
 }
 
-/// Where a framed block (leader, payload, trailer) stands: bytes `offset ..< offset + length` of an open
-/// file.
-public struct BlockPlace: Hashable, Sendable {
-    public var fileDescriptor: Int32
-    public var offset: Int
+/// Says where a framed block (leader, payload, trailer) can be read.
+public struct BlockPlace: Sendable {
+    /// The source of a block's bytes.
+    public enum Source: Sendable {
+        case file(descriptor: Int32, offset: Int)
+        /// A part of the result of a task that another node stores.
+        case remote(task: Int, Blob.Part)
+    }
+
+    public let source: Source
     /// With leader and trailer, as `FloatBlockCoder.encode` returned it.
-    public var length: Int
+    public let length: Int
 
     public init(fileDescriptor: Int32, offset: Int, length: Int) {
-        self.fileDescriptor = fileDescriptor
-        self.offset = offset
-        self.length = length
+        (source, self.length) = (.file(descriptor: fileDescriptor, offset: offset), length)
+    }
+
+    public init(_ part: Blob.Part, ofRemoteTask task: Int) {
+        (source, length) = (.remote(task: task, part), part.length)
     }
 }

@@ -4,16 +4,30 @@ public import Mosaic
 /// A mosaic that is being made, read from the blobs of its tasks; tasks without one have no values yet.
 /// Levels beyond those that a blob holds are picked from the remnants. One thread at a time.
 public final class BlobPixels: MosaicPixels {
-    /// Where a blob lies.
-    public struct Place: Sendable {
-        public let path: String
-        /// Bytes before the blob.
-        public let offset: Int
-        public let length: Int
+    /// Gives access to a blob, on this node or another.
+    public struct Place {
+        let length: Int
+        let read: (_ offset: Int, _ target: UnsafeMutableRawBufferPointer) throws -> Void
 
-        /// A blob of `length` bytes at `offset` of a file.
-        public init(path: String, offset: Int, length: Int) {
-            (self.path, self.offset, self.length) = (path, offset, length)
+        /// A blob of `length` bytes, from which `read` fills a buffer.
+        public init(
+            length: Int, read: @escaping (_ offset: Int, UnsafeMutableRawBufferPointer) throws -> Void
+        ) {
+            (self.length, self.read) = (length, read)
+        }
+
+        /// A blob of `length` bytes at `offset` of a file. Returns nil if the store has removed the file.
+        public init?(path: String, offset: Int, length: Int) {
+            guard let file = FileHandle(forReadingAtPath: path) else { return nil }
+            self.init(length: length) { start, target in
+                guard
+                    pread(file.fileDescriptor, target.baseAddress, target.count, off_t(offset + start))
+                        == target.count
+                else {
+                    throw RasterError(
+                        "the cached result \(path) is damaged; it will be computed again when needed")
+                }
+            }
         }
     }
 
@@ -75,15 +89,11 @@ public final class BlobPixels: MosaicPixels {
         _ place: Place, _ origin: (x: Int, y: Int), _ window: PixelWindow, _ level: Int,
         into target: UnsafeMutablePointer<Float>
     ) throws {
-        let file = open(place.path, O_RDONLY | O_CLOEXEC)
-        // The store may have dropped it: then it is made again, or the mosaic is finished.
-        guard file >= 0 else { return }
-        defer { close(file) }
-        let blob = try directory(file, place)
+        let blob = try directory(place)
         guard blob.layers.indices.contains(index) else { return }
         let layer = blob.layers[index]
         guard level < levelCount else {
-            return try readRemnant(file, place, blob, layer, origin, window, level, into: target)
+            return try readRemnant(place, blob, layer, origin, window, level, into: target)
         }
         let size = Blob.level(level, columns: blob.columns, rows: blob.rows)
         let side = FloatBlockCoder.side
@@ -95,7 +105,7 @@ public final class BlobPixels: MosaicPixels {
                 height: min(side, size.rows - y))
             let common = own.intersection(window)
             guard !common.isEmpty else { continue }
-            try load(part, file, place)
+            try load(part, place)
             try decodeBlock()
             for line in common.y..<common.endY {
                 (target + (line - window.y) * window.width + common.x - window.x).update(
@@ -115,13 +125,13 @@ public final class BlobPixels: MosaicPixels {
     }
 
     private func readRemnant(
-        _ file: Int32, _ place: Place, _ blob: Blob, _ layer: Blob.Layer, _ origin: (x: Int, y: Int),
+        _ place: Place, _ blob: Blob, _ layer: Blob.Layer, _ origin: (x: Int, y: Int),
         _ window: PixelWindow, _ level: Int, into target: UnsafeMutablePointer<Float>
     ) throws {
         let size = Blob.level(levelCount, columns: blob.columns, rows: blob.rows)
         let pixelBytes = isTrueColour ? MemoryLayout<ColourPixel>.stride : 4
         guard layer.remnant.length == size.columns * size.rows * pixelBytes else { return }
-        try load(layer.remnant, file, place)
+        try load(layer.remnant, place)
         let shift = level - levelCount
         let own = PixelWindow(
             x: origin.x, y: origin.y, width: (size.columns + (1 << shift) - 1) >> shift,
@@ -143,22 +153,13 @@ public final class BlobPixels: MosaicPixels {
         }
     }
 
-    private func directory(_ file: Int32, _ place: Place) throws -> Blob {
-        let most = Blob.directoryBytes(
-            indices: plan.indices.count, columns: plan.taskEdge, rows: plan.taskEdge,
-            taskEdge: plan.taskEdge, provenance: plan.rules.provenance)
-        try load(Blob.Part(offset: 0, length: min(most, place.length)), file, place)
+    private func directory(_ place: Place) throws -> Blob {
+        let most = Blob.maxDirectoryBytes(of: plan)
+        try load(Blob.Part(offset: 0, length: min(most, place.length)), place)
         return try Blob(parsing: bytes.bytes, byteCount: place.length)
     }
 
-    private func load(_ part: Blob.Part, _ file: Int32, _ place: Place) throws {
-        try bytes.fill(part.length) { target in
-            guard
-                pread(file, target.baseAddress, part.length, off_t(place.offset + part.offset)) == part.length
-            else {
-                throw RasterError(
-                    "the cached result \(place.path) is damaged; it will be computed again when needed")
-            }
-        }
+    private func load(_ part: Blob.Part, _ place: Place) throws {
+        try bytes.fill(part.length) { try place.read(part.offset, $0) }
     }
 }
