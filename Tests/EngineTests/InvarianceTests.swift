@@ -177,9 +177,9 @@ import Testing
 
     @Test func aStoppedJobLeavesNothingAndGoesOn() throws {
         let trial = try trial()
-        let asked = Atomic(0)
+        let store = try trial.store()
         #expect(throws: JobCancelled.self) {
-            try trial.run(threads: 2) { asked.wrappingAdd(1, ordering: .relaxed).newValue > 12 }
+            try trial.run(threads: 2) { store.usage().blobs > 0 }
         }
         #expect(try trial.names() == [])
         let kept = try trial.store().usage().blobs

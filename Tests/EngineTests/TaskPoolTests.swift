@@ -52,8 +52,8 @@ import Testing
         let isFinished = outcomes.map { if case .finished = $0 { true } else { false } }
         #expect(isFinished == [Bool](repeating: true, count: job.plan.tasks.count))
         let limits = MachineLimits(threads: 2, memory: 1 << 31)
-        let files = try JobAssembler(job: job, store: store, limits: limits).run(
-            into: trial.folder + "/laid")
+        let files = try JobAssembler(job: job, store: store, limits: limits, into: trial.folder + "/laid")
+            .assemble().files
         #expect(files.map(\.name) == reference.summary.files)
         for file in files where file.name != "provenance.json" {
             let laid = try Data(contentsOf: URL(fileURLWithPath: "\(trial.folder)/laid/\(file.name)"))
@@ -89,12 +89,15 @@ import Testing
         let job = try trial.job()
         let tasks = Array(job.plan.tasks.indices)
         _ = render(Array(tasks.dropFirst()), of: job, in: store)
-        let assembler = JobAssembler(
-            job: job, store: store, limits: MachineLimits(threads: 1, memory: 1 << 31))
-        #expect(throws: MissingBlobs(tasks: [0])) { try assembler.run(into: trial.folder + "/laid") }
-        let files = try assembler.run(
-            into: trial.folder + "/laid", givenUp: [0: "node a: it burns"],
-            makers: [1: JobAssembler.Maker(node: "node b", seconds: 2.5)])
+        func assembler() throws -> JobAssembler {
+            try JobAssembler(
+                job: job, store: store, limits: MachineLimits(threads: 1, memory: 1 << 31),
+                into: trial.folder + "/laid")
+        }
+        #expect(throws: MissingBlobs(tasks: [0])) { try assembler().assemble() }
+        let facts = RunFacts(makers: [1: RunFacts.Maker(node: "node b", seconds: 2.5)])
+        let (files, summary) = try assembler().assemble(givenUp: [0: "node a: it burns"], facts)
+        #expect(summary.state == .partial && summary.failures == ["node a: it burns"])
         let item = try #require(files.first { $0.name == "provenance.json" })
         let text = try String(contentsOfFile: "\(trial.folder)/laid/\(item.name)", encoding: .utf8)
         #expect(text.contains("node a: it burns"))
@@ -116,7 +119,7 @@ import Testing
         let job = try trial.job()
         try FileManager.default.removeItem(atPath: trial.folder + "/west/B04.tif")
         let outcome = try #require(try render([0], of: job, in: trial.store()).first)
-        guard case .unreadable(let errors) = outcome else {
+        guard case .unreadable(let errors, _) = outcome else {
             Issue.record("\(outcome)")
             return
         }

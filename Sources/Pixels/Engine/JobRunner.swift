@@ -3,9 +3,10 @@ import Foundation
 import Mosaic
 import Raster
 import Synchronization
+import Threads
 
-/// Runs a whole job on this machine: renders what the store lacks, assembles the outputs, publishes them
-/// together.
+/// Runs a whole job in this process: it starts every task on a `TaskPool`, and gives the results to a
+/// `JobAssembler`. On a node, the cluster protocol drives the same two.
 ///
 /// Killed at any moment, it goes on with the next run of the same request: finished tasks are found in the
 /// store.
@@ -14,32 +15,36 @@ public final class JobRunner: Sendable {
     private let store: BlobStore
     private let limits: MachineLimits
     private let isWhole: Bool
-    private let phases = Mutex<Phases?>(nil)
+    private let state = Monitor(State())
 
-    private struct Phases {
-        /// One for each pass over the tasks.
-        let renders: [RenderPhase]
-        let assembly: AssemblyPhase
-        var isRendered = false
+    private struct State: Sendable {
+        var progress = RenderProgress()
+        /// The finished pixels of the deep tasks that are running, by task number.
+        var pixelsAtWork: [Int: Int] = [:]
+        /// Counts the tasks that were started and have not been reported.
+        var pending = 0
+        var results: [ContentHash: StoredTask] = [:]
+        /// The keys of the blobs with gaps, which are removed after the run.
+        var partialBlobs: [ContentHash] = []
+        var failure: (any Error)?
+        weak var assembly: AssemblyPhase?
     }
 
     /// - Parameter isWhole: each task has one result for all indices, as nodes render it.
     public init(job: RenderPlan, store: BlobStore, limits: MachineLimits, isWhole: Bool = false) {
-        self.job = job
-        self.isWhole = isWhole
-        self.store = store
-        self.limits = limits
+        (self.job, self.store, self.limits, self.isWhole) = (job, store, limits, isWhole)
     }
 
     /// Where the job stands; may be asked from any thread.
     public var progress: RenderProgress {
-        guard let phases = phases.withLock({ $0 }) else { return RenderProgress() }
-        var progress = phases.renders.reduce(into: RenderProgress()) { $0 += $1.progress }
-        if phases.isRendered {
-            progress.phase = .assembling
-            (progress.bytesWritten, progress.bytesExpected) = phases.assembly.progress
+        state.withLock { state in
+            if let bytes = state.assembly?.progress {
+                (state.progress.bytesWritten, state.progress.bytesExpected) = bytes
+            }
+            var progress = state.progress
+            progress.pixelsDone += state.pixelsAtWork.values.reduce(0, +)
+            return progress
         }
-        return progress
     }
 
     /// Runs to the end.
@@ -53,96 +58,150 @@ public final class JobRunner: Sendable {
     public func run(
         into output: String, keeping inputs: [String] = [], stop: @escaping @Sendable () -> Bool = { false }
     ) throws -> JobSummary {
-        let started = ContinuousClock.now
-        let need = MemoryNeed(job.plan, png: job.request.png)
-        let threads = try need.threads(within: limits)
-        let outputs = try Outputs(job)
-        let folder = try OutputFolder(output, bypassingCache: true)
-        let assembly = AssemblyPhase(stop: stop)
+        var facts = RunFacts(tag: .random(in: 1 ... .max))
+        let assembler = try JobAssembler(
+            job: job, store: store, limits: limits, into: output, bypassingCache: true, stop: stop)
+        let assembly = assembler.phase
         defer { assembly.waitForCogs() }
-        let cacheBytes = need.maxCacheBytes(within: limits, threads: threads)
-        let renders = (isWhole ? [[job]] : job.passes(cacheBytes: cacheBytes)).map { parts in
-            RenderPhase(parts: parts, store: store) { stop() || assembly.hasFailed }
-        }
-        let keys = renders.flatMap(\.parts).flatMap(\.keys)
+        let cacheBytes = assembler.need.maxCacheBytes(within: limits, threads: assembler.threads)
+        let passes = isWhole ? [[job]] : job.passes(cacheBytes: cacheBytes)
+        let keys = passes.joined().flatMap(\.keys)
         for key in keys { store.pin(key) }
         var isDone = false
         defer {
+            for key in state.withLock({ $0.partialBlobs }) { store.forget(key) }
             // A job that was stopped finds its tasks when it goes on, whatever the store's limit is.
             if !isDone { store.collect() }
             for key in keys { store.unpin(key) }
             if isDone { store.collect() }
         }
-        try folder.check(job.outputNames, keeping: job.filesRead + inputs)
-        do { try folder.checkRoom(for: TaskEstimate.minOutputBytes(of: job)) } catch {
-            guard store.removeDownloads() > 0 else { throw error }
-            try folder.checkRoom(for: TaskEstimate.minOutputBytes(of: job))
-        }
-        phases.withLock { $0 = Phases(renders: renders, assembly: assembly) }
-        defer { for render in renders { render.forgetHoles() } }
-        let cache = BlockCache(
-            limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache, spillFolder: store.folder
-        ) { file, window in
-            renders.contains { $0.reads(file, in: window) }
-        }
-        try assembly.beginTables(of: job.plan, in: folder)
-        let seriesBytes = need.seriesBytes(within: limits, threads: threads)
-        let parts = try render(renders, assembly, folder) {
-            try $0.run(threads: threads, cache: cache, seriesBytes: seriesBytes)
-        }
-        let rendered = ContinuousClock.now
-        phases.withLock { $0?.isRendered = true }
-        let made = try outputs.make(parts, by: assembly, into: folder, threads: threads)
-        var summary = summary(output, parts, made)
-        (summary.fields, summary.fieldNaming) = (job.plan.fields?.count, job.plan.fieldNaming)
-        summary.fieldNotes = job.plan.fieldNotes
-        summary.blocksDecoded = cache.decoded
-        summary.seconds = (ContinuousClock.now - started).inSeconds
-        summary.renderSeconds = (rendered - started).inSeconds
+        try assembler.checkFolder(keeping: inputs)
+        var start = State()
+        start.progress.tasksTotal = keys.count
+        start.progress.pixelsTotal = passes.joined().flatMap(\.plan.tasks).reduce(0) { $0 + $1.window.count }
+        state.withLock { [start] in $0 = start }
+        do {
+            facts.blocksDecoded = try render(passes, cacheBytes: cacheBytes, for: assembler, tag: facts.tag) {
+                stop() || assembly.hasFailed
+            }
+        } catch { throw assembly.give(up: error) }
+        facts.rendered = .now
+        state.withLock { ($0.progress.phase, $0.assembly) = (.assembling, assembly) }
+        let summary = try assembler.finish(facts).summary
         isDone = true
         return summary
     }
 
     /// Renders pass after pass; meanwhile the COGs of the parts that are done are written.
-    private func render(
-        _ renders: [RenderPhase], _ assembly: AssemblyPhase, _ folder: OutputFolder,
-        by run: (RenderPhase) throws -> [[StoredTask]]
-    ) throws -> [RenderedPart] {
-        do {
-            return try renders.flatMap { render in
-                let results = try run(render)
-                let parts = zip(render.parts, results).flatMap { RenderedPart.all(of: $0, $1, in: store) }
-                for part in parts { try assembly.add(part, into: folder) }
-                if render !== renders.last { assembly.beginCogs() }
-                return parts
+    ///
+    /// - Returns: the number of source blocks that were decoded.
+    func render(
+        _ passes: [[RenderPlan]], cacheBytes: Int, for assembler: JobAssembler, tag: UInt32,
+        stop: @escaping @Sendable () -> Bool
+    ) throws -> Int {
+        let readers = passes.map { parts in
+            parts.map {
+                (files: $0.plan.files.union($0.plan.cubeBands.map(\.cacheName)), tasks: OpenTasks($0.plan))
             }
-        } catch {
-            throw assembly.give(up: error)
+        }
+        let cache = BlockCache(
+            limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache, spillFolder: store.folder
+        ) { file, window in
+            readers.joined().contains { $0.files.contains(file) && $0.tasks.read(file, in: window) }
+        }
+        let threads = assembler.threads
+        for (number, parts) in passes.enumerated() {
+            let pool = TaskPool(threads: threads, store: store, givesWay: false)
+            let resources = pool.resources(
+                seriesBytes: assembler.need.seriesBytes(within: limits, threads: threads))
+            let opened = zip(parts, readers[number]).map { part, reader in
+                let local = OpenJob.LocalRun(
+                    cache: cache, openTasks: reader.tasks,
+                    isStored: { [store] in store.find(part.keys[$0], verify: false) != nil }, isStopped: stop,
+                    progress: { [state] task, fraction in
+                        let pixels = Int(fraction * Double(part.plan.tasks[task].window.count))
+                        state.withLock { $0.pixelsAtWork[task] = pixels }
+                    })
+                return OpenJob(part, local, resources: resources, runTag: tag)
+            }
+            try render(opened, on: pool, queueing: 4 * threads + 8, stop: stop)
+            let files = opened.reduce(0) { $0 + $1.filesOpened.load(ordering: .relaxed) }
+            state.withLock { $0.progress.filesOpened += files }
+            let results = state.withLock { exchange(&$0.results, with: [:]) }
+            for part in parts { try assembler.add(part, results: part.keys.compactMap { results[$0] }) }
+            if number < passes.count - 1 { assembler.phase.beginCogs() }
+        }
+        return cache.decoded
+    }
+
+    /// Renders all tasks of the parts, place by place, and closes the pool.
+    private func render(_ parts: [OpenJob], on pool: TaskPool, queueing limit: Int, stop: () -> Bool) throws {
+        defer {
+            pool.close()
+            // A worker that takes longer is waiting for a silent server.
+            _ = state.wait(atMost: .seconds(1)) { $0.pending == 0 ? true : nil }
+        }
+        for number in job.plan.tasks.indices {
+            for part in parts {
+                try wait(forFewerThan: limit, stop: stop)
+                state.withLock { $0.pending += 1 }
+                pool.start(number, of: part, report: { [self] in record($0, ofTask: number, of: part.job) })
+            }
+        }
+        try wait(forFewerThan: 1, stop: stop)
+    }
+
+    private func wait(forFewerThan limit: Int, stop: () -> Bool) throws {
+        while true {
+            let isReady = state.wait(atMost: .seconds(1)) {
+                $0.pending < limit || $0.failure != nil ? true : nil
+            }
+            if let failure = state.withLock({ $0.failure }) { throw failure }
+            if stop() { throw JobCancelled() }
+            if isReady == true { return }
         }
     }
 
-    private func summary(
-        _ output: String, _ parts: [RenderedPart], _ made: Outputs.Made
-    ) -> JobSummary {
-        let progress = progress
-        var known: Set<String> = []
-        let failures = parts.flatMap(\.results).flatMap(\.failures).filter { known.insert($0).inserted }
-        let empty = IndexProduct.emptyOutputs(made.products, of: job.plan)
-        return JobSummary(
-            state: failures.isEmpty ? .done : .partial, output: output,
-            files: made.files.map(\.name), columns: job.plan.grid.columns,
-            rows: job.plan.grid.rows, crs: job.plan.systems.map(\.name).joined(separator: ", "),
-            products: made.products.map(JobSummary.Product.init),
-            seconds: 0, renderSeconds: 0, bytesRead: progress.bytesRead,
-            bytesWritten: made.files.reduce(0) { $0 + $1.bytes },
-            tasks: progress.tasksTotal, tasksReused: progress.tasksReused, tasksFailed: progress.tasksFailed,
-            blocksDecoded: 0, failures: failures,
-            warnings: job.plan.warningsByScene
-                + empty + made.products.compactMap(\.emptiness)
-                + made.renamed.map { old, new in
-                    "renamed \(old), which arbutus did not write, to \(new) in \(output)"
-                }, readAs: job.plan.readings, assumedNodata: progress.fillMet > 0 ? progress.fillMet : nil,
-            emptyOutputs: empty.isEmpty ? nil : empty)
+    private func record(_ outcome: TaskPool.Outcome, ofTask number: Int, of part: RenderPlan) {
+        let result = Result { try self.result(of: outcome, ofTask: number, of: part) }
+        state.change { state in
+            state.pending -= 1
+            state.pixelsAtWork[number] = nil
+            switch result {
+            case .failure(let error): state.failure = state.failure ?? error
+            case .success(let task):
+                let isReused = task.facts.seconds == 0
+                state.results[part.keys[number]] = task
+                state.progress.tasksDone += 1
+                state.progress.tasksReused += isReused ? 1 : 0
+                state.progress.tasksFailed += task.facts.failures.isEmpty ? 0 : 1
+                state.progress.pixelsDone += part.plan.tasks[number].window.count
+                state.progress.bytesRead += isReused ? 0 : task.facts.counters.bytesRead
+            }
+        }
+    }
+
+    private func result(of outcome: TaskPool.Outcome, ofTask number: Int, of part: RenderPlan) throws
+        -> StoredTask
+    {
+        var result: StoredTask?
+        switch outcome {
+        case .finished(let entry, let seconds):
+            // The run holds a pin of its own.
+            store.unpin(entry.key)
+            result = try StoredTask(entry, ofTask: number, of: part, in: store)
+            result?.facts.seconds = seconds
+        case .unreadable(let errors, let partial):
+            if let partial { state.withLock { $0.partialBlobs.append(partial.key) } }
+            guard let partial, job.request.onError != .fail else { throw errors[0] }
+            result = try StoredTask(partial, ofTask: number, of: part, in: store)
+            result?.facts.failures = errors.map(\.description)
+        case .failed(let reason): throw RasterError(reason)
+        case .noRoom(let reason): throw StoreError(reason)
+        case .stopped: throw JobCancelled()
+        }
+        guard let result else { throw MissingBlobs(tasks: [number]) }
+        return result
     }
 }
 

@@ -3,13 +3,21 @@ import Synchronization
 
 /// Lets tests stop a job at a known point. `ARBUTUS_HOLD` names a file with a number: while it exists, the
 /// process renders so many tasks and no more. Release builds do not look.
-enum TaskHold {
+package enum TaskHold {
     #if DEBUG
         private static let path = ProcessInfo.processInfo.environment["ARBUTUS_HOLD"]
     #else
         private static let path: String? = nil
     #endif
     private static let begun = Atomic(0)
+
+    /// Waits while the file `$ARBUTUS_HOLD.PHASE` exists, and shows that by creating
+    /// `$ARBUTUS_HOLD.PHASE.PID`.
+    package static func wait(in phase: String) {
+        guard let file = path.map({ "\($0).\(phase)" }), access(file, F_OK) == 0 else { return }
+        _ = FileManager.default.createFile(atPath: "\(file).\(getpid())", contents: nil)
+        while access(file, F_OK) == 0 { Thread.sleep(forTimeInterval: 0.02) }
+    }
 
     /// Returns when the next task may be rendered, or is not wanted any more.
     static func wait(isStopped: () -> Bool) {

@@ -5,68 +5,16 @@ public import Raster
 import Synchronization
 import Threads
 
-/// A job whose tasks a node renders: the plan, and decoded source blocks that the workers share.
-public final class OpenJob: Sendable {
-    public let job: RenderPlan
-    /// Says how the plan's files are read here. It is asked on workers' threads.
-    public let sources: any SourceOpener
-    let context: RenderContext
-    /// Those that this node has not finished.
-    let openTasks: OpenTasks
-    /// nil when the plan reads no servers.
-    let ahead: ReadAhead?
-    private let idle = Mutex(Idle())
-
-    /// Renderers with their buffers, that no worker uses now. `@unchecked` stands for what `withRenderer`
-    /// does: one worker at a time has a renderer, which the compiler cannot see through a list.
-    private struct Idle: @unchecked Sendable { var renderers: [TaskRenderer] = [] }
-
-    /// - Parameters:
-    ///   - cacheBytes: of decoded samples to keep.
-    ///   - sources: says how files are read here; nil: where planning found them.
-    ///   - resources: for deep tasks, those of the pool that renders them.
-    public init(
-        _ job: RenderPlan, cacheBytes: Int, sources: (any SourceOpener)? = nil,
-        resources: RenderResources = RenderResources()
-    ) {
-        self.job = job
-        self.sources = RememberedAccesses(sources ?? job.sources)
-        openTasks = OpenTasks(job.plan)
-        let cache = BlockCache(
-            limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache, spillFolder: resources.spillFolder
-        ) { [openTasks] in
-            openTasks.read($0, in: $1)
-        }
-        context = RenderContext(plan: job.plan, cache: cache, sources: self.sources, resources: resources)
-        ahead = ReadAhead([context])
-    }
-
-    deinit {
-        // The next job asks the servers whether the files are still the same.
-        for file in Set(job.plan.files) { VirtualFile.forget(file) }
-    }
-
-    /// Hands `body` a renderer that nobody else uses meanwhile.
-    ///
-    /// - Throws: `RasterError` when the plan's clip cannot be read; what `body` throws.
-    func withRenderer<T>(_ body: (TaskRenderer) throws -> T) throws -> T {
-        let waiting = idle.withLock { Idle(renderers: $0.renderers.popLast().map { [$0] } ?? []) }
-        let renderer = try waiting.renderers.first ?? TaskRenderer(context, ahead: ahead)
-        let used = Idle(renderers: [renderer])
-        defer { idle.withLock { $0.renderers += used.renderers } }
-        return try body(renderer)
-    }
-}
-
-/// Worker threads that render single tasks for a node, in the order in which they were started.
+/// Worker threads that render the tasks of `run` and of nodes, in the order in which they were started.
 public final class TaskPool: Sendable {
     /// How a task ended.
     public enum Outcome: Sendable {
-        /// The blob is in the store, pinned once more; with the wall time of the worker and the compressed
-        /// bytes read from sources.
-        case finished(BlobStore.Entry, seconds: Double, bytesRead: Int)
-        /// Sources could not be read; an error for each.
-        case unreadable([RasterError])
+        /// The blob is in the store, pinned once more; with the wall time of the worker, or 0 if the store
+        /// had it.
+        case finished(BlobStore.Entry, seconds: Double)
+        /// Sources could not be read; an error for each. A local run also gets the blob with the gaps, under
+        /// a random key.
+        case unreadable([RasterError], partial: BlobStore.Entry? = nil)
         /// Anything else that went wrong, as a sentence.
         case failed(String)
         /// The store's disk has no room.
@@ -95,23 +43,77 @@ public final class TaskPool: Sendable {
         }
     }
 
+    /// A blob that is written, but not hashed yet.
+    private struct Unhashed: Sendable {
+        let draft: BlobDraft
+        let seconds: Double
+    }
+
+    /// How far a worker got with an order.
+    private enum Step {
+        case ended(Outcome)
+        case written(Unhashed)
+    }
+
+    /// Collects blobs, because hashing four at once takes less than half the time.
+    private final class HashBatch: Sendable {
+        private static let size = 4
+        private let store: BlobStore
+        private let waiting = Mutex<[(order: Order, blob: Unhashed)]>([])
+        /// Counts the orders that no worker has taken yet.
+        let queued = Atomic(0)
+
+        init(_ store: BlobStore) { self.store = store }
+
+        func add(_ order: Order, _ blob: Unhashed) {
+            hash(
+                waiting.withLock {
+                    $0.append((order, blob))
+                    return $0.count < Self.size ? [] : exchange(&$0, with: [])
+                })
+        }
+
+        func flush() { hash(waiting.withLock { exchange(&$0, with: []) }) }
+
+        private func hash(_ batch: [(order: Order, blob: Unhashed)]) {
+            guard !batch.isEmpty else { return }
+            do {
+                for (own, entry) in zip(batch, try store.keep(batch.map(\.blob.draft))) {
+                    own.order.report(.finished(entry, seconds: own.blob.seconds))
+                }
+            } catch {
+                for own in batch { own.order.report(.noRoom("\(error)")) }
+            }
+        }
+    }
+
+    /// A task that takes longer is stored at once, so that a killed process does not lose it.
+    private static let maxBatchedSeconds = 1.0
+
     private let store: BlobStore
+    private let batch: HashBatch
     /// Orders that wait or run.
     private let known = Mutex<[Order]>([])
     private let threads: WorkThreads<Order>
     private let cores: Cores
     private let series = SeriesMemory()
 
-    /// - Parameter threads: tasks that run at a time, at least 1.
-    public init(threads: Int, store: BlobStore) {
-        self.store = store
-        let cores = Cores(threads, givesWay: true)
-        self.cores = cores
-        self.threads = WorkThreads("worker", count: threads, givesWay: true) { next in
+    /// - Parameters:
+    ///   - threads: tasks that run at a time, at least 1.
+    ///   - givesWay: whether the other threads of the process have priority.
+    public init(threads: Int, store: BlobStore, givesWay: Bool = true) {
+        let (cores, batch) = (Cores(threads, givesWay: givesWay), HashBatch(store))
+        (self.store, self.cores, self.batch) = (store, cores, batch)
+        self.threads = WorkThreads("worker", count: threads, givesWay: givesWay) { next in
             while let order = next() {
-                let outcome = cores.working { Self.outcome(order, store) }
+                batch.queued.subtract(1, ordering: .sequentiallyConsistent)
+                let step = cores.working { Self.step(order, store) }
                 order.ended()
-                order.report(outcome)
+                switch step {
+                case .ended(let outcome): order.report(outcome)
+                case .written(let blob): batch.add(order, blob)
+                }
+                if batch.queued.load(ordering: .sequentiallyConsistent) == 0 { batch.flush() }
             }
         }
     }
@@ -140,12 +142,13 @@ public final class TaskPool: Sendable {
                 job.ahead?.finished(number)
             })
         known.withLock { $0.append(order) }
-        if way == nil, let ahead = job.ahead, store.find(job.job.keys[number], verify: false) == nil {
+        if way == nil, job.local == nil, let ahead = job.ahead,
+            store.find(job.job.keys[number], verify: false) == nil
+        {
             ahead.add(number..<number + 1)
         }
-        guard !threads.add(order) else { return }
-        order.ended()
-        report(.stopped)
+        batch.queued.add(1, ordering: .sequentiallyConsistent)
+        if !threads.add(order) { drop([order]) }
     }
 
     /// Stops a task that waits or runs, or all of the job; its report says `stopped`, or that it had ended.
@@ -159,32 +162,38 @@ public final class TaskPool: Sendable {
 
     /// Stops all tasks and returns when the workers have ended.
     public func shutDown() {
-        let dropped = threads.close()
-        for order in known.withLock({ $0 }) { order.flag.set() }
-        drop(dropped)
+        close()
         threads.wait()
     }
 
+    /// Stops all tasks without waiting for the workers.
+    func close() {
+        let dropped = threads.close()
+        for order in known.withLock({ $0 }) { order.flag.set() }
+        drop(dropped)
+    }
+
     private func drop(_ orders: [Order]) {
+        batch.queued.subtract(orders.count, ordering: .sequentiallyConsistent)
+        batch.flush()
         for order in orders {
             order.ended()
             order.report(.stopped)
         }
     }
 
-    private static func outcome(_ order: Order, _ store: BlobStore) -> Outcome {
+    private static func step(_ order: Order, _ store: BlobStore) -> Step {
+        let isStopped = { order.flag.isSet || order.job.local?.isStopped() == true }
         do {
-            if let way = order.way {
-                return try stored(order.number, of: order.job, in: store)
-                    ?? way(order.progress) { order.flag.isSet }
-            }
+            if let stored = try stored(order.number, of: order.job, in: store) { return .ended(stored) }
+            if let way = order.way { return .ended(try way(order.progress, isStopped)) }
             return try order.job.withRenderer {
-                try render(order.number, of: order.job, $0, store, order.progress) { order.flag.isSet }
+                try render(order.number, of: order.job, $0, store, order.progress, isStopped: isStopped)
             }
         } catch let error as StoreError {
-            return .noRoom("\(error)")
+            return .ended(.noRoom("\(error)"))
         } catch {
-            return .failed("\(error)")
+            return .ended(.failed("\(error)"))
         }
     }
 
@@ -197,41 +206,56 @@ public final class TaskPool: Sendable {
     ) throws -> Outcome {
         job.ahead?.add(number..<number + 1)
         do {
-            return try job.withRenderer { try render(number, of: job, $0, store, progress) { false } }
+            if let stored = try stored(number, of: job, in: store) { return stored }
+            switch try job.withRenderer({ try render(number, of: job, $0, store, progress) { false } }) {
+            case .ended(let outcome): return outcome
+            case .written(let blob): return .finished(try store.keep([blob.draft])[0], seconds: blob.seconds)
+            }
         } catch let error as StoreError {
             return .noRoom("\(error)")
         }
     }
 
     private static func stored(_ number: Int, of job: OpenJob, in store: BlobStore) throws -> Outcome? {
-        guard let stored = try StoredTask(stored: number, of: job.job, in: store) else { return nil }
+        guard let entry = try StoredTask(stored: number, of: job.job, in: store)?.entry else { return nil }
         store.pin(job.job.keys[number])
-        return .finished(stored.entry, seconds: 0, bytesRead: 0)
+        job.openTasks.finished(number)
+        return .finished(entry, seconds: 0)
     }
 
     private static func render(
         _ number: Int, of job: OpenJob, _ renderer: TaskRenderer, _ store: BlobStore,
         _ progress: (Int) -> Void, isStopped: () -> Bool
-    ) throws -> Outcome {
+    ) throws -> Step {
         let started = ContinuousClock.now
-        if let stored = try stored(number, of: job, in: store) { return stored }
         TaskHold.wait(isStopped: isStopped)
-        let before = renderer.bytesRead
+        let (bytes, files) = (renderer.bytesRead, renderer.filesOpened)
         var steps = 0
         let rendered = renderer.render(
-            job.job.plan.tasks[number],
+            job.job.plan.tasks[number], progress: { job.local?.progress(number, $0) },
             isCancelled: {
                 progress(steps)
                 steps += 1
                 return isStopped()
             })
         job.ahead?.learn(scenesPerBlock: renderer.scenesPerBlock)
-        guard let rendered else { return .stopped }
-        guard rendered.failures.isEmpty else { return .unreadable(rendered.failures) }
-        let entry = try store.put(job.job.keys[number], rendered.blob.bytes)
+        guard let rendered else { return .ended(.stopped) }
+        job.filesOpened.add(renderer.filesOpened - files, ordering: .relaxed)
+        let (key, blob) = (job.job.keys[number], rendered.blob.bytes)
+        let counters = TaskCounters(
+            bytesRead: renderer.bytesRead - bytes, assumedNodata: renderer.fillMet, runTag: job.runTag)
+        guard rendered.failures.isEmpty || job.local != nil else {
+            return .ended(.unreadable(rendered.failures))
+        }
         job.openTasks.finished(number)
-        return .finished(
-            entry, seconds: (ContinuousClock.now - started).inSeconds,
-            bytesRead: renderer.bytesRead - before)
+        guard rendered.failures.isEmpty else {
+            let partial = try store.put(.random(), blob, counters: counters)
+            return .ended(.unreadable(rendered.failures, partial: partial))
+        }
+        let seconds = (ContinuousClock.now - started).inSeconds
+        guard job.local != nil, seconds < maxBatchedSeconds else {
+            return .ended(.finished(try store.put(key, blob, counters: counters), seconds: seconds))
+        }
+        return .written(Unhashed(draft: try store.draft(key, blob, counters: counters), seconds: seconds))
     }
 }

@@ -6,13 +6,8 @@ import Synchronization
 enum Workers {
     /// Runs `body` on `count` threads at once and returns when all have ended; throws the first error in
     /// worker order.
-    ///
-    /// - Parameter isStopped: asked every second. Workers that go on for a second after it said true wait for
-    ///   a server that is silent, which GDAL does for half a minute and more: they are left behind, and
-    ///   `JobCancelled` is thrown.
     static func run(
-        _ count: Int, _ body: @escaping @Sendable (_ worker: Int) throws -> Void,
-        leavingWhen isStopped: () -> Bool = { false }
+        _ count: Int, _ body: @escaping @Sendable (_ worker: Int) throws -> Void
     ) throws {
         let failures = Mutex<[Int: any Error]>([:])
         let group = DispatchGroup()
@@ -25,11 +20,7 @@ enum Workers {
                 }
             }
         }
-        while group.wait(timeout: .now() + .seconds(1)) == .timedOut {
-            guard isStopped() else { continue }
-            guard group.wait(timeout: .now() + .seconds(1)) == .success else { throw JobCancelled() }
-            break
-        }
+        group.wait()
         let first = failures.withLock { found in found.keys.min().flatMap { found[$0] } }
         if let first { throw first }
     }

@@ -1,0 +1,84 @@
+import Mosaic
+public import Raster
+import Synchronization
+
+/// A job whose tasks a `TaskPool` renders: the plan, and decoded source blocks that the workers share.
+public final class OpenJob: Sendable {
+    public let job: RenderPlan
+    /// Says how the plan's files are read here. It is asked on workers' threads.
+    public let sources: any SourceOpener
+    let context: RenderContext
+    /// Those that this node has not finished.
+    let openTasks: OpenTasks
+    /// nil when the plan reads no servers.
+    let ahead: ReadAhead?
+    /// Marks the results of this run (`TaskCounters.runTag`).
+    public let runTag: UInt32
+    /// Is set if this process renders all tasks of the job.
+    let local: LocalRun?
+    /// Counts how often a source file was opened for its pixels.
+    let filesOpened = Atomic(0)
+    private let idle = Mutex(Idle())
+
+    /// What a job needs that no other process works on. Its results are hashed in batches, and results with
+    /// unreadable sources are kept, because nobody else will retry them.
+    struct LocalRun: Sendable {
+        let cache: BlockCache
+        let openTasks: OpenTasks
+        let isStored: @Sendable (_ task: Int) -> Bool
+        let isStopped: @Sendable () -> Bool
+        /// Receives the fraction of a deep task that is done.
+        let progress: @Sendable (_ task: Int, _ fraction: Double) -> Void
+    }
+
+    /// Renderers with their buffers, that no worker uses now. `@unchecked` stands for what `withRenderer`
+    /// does: one worker at a time has a renderer, which the compiler cannot see through a list.
+    private struct Idle: @unchecked Sendable { var renderers: [TaskRenderer] = [] }
+
+    /// - Parameters:
+    ///   - cacheBytes: of decoded samples to keep.
+    ///   - sources: says how files are read here; nil: where planning found them.
+    ///   - resources: for deep tasks, those of the pool that renders them.
+    public init(
+        _ job: RenderPlan, cacheBytes: Int, sources: (any SourceOpener)? = nil,
+        resources: RenderResources = RenderResources(), runTag: UInt32 = 0
+    ) {
+        (self.job, self.runTag, local) = (job, runTag, nil)
+        self.sources = RememberedAccesses(sources ?? job.sources)
+        openTasks = OpenTasks(job.plan)
+        let cache = BlockCache(
+            limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache, spillFolder: resources.spillFolder
+        ) { [openTasks] in
+            openTasks.read($0, in: $1)
+        }
+        context = RenderContext(plan: job.plan, cache: cache, sources: self.sources, resources: resources)
+        ahead = ReadAhead([context])
+    }
+
+    /// Opens a job whose tasks will all be started here, in their order.
+    init(_ job: RenderPlan, _ local: LocalRun, resources: RenderResources, runTag: UInt32) {
+        (self.job, self.local, self.runTag, openTasks) = (job, local, runTag, local.openTasks)
+        sources = RememberedAccesses(job.sources)
+        context = RenderContext(plan: job.plan, cache: local.cache, sources: sources, resources: resources)
+        ahead = ReadAhead([context], isStored: local.isStored)
+        ahead?.add(job.plan.tasks.indices)
+    }
+
+    deinit {
+        // The next job asks the servers whether the files are still the same. A local run does that when it
+        // plans, but a node may receive its next plan from another node.
+        guard local == nil else { return }
+        for file in Set(job.plan.files) { VirtualFile.forget(file) }
+    }
+
+    /// Hands `body` a renderer that nobody else uses meanwhile.
+    ///
+    /// - Throws: `RasterError` when the plan's clip cannot be read; what `body` throws.
+    func withRenderer<T>(_ body: (TaskRenderer) throws -> T) throws -> T {
+        let waiting = idle.withLock { Idle(renderers: $0.renderers.popLast().map { [$0] } ?? []) }
+        let renderer = try waiting.renderers.first ?? TaskRenderer(context, ahead: ahead)
+        let used = Idle(renderers: [renderer])
+        defer { idle.withLock { $0.renderers += used.renderers } }
+        return try body(renderer)
+    }
+}
