@@ -72,14 +72,14 @@ import Testing
         #expect(names(2_100_000) == [["ndvi"], ["ndsi"]])
         #expect(names(2_000_000) == [["ndvi", "ndsi"]])
 
-        // One task's blocks fit in it, all of the classification does not.
-        let cache = BlockCache(limit: 1_600_000)
-        let store = try trial.store()
-        for parts in job.passes(cacheBytes: 1_600_000) {
-            _ = try RenderPhase(parts: parts, store: store) { false }.run(threads: 1, cache: cache)
-        }
+        // One task's blocks fit in the cache, all of the classification does not.
+        let (store, limits) = (try trial.store(), MachineLimits(threads: 1, memory: 1 << 31))
+        let decoded = try JobRunner(job: job, store: store, limits: limits).render(
+            job.passes(cacheBytes: 1_600_000), cacheBytes: 1_600_000,
+            for: JobAssembler(job: job, store: store, limits: limits, into: trial.folder + "/unused"), tag: 1
+        ) { false }
         // 3 × 2 blocks of five bands.
-        #expect(cache.decoded == 30)
+        #expect(decoded == 30)
         let warm = try trial.run(into: "warm")
         #expect(warm.summary.tasksReused == 12)
         trial.storeName = "cold"
@@ -97,8 +97,8 @@ import Testing
             _ = try TaskPool.renderOnce(task.number, of: open, into: store) { _ in }
         }
         let limits = MachineLimits(threads: 2, memory: 1 << 31)
-        let files = try JobAssembler(job: job, store: store, limits: limits).run(
-            into: trial.folder + "/whole")
+        let files = try JobAssembler(job: job, store: store, limits: limits, into: trial.folder + "/whole")
+            .assemble().files
         for file in files where file.name != "provenance.json" {
             let other = try Data(contentsOf: URL(fileURLWithPath: "\(trial.folder)/whole/\(file.name)"))
             #expect(try outcome.bytes(file.name) == other, "\(file.name)")

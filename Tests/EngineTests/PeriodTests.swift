@@ -136,8 +136,9 @@ import Testing
             }
         }
         let files = try JobAssembler(
-            job: job, store: store, limits: MachineLimits(threads: 2, memory: 1 << 30)
-        ).run(into: trial.folder + "/cluster")
+            job: job, store: store, limits: MachineLimits(threads: 2, memory: 1 << 30),
+            into: trial.folder + "/cluster"
+        ).assemble().files
         #expect(files.map(\.name) == alone.summary.files)
         for file in files where file.name != "provenance.json" {
             let other = try Data(contentsOf: URL(filePath: "\(trial.folder)/cluster/\(file.name)"))

@@ -44,7 +44,7 @@ import Testing
             limits: MachineLimits(threads: 2, memory: 1 << 30))
         let summary = try runner.run(into: trial.folder + "/out")
         #expect(summary.failures == [])
-        return (runner.progress.filesOpened, summary.blocksDecoded)
+        return (runner.progress.filesOpened, try #require(summary.blocksDecoded))
     }
 
     @Test(arguments: Job.allCases) func eachFileIsOpenedOnceAndEachBlockDecodedOnce(job: Job) throws {

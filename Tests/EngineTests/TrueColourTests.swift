@@ -141,7 +141,7 @@ import Testing
         let number = try #require(job.plan.indices.firstIndex { $0.isTrueColour })
         let file = try CogPixels(path: "\(outcome.folder)/truecolor.tif", grid: job.plan.grid)
         let blobs = BlobPixels(plan: job.plan, index: number) { task in
-            store.find(job.keys[task], verify: false).map {
+            store.find(job.keys[task], verify: false).flatMap {
                 BlobPixels.Place(path: $0.path, offset: BlobStore.Entry.headBytes, length: $0.length)
             }
         }

@@ -41,6 +41,8 @@ final class AssemblyPhase: Sendable {
         /// The index's number in the part.
         let number: Int
         let totals: (counts: ReasonCounts, statistics: PixelStatistics)
+        let hasCog: Bool
+        let hasPng: Bool
 
         /// Among the mosaics of many periods an empty one would pass for data; the only one of a job says by
         /// its pixels that there is nothing.
@@ -51,7 +53,7 @@ final class AssemblyPhase: Sendable {
     }
 
     private struct DraftFiles: Sendable {
-        let cog: HashedOutput
+        let cog: HashedOutput?
         let png: HashedOutput?
         let spool: SpoolFile
         let strips: StripWriter?
@@ -71,18 +73,26 @@ final class AssemblyPhase: Sendable {
 
     /// Takes a part's indices, and begins their files in `folder`, unpublished, if the first round has room.
     ///
+    /// - Parameter partition: limits the files that are written.
     /// - Throws: a sentence when the disk has no room for them.
-    func add(_ part: RenderedPart, into folder: OutputFolder) throws {
+    func add(_ part: RenderedPart, only partition: OutputPartition? = nil, into folder: OutputFolder) throws {
         if let tables = state.withLock({ $0.tables }) { return tables.add(part) }
-        let bytes = Self.bytes(of: part)
+        let indices = partition?.indices ?? part.job.plan.indices.indices
+        let (hasCog, hasPng) = (
+            partition?.hasRasters != false, partition?.hasImages != false && part.job.request.png
+        )
+        let bytes = Self.bytes(of: part, indices, cog: hasCog, png: hasPng)
         let (written, expected) = progress
         try folder.checkRoom(for: bytes + max(0, expected - written) + (1 << 20))
         self.expected.add(bytes, ordering: .relaxed)
         let rest = try pixelsWithoutTask(in: part.blobs)
-        for (number, index) in part.job.plan.outputs.enumerated() {
+        for (number, index) in part.job.plan.outputs.enumerated() where indices.contains(number) {
             let totals = part.blobs.totals(of: number, rest: rest)
             state.withLock {
-                $0.drafts.append(Draft(index: index, part: part, number: number, totals: totals))
+                $0.drafts.append(
+                    Draft(
+                        index: index, part: part, number: number, totals: totals, hasCog: hasCog,
+                        hasPng: hasPng))
             }
         }
         try fillRound(in: folder)
@@ -92,7 +102,7 @@ final class AssemblyPhase: Sendable {
     private func fillRound(in folder: OutputFolder) throws {
         while let draft = state.withLock({ Self.next(&$0) }) {
             guard !draft.isLeftOut else { continue }
-            let files = try files(of: draft.index, draft.number, draft.part, folder)
+            let files = try files(of: draft, folder)
             state.withLock { $0.round.append((draft, files)) }
         }
     }
@@ -128,12 +138,11 @@ final class AssemblyPhase: Sendable {
         }
     }
 
-    private func files(
-        of index: SpectralIndex, _ number: Int, _ part: RenderedPart, _ folder: OutputFolder
-    ) throws -> DraftFiles {
+    private func files(of draft: Draft, _ folder: OutputFolder) throws -> DraftFiles {
+        let (index, number, part) = (draft.index, draft.number, draft.part)
         let blobs = try part.blobs.opened()
-        let cog = try folder.stream("\(index.name).tif")
-        let png = try part.job.request.png ? folder.stream("\(index.name).png") : nil
+        let cog = try draft.hasCog ? folder.stream("\(index.name).tif") : nil
+        let png = try draft.hasPng ? folder.stream("\(index.name).png") : nil
         let strips = try png.map { png in
             try StripWriter(
                 blobs: part.blobs, index: number, file: png.writer,
@@ -144,11 +153,11 @@ final class AssemblyPhase: Sendable {
     }
 
     /// Bytes that the outputs take at most: the blocks and, uncompressed, the palette planes.
-    private static func bytes(of part: RenderedPart) -> Int {
+    private static func bytes(of part: RenderedPart, _ indices: Range<Int>, cog: Bool, png: Bool) -> Int {
         part.results.reduce(0) { total, result in
-            result.blob.layers.reduce(total) { sum, layer in
+            result.blob.layers[indices].reduce(total) { sum, layer in
                 let blocks = layer.levels.joined().reduce(0) { $0 + $1.length }
-                return sum + blocks + (part.job.request.png ? layer.palette.reduce(0) { $0 + $1.length } : 0)
+                return sum + (cog ? blocks : 0) + (png ? layer.palette.reduce(0) { $0 + $1.length } : 0)
             }
         }
     }
@@ -210,7 +219,8 @@ final class AssemblyPhase: Sendable {
         return state.withLock { state in
             state.drafts.map { draft in
                 let cog = state.cogs[draft.index.name]
-                precondition((cog == nil) == draft.isLeftOut, "\(draft.index.name) has no COG")
+                precondition(
+                    (cog == nil) == (draft.isLeftOut || !draft.hasCog), "\(draft.index.name) has no COG")
                 return IndexProduct(
                     index: draft.index, band: draft.band.name, period: draft.part.job.plan.period,
                     scenes: draft.part.job.plan.scenes, counts: draft.totals.counts,
@@ -253,7 +263,8 @@ final class AssemblyPhase: Sendable {
         written.add(bytes, ordering: .relaxed)
     }
 
-    private func writeCog(_ draft: Draft, _ files: DraftFiles) throws -> WrittenFile {
+    private func writeCog(_ draft: Draft, _ files: DraftFiles) throws -> WrittenFile? {
+        guard let cog = files.cog else { return nil }
         let (plan, blobs) = (draft.part.job.plan, draft.part.blobs)
         let isTrueColour = draft.band.isTrueColour
         let top =
@@ -265,14 +276,16 @@ final class AssemblyPhase: Sendable {
             statistics: draft.totals.statistics, isTrueColour: isTrueColour,
             time: plan.period == nil ? nil : ProductMetadata.times(of: plan.scenes, in: plan.period).first)
         image.colours = ColourScale(draft.band)
-        try CogWriter.write(image, to: files.cog.writer) { level, row, column in
+        try CogWriter.write(image, to: cog.writer) { level, row, column in
             level < blobs.levelCount
                 ? blobs.place(index: draft.number, level: level, row: row, column: column)
                 : top[LevelBlock(level: level, row: row, column: column)]
         } progress: { [self] bytes in
             try advance(bytes)
+        } remote: {
+            blobs.prefetch($0)
         }
-        return try files.cog.seal()
+        return try cog.seal()
     }
 
     /// The blocks of the levels that no task holds whole.
@@ -281,13 +294,16 @@ final class AssemblyPhase: Sendable {
     ) throws -> [LevelBlock: BlockPlace] {
         let (grid, blobs) = (draft.part.job.plan.grid, draft.part.blobs)
         let layout = CogLayout(columns: grid.columns, rows: grid.rows)
+        let remnants = blobs.prefetchRemnants(index: draft.number)
         let top = TopLevels<Coder>(
             layout: layout, firstLevel: blobs.levelCount, isDiscrete: draft.band.isDiscrete,
             spool: files.spool
         ) {
             [self] column, row, target in
             try goOn()
-            return try blobs.remnant(index: draft.number, column: column, row: row, into: target).map {
+            return try blobs.remnant(
+                index: draft.number, column: column, row: row, from: remnants, into: target
+            ).map {
                 ($0.columns, $0.rows)
             }
         }

@@ -2,11 +2,20 @@ import Blobs
 import Raster
 import Synchronization
 
-/// A finished file's facts.
-struct WrittenFile: Sendable {
-    var name: String
-    var bytes: Int
-    var digest: ContentHash
+/// The name, size and digest of a finished file.
+public struct WrittenFile: Codable, Hashable, Sendable {
+    public let name: String
+    public let bytes: Int
+    /// BLAKE2b-256 in hexadecimal.
+    public let digest: String
+
+    public init(name: String, bytes: Int, digest: String) {
+        (self.name, self.bytes, self.digest) = (name, bytes, digest)
+    }
+
+    init(name: String, bytes: Int, digest: ContentHash) {
+        self.init(name: name, bytes: bytes, digest: "\(digest)")
+    }
 }
 
 /// An output on its way: hashed while it is written, so that each byte is touched once (Outputs.md).

@@ -11,8 +11,8 @@ struct IndexProduct: Sendable {
     let period: MosaicPeriod?
     /// Those that it is made of.
     let scenes: [Scene]
-    let counts: ReasonCounts
-    let statistics: PixelStatistics
+    var counts: ReasonCounts
+    var statistics: PixelStatistics
     /// nil: no pixel of the period has a value, and there are no files.
     let cog: WrittenFile?
     let png: WrittenFile?

@@ -1,113 +1,194 @@
 public import Blobs
 import Mosaic
 import Raster
-import Synchronization
 
-/// Lays the blobs of a job into its outputs on the coordinator, when all of them are in its store
-/// (Outputs.md, From blobs to files). A successor that does it again makes the same bytes.
-public final class JobAssembler: Sendable {
+/// Turns the results of a job's tasks into its files and its summary (Outputs.md, From blobs to files).
+/// Every process that assembles the same results writes the same bytes.
+///
+/// An assembler is used once. The output folder is locked as
+/// long as the assembler exists, and unpublished files are removed with it.
+public final class JobAssembler {
+    let need: MemoryNeed
+    let threads: Int
+    let phase: AssemblyPhase
     private let job: RenderPlan
     private let store: BlobStore
-    private let limits: MachineLimits
-    private let phase = Mutex<AssemblyPhase?>(nil)
+    private let folder: OutputFolder
+    private let overlay: Overlay?
+    private var parts: [RenderedPart] = []
+    /// The keys of the blobs that represent failed tasks.
+    private var placeholders: [ContentHash] = []
 
-    /// A published output file.
-    public struct File: Codable, Hashable, Sendable {
-        public let name: String
-        public let bytes: Int
-        /// BLAKE2b-256 in hexadecimal.
-        public let digest: String
+    /// The files of a job in the order of their making, and its summary. Only `provenance.json` differs
+    /// between runs.
+    public typealias Outputs = (files: [WrittenFile], summary: JobSummary)
 
-        public init(name: String, bytes: Int, digest: String) {
-            (self.name, self.bytes, self.digest) = (name, bytes, digest)
+    /// - Parameters:
+    ///   - output: the folder that gets the files; made when it is missing.
+    ///   - bypassingCache: the large outputs are not read again soon.
+    ///   - stop: asked often; true ends with `JobCancelled`.
+    /// - Throws: `EngineError` if the memory is too small or the folder cannot be written.
+    public init(
+        job: RenderPlan, store: BlobStore, limits: MachineLimits, into output: String,
+        bypassingCache: Bool = false, stop: @escaping @Sendable () -> Bool = { false }
+    ) throws {
+        (self.job, self.store) = (job, store)
+        need = MemoryNeed(job.plan, png: job.request.png)
+        threads = try need.threads(within: limits)
+        overlay = try job.request.overlay ? Overlay(of: job.plan.grid, cutTo: job.request.area) : nil
+        folder = try OutputFolder(output, bypassingCache: bypassingCache)
+        phase = AssemblyPhase(stop: stop)
+    }
+
+    deinit { for key in placeholders { store.forget(key) } }
+
+    /// Fails before any rendering if the outputs would replace an input, or cannot fit on the disk.
+    func checkFolder(keeping inputs: [String]) throws {
+        try folder.check(job.outputNames, keeping: job.filesRead + inputs)
+        do { try folder.checkRoom(for: TaskEstimate.minOutputBytes(of: job)) } catch {
+            guard store.removeDownloads() > 0 else { throw error }
+            try folder.checkRoom(for: TaskEstimate.minOutputBytes(of: job))
         }
     }
 
-    /// The node that made a task, for `provenance.json`.
-    public struct Maker: Hashable, Sendable {
-        public let node: String
-        /// How long it took there.
-        public let seconds: Double
-
-        public init(node: String, seconds: Double) { (self.node, self.seconds) = (node, seconds) }
+    /// Adds the results of all tasks of the job, or of one of its `parts`.
+    func add(_ part: RenderPlan, results: [StoredTask]) throws {
+        if parts.isEmpty { try phase.beginTables(of: job.plan, in: folder) }
+        for mosaic in 0..<part.plan.mosaicCount {
+            parts.append(RenderedPart(mosaic: mosaic, of: part, in: store) { results[$0] })
+            try phase.add(parts[parts.count - 1], into: folder)
+        }
     }
 
-    public init(job: RenderPlan, store: BlobStore, limits: MachineLimits) {
-        self.job = job
-        self.store = store
-        self.limits = limits
+    /// Writes and publishes all outputs of the results that were added.
+    func finish(_ run: RunFacts) throws -> Outputs {
+        let products = try writeProducts()
+        let mosaics = parts.map {
+            SideFiles.MosaicTasks(job: $0.job, numbers: $0.tasks, facts: $0.results.map(\.facts))
+        }
+        return try publish(products, try writeOverlays(products) + writeProvenanceRasters(), mosaics, run)
     }
 
-    /// Output bytes written so far, and about how many there will be; zeros before it begins.
-    public var progress: (written: Int, expected: Int) { phase.withLock { $0?.progress ?? (0, 0) } }
-
-    /// Writes and publishes all outputs.
+    /// Writes and publishes all outputs from the results in the store.
     ///
-    /// - Parameters:
-    ///   - output: the folder that gets them; made when it is missing.
-    ///   - givenUp: tasks that nobody could make, and why; their pixels are marked `readFailed`.
-    ///   - makers: who made the tasks, as far as it is known.
-    ///   - stop: asked often; true ends with `JobCancelled`.
-    /// - Returns: the files in the order of their making. `provenance.json` says who made what, so it alone
-    ///   differs between runs.
+    /// - Parameter givenUp: the tasks that failed, and why. Their pixels are marked `readFailed`.
     /// - Throws: `MissingBlobs` when blobs are not in the store; a sentence when the disk is full or fails.
-    public func run(
-        into output: String, givenUp: [Int: String] = [:], makers: [Int: Maker] = [:],
-        stop: @escaping @Sendable () -> Bool = { false }
-    ) throws -> [File] {
-        let need = MemoryNeed(job.plan, png: job.request.png)
-        let threads = try need.threads(within: limits)
-        let outputs = try Outputs(job, makers: makers)
-        let folder = try OutputFolder(output)
-        let holes = Mutex<[ContentHash]>([])
-        defer { for key in holes.withLock({ $0 }) { store.forget(key) } }
-        let results = try results(givenUp) { key in holes.withLock { $0.append(key) } }
-        let assembly = AssemblyPhase(stop: stop)
-        phase.withLock { $0 = assembly }
-        let parts = RenderedPart.all(of: job, results, in: store)
-        try assembly.beginTables(of: job.plan, in: folder)
-        for part in parts { try assembly.add(part, into: folder) }
-        let made = try outputs.make(parts, by: assembly, into: folder, threads: threads)
-        return made.files.map { File(name: $0.name, bytes: $0.bytes, digest: "\($0.digest)") }
+    public func assemble(givenUp: [Int: String] = [:], _ run: RunFacts = RunFacts()) throws -> Outputs {
+        let results = try results(of: Array(job.keys.indices), givenUp: givenUp, remote: nil)
+        try add(job, results: job.keys.indices.compactMap { results[$0] })
+        return try finish(run)
     }
 
-    /// Each task's blob; those that nobody could make get one that says so.
-    private func results(_ givenUp: [Int: String], made: (ContentHash) -> Void) throws -> [StoredTask] {
+    /// Writes and publishes the files of one partition, and its record. Results that the store lacks are
+    /// streamed from other nodes.
+    ///
+    /// - Throws: as `assemble`, and what reading from `remote` throws.
+    public func assemble(_ partition: OutputPartition, givenUp: [Int], remote: RemoteResults?) throws
+        -> [WrittenFile]
+    {
+        // The coordinator knows the reasons, and adds them in `join`.
+        let failed = Dictionary(uniqueKeysWithValues: givenUp.map { ($0, "the task failed") })
+        let results = try results(of: partition.tasks(in: job.plan), givenUp: failed, remote: remote)
+        for mosaic in partition.mosaics {
+            parts.append(RenderedPart(mosaic: mosaic, of: job, in: store, remote: remote) { results[$0] })
+            try phase.add(parts[parts.count - 1], only: partition, into: folder)
+        }
+        let products = try writeProducts()
+        let isFirst = partition.hasRasters && partition.indices.contains(0)
+        let record = PartitionRecord(
+            products, overlays: try writeOverlays(products),
+            provenance: isFirst ? try writeProvenanceRasters() : [],
+            tasks: isFirst ? results.mapValues(\.facts) : [:])
+        let file = try folder.write(PartitionRecord.fileName, record.bytes())
+        try folder.publish()
+        return record.files + [file]
+    }
+
+    /// Writes and publishes the small files of a job whose partitions are finished.
+    ///
+    /// - Returns: all files of the job. The files of the partitions are not in the folder.
+    public func join(_ records: [PartitionRecord], givenUp: [Int: String] = [:], _ run: RunFacts = RunFacts())
+        throws -> Outputs
+    {
+        let whole = PartitionRecord(joining: records)
+        var (products, mosaics) = ([IndexProduct](), [SideFiles.MosaicTasks]())
+        for number in 0..<job.plan.mosaicCount {
+            let (mosaic, tasks) = job.mosaic(number)
+            products += try whole.products(of: mosaic.plan)
+            let facts = try tasks.map { task in
+                var facts = try whole.facts(ofTask: task)
+                if let reason = givenUp[task] { facts.failures = [reason] }
+                return facts
+            }
+            mosaics.append(SideFiles.MosaicTasks(job: mosaic, numbers: tasks, facts: facts))
+        }
+        return try publish(products, whole.overlays + whole.provenance, mosaics, run)
+    }
+
+    private func writeProducts() throws -> [IndexProduct] {
+        let made = try phase.finish(in: folder, threads: threads)
+        let byName = Dictionary(uniqueKeysWithValues: made.map { ($0.index.name, $0) })
+        let order = job.plan.fields == nil ? job.plan.outputs.map(\.name) : job.plan.tableNames
+        return order.compactMap { byName[$0] }
+    }
+
+    private func writeOverlays(_ products: [IndexProduct]) throws -> [WrittenFile] {
+        try products.flatMap { product -> [WrittenFile] in
+            guard let overlay, let cog = product.cog else { return [] }
+            return try overlay.write(
+                product.index, mosaic: job.plan.grid, cogPath: folder.temporaryPath(of: cog.name),
+                into: folder, goOn: phase.goOn)
+        }
+    }
+
+    private func writeProvenanceRasters() throws -> [WrittenFile] {
+        guard job.plan.rules.provenance else { return [] }
+        return try parts.map {
+            try ProvenanceRaster(job: $0.job).write($0.blobs, into: folder, goOn: phase.goOn)
+        }
+    }
+
+    private func publish(
+        _ products: [IndexProduct], _ pictures: [WrittenFile], _ mosaics: [SideFiles.MosaicTasks],
+        _ run: RunFacts
+    ) throws -> Outputs {
+        let side = SideFiles(job: job, products: products, mosaics: mosaics, pictures: pictures, run: run)
+        let files = try products.flatMap(\.files) + side.write(into: folder)
+        try phase.goOn()
+        let renamed = try folder.publish(removing: job.outputNames)
+        var summary = JobSummary(
+            of: job, run, tasks: mosaics.flatMap(\.facts), products: products, files: files)
+        summary.output = folder.path
+        summary.warnings += renamed.map {
+            "renamed \($0), which arbutus did not write, to \($1) in \(folder.path)"
+        }
+        return (files, summary)
+    }
+
+    /// Finds the result of each task. A failed task gets a blob in which no pixel has a value.
+    private func results(of tasks: [Int], givenUp: [Int: String], remote: RemoteResults?) throws -> [Int:
+        StoredTask]
+    {
         var renderer: TaskRenderer?
-        var results: [StoredTask] = []
-        var missing: [Int] = []
-        for task in job.plan.tasks {
-            guard let reason = givenUp[task.number] else {
-                if let stored = try StoredTask(stored: task.number, of: job, in: store) {
-                    results.append(stored)
-                } else {
-                    missing.append(task.number)
-                }
+        var results: [Int: StoredTask] = [:]
+        for task in tasks {
+            guard let reason = givenUp[task] else {
+                results[task] = try StoredTask(stored: task, of: job, in: store)
                 continue
             }
             let maker = try renderer ?? TaskRenderer(plan: job.plan, cache: BlockCache(limit: 0))
             renderer = maker
-            let rendered = maker.renderGivenUp(task, for: [RasterError(reason)])
+            let rendered = maker.renderGivenUp(job.plan.tasks[task], for: [RasterError(reason)])
             let entry = try store.put(.random(), rendered.blob.bytes)
-            made(entry.key)
-            results.append(
-                StoredTask(
-                    entry: entry,
-                    blob: try Blob(parsing: rendered.blob.bytes, byteCount: rendered.blob.count),
-                    wasReused: false, failures: [reason], bytesRead: 0, seconds: 0))
+            placeholders.append(entry.key)
+            results[task] = try StoredTask(entry, ofTask: task, of: job, in: store)
+            results[task]?.facts.failures = [reason]
         }
-        guard missing.isEmpty else { throw MissingBlobs(tasks: missing) }
-        return results
-    }
-}
-
-/// Blobs that the assembly needs are not in the store.
-public struct MissingBlobs: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Numbers of their tasks, ascending.
-    public let tasks: [Int]
-
-    public var description: String {
-        "the results of \(tasks.count) tasks, starting with #\(tasks.first ?? 0), are not in "
-            + "the cache; they must be copied or computed again"
+        let absent = tasks.filter { results[$0] == nil }
+        let found = try remote?.directories(of: absent, of: job) ?? [:]
+        guard found.count == absent.count else {
+            throw MissingBlobs(tasks: absent.filter { found[$0] == nil }.sorted())
+        }
+        return results.merging(found) { own, _ in own }
     }
 }

@@ -51,16 +51,15 @@ struct RenderedPart: Sendable {
     let results: [StoredTask]
     let blobs: TaskBlobs
 
-    /// The mosaics of a part: one for each period, or one.
-    ///
-    /// - Parameter results: of all its tasks.
-    static func all(of part: RenderPlan, _ results: [StoredTask], in store: BlobStore) -> [RenderedPart] {
-        (0..<part.plan.mosaicCount).map { number in
-            let (job, tasks) = part.mosaic(number)
-            let own = tasks.map { results[$0] }
-            return RenderedPart(
-                job: job, tasks: tasks, results: own,
-                blobs: TaskBlobs(plan: job.plan, results: own, store: store))
-        }
+    /// - Parameter result: returns the result of a task of `part`.
+    init(
+        mosaic: Int, of part: RenderPlan, in store: BlobStore, remote: RemoteResults? = nil,
+        result: (Int) -> StoredTask?
+    ) {
+        (job, tasks) = part.mosaic(mosaic)
+        results = tasks.compactMap(result)
+        precondition(results.count == tasks.count, "mosaic \(mosaic) lacks results")
+        blobs = TaskBlobs(
+            plan: job.plan, results: results, store: store, remote: remote.map { [tasks] in ($0, tasks) })
     }
 }

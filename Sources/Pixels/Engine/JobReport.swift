@@ -18,26 +18,12 @@ public struct RenderProgress: Sendable, Hashable {
     public var bytesRead = 0
     /// How often a source file was opened for its pixels.
     var filesOpened = 0
-    /// Samples that were taken for the usual fill.
-    var fillMet = 0
     /// Output bytes written, and how many there will be about; only while assembling.
     public var bytesWritten = 0
     public var bytesExpected = 0
 
     public init() {}
 
-    /// Adds the tasks of another part of the job.
-    static func += (sum: inout RenderProgress, part: RenderProgress) {
-        sum.tasksTotal += part.tasksTotal
-        sum.tasksDone += part.tasksDone
-        sum.tasksReused += part.tasksReused
-        sum.tasksFailed += part.tasksFailed
-        sum.pixelsTotal += part.pixelsTotal
-        sum.pixelsDone += part.pixelsDone
-        sum.bytesRead += part.bytesRead
-        sum.filesOpened += part.filesOpened
-        sum.fillMet += part.fillMet
-    }
 }
 
 /// What a job came to.
@@ -81,15 +67,14 @@ public struct JobSummary: Sendable, Codable {
     public var tasks: Int
     public var tasksReused: Int
     public var tasksFailed: Int
-    /// Source blocks decoded; each block once when the cache sufficed.
-    public var blocksDecoded: Int
+    /// Source blocks decoded; each block once when the cache sufficed. Clusters do not count them.
+    public var blocksDecoded: Int?
     /// Sentences about sources that could not be read.
     public var failures: [String]
     public var warnings: [String]
     /// As what the scenes and their masks were read.
     public var readAs: [ReadingCount]?
-    /// Samples that were taken for no data although their band declares none, in the tasks that were not
-    /// reused; nil without any.
+    /// Samples that were taken for no data although their band declares none; nil without any.
     public var assumedNodata: Int?
     /// Those of `warnings` that say why an output has no value at all.
     public var emptyOutputs: [String]?

@@ -71,6 +71,9 @@ public struct MemoryNeed: Sendable {
                 : indices > 1 ? "choose fewer indices" : "choose fewer bands"
     }
 
+    /// The bytes of `forWorkers` that a node needs to render or assemble the job.
+    public var minimum: Int { ahead + worker }
+
     /// Bytes that the program itself and the smallest cache leave for workers.
     public static func forWorkers(within limits: MachineLimits) -> Int {
         max(0, limits.memory - program - minCache)

@@ -40,7 +40,7 @@ public struct ResultFolder {
     /// The files of the job that are still there.
     ///
     /// - Throws: `EngineError` when one with values is gone.
-    public func files() throws -> [JobAssembler.File] {
+    public func files() throws -> [WrittenFile] {
         let assets = Dictionary(item.assets.values.map { (String($0.href.dropFirst(2)), $0) }) { $1 }
         let names = Set(assets.keys).union(item.properties.sideFiles?.keys.sorted() ?? [])
         return try (names.sorted() + ["mosaic.json", "provenance.json"]).compactMap { name in
@@ -57,7 +57,7 @@ public struct ResultFolder {
             }
             let hasher = ContentHasher()
             if known == nil, !bytes.isEmpty { bytes.withUnsafeBytes { hasher.update($0) } }
-            return JobAssembler.File(
+            return WrittenFile(
                 name: name, bytes: bytes.count,
                 digest: String((known ?? hasher.finish().description).suffix(64)))
         }

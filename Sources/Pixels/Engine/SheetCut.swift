@@ -12,10 +12,19 @@ public struct SheetCut: Codable, Hashable, Sendable {
         public let key: String
     }
 
+    /// The bytes that the largest sheet needs on its home node.
+    public struct Need: Codable, Hashable, Sendable {
+        public var memory = 0
+        /// Covers the results of its tasks and its files.
+        public var diskBytes = 0
+    }
+
     /// Of a sheet, in pixels.
     public let side: Int
     /// Ascending.
     public internal(set) var sheets: [Sheet] = []
+    /// Is nil in the plans of releases up to 0.5.0.
+    public internal(set) var need: Need?
     /// What is different in the overview's plan.
     let grid: Grid
     private let taskEdge: Int
@@ -51,12 +60,14 @@ public struct SheetCut: Codable, Hashable, Sendable {
             }
     }
 
+    /// The results of tasks and the files made of them take twice 4.5 bytes for a pixel of an output.
+    static func pixelBytes(of plan: MosaicPlan) -> Int { 9 * plan.indices.count * plan.mosaicCount }
+
     /// The side of the sheets of a mosaic for which no node has room; nil: one has.
     ///
     /// - Parameter room: the most bytes that are free on the disk of any node, as far as that matters.
     public static func side(for plan: MosaicPlan, room: (_ enough: Int) -> Int) -> Int? {
-        // Results of tasks and the files made of them: twice 4.5 bytes a pixel.
-        let pixelBytes = 9 * plan.indices.count * plan.mosaicCount
+        let pixelBytes = pixelBytes(of: plan)
         let need = plan.grid.columns * plan.grid.rows * pixelBytes
         let free = room(need)
         guard need > free else { return nil }
@@ -76,13 +87,16 @@ extension JobContent {
             return "\(ContentHash(of: Array(words.joined(separator: "\n").utf8)))"
         }
         let name = hash(self)
-        var cut = SheetCut(plan, side: side)
+        var (cut, need) = (SheetCut(plan, side: side), SheetCut.Need())
         cut.sheets = try plan.sheets(side: side).map { place in
             let sheet = try part(SheetPart(plan: name, window: place.window, side: side))
+            need.memory = max(need.memory, MemoryNeed(sheet.plan, png: request.png).minimum)
+            need.diskBytes = max(need.diskBytes, place.window.count * SheetCut.pixelBytes(of: sheet.plan))
             return SheetCut.Sheet(number: place.number(in: plan.grid.window, side: side), key: hash(sheet))
         }
         var overview = try part(
             SheetPart(plan: name, window: plan.grid.window, side: side, scale: plan.overviewScale))
+        cut.need = need
         overview.cut = cut
         return overview
     }

@@ -8,12 +8,18 @@ import Raster
 struct SideFiles {
     let job: RenderPlan
     let products: [IndexProduct]
-    let parts: [RenderedPart]
-    /// Who made them, as far as it is known; nil: this process.
-    let makers: [Int: JobAssembler.Maker]?
-    let overlay: Overlay?
-    /// Asked often; throws when the job is to stop.
-    let goOn: () throws -> Void
+    let mosaics: [MosaicTasks]
+    /// The overlays and provenance rasters, which are written already.
+    let pictures: [WrittenFile]
+    let run: RunFacts
+
+    /// The tasks of one mosaic.
+    struct MosaicTasks {
+        let job: RenderPlan
+        /// The numbers that the tasks have in the whole job.
+        let numbers: [Int]
+        let facts: [TaskFacts]
+    }
 
     /// Writes them into `folder`, unpublished.
     func write(into folder: OutputFolder) throws -> [WrittenFile] {
@@ -27,21 +33,6 @@ struct SideFiles {
             files.append(try folder.write("\(index.name).pgw", Array(WorldFile.lines(for: grid).utf8)))
             let projection = try WorldFile.auxiliaryXML(for: grid.crs, of: index)
             files.append(try folder.write("\(index.name).png.aux.xml", Array(projection.utf8)))
-        }
-        var pictures: [WrittenFile] = []
-        if let overlay {
-            for product in products {
-                guard let cog = product.cog else { continue }
-                pictures += try overlay.write(
-                    product.index, mosaic: grid, cogPath: folder.temporaryPath(of: cog.name), into: folder,
-                    goOn: goOn)
-            }
-        }
-        if job.plan.rules.provenance {
-            for part in parts {
-                pictures.append(
-                    try ProvenanceRaster(job: part.job).write(part.blobs, into: folder, goOn: goOn))
-            }
         }
         files += pictures
         let extra = pictures.filter { $0.name.hasSuffix(".png") || $0.name.hasSuffix(".tif") }
@@ -85,20 +76,21 @@ struct SideFiles {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         let host = ProcessInfo.processInfo.hostName
-        let tasks = parts.flatMap { part in
-            zip(part.job.plan.tasks, part.results).map { task, result in
-                let number = part.tasks[task.number]
+        let tasks = mosaics.flatMap { part in
+            zip(part.job.plan.tasks, part.facts).map { task, result in
+                let number = part.numbers[task.number]
                 var record = TaskRecord(
                     task: number, period: part.job.plan.period?.name, window: task.window,
                     indices: part.job.plan.indices.map(\.name),
-                    key: part.job.keys[task.number].description, digest: result.entry.digest.description,
+                    key: part.job.keys[task.number].description, digest: result.digest,
                     scenes: task.scenes.map { part.job.plan.scenes[$0].id },
                     failures: result.failures.map(\.withoutSecrets))
-                if let makers {
+                if let makers = run.makers {
                     (record.node, record.seconds) = (makers[number]?.node, makers[number]?.seconds)
                 } else {
-                    (record.node, record.seconds) = (host, result.seconds)
-                    (record.bytesRead, record.reused) = (result.bytesRead, result.wasReused)
+                    let isReused = result.counters.runTag != run.tag
+                    (record.node, record.seconds) = (host, result.seconds ?? 0)
+                    (record.bytesRead, record.reused) = (isReused ? 0 : result.counters.bytesRead, isReused)
                 }
                 return record
             }

@@ -1,0 +1,83 @@
+import Foundation
+import Mosaic
+import Raster
+
+/// Describes a finished partition, so that the coordinator can write `mosaic.json`, `provenance.json` and the
+/// summary without reading a task's result.
+public struct PartitionRecord: Codable, Sendable {
+    /// The record is stored with the partition's files under this name.
+    public static let fileName = "partition.json"
+
+    private struct Product: Codable {
+        let counts: ReasonCounts
+        /// Holds the bit patterns of the statistics, because JSON has no infinite numbers.
+        let statistics: [UInt64]
+        let cog: WrittenFile?
+        var png: WrittenFile?
+    }
+
+    private var products: [String: Product] = [:]
+    private var tasks: [Int: TaskFacts] = [:]
+    let overlays: [WrittenFile]
+    let provenance: [WrittenFile]
+
+    init(_ made: [IndexProduct], overlays: [WrittenFile], provenance: [WrittenFile], tasks: [Int: TaskFacts])
+    {
+        (self.overlays, self.provenance, self.tasks) = (overlays, provenance, tasks)
+        for product in made {
+            let own = product.statistics
+            let numbers = [
+                Double(own.count), Double(own.minimum), Double(own.maximum), own.sum, own.deviations,
+            ]
+            products[product.index.name] = Product(
+                counts: product.counts, statistics: numbers.map(\.bitPattern), cog: product.cog,
+                png: product.png)
+        }
+    }
+
+    /// Merges the records of all partitions, in which a COG comes before its PNG.
+    init(joining records: [PartitionRecord]) {
+        (overlays, provenance) = (records.flatMap(\.overlays), records.flatMap(\.provenance))
+        for record in records {
+            tasks.merge(record.tasks) { first, _ in first }
+            for (name, product) in record.products { products[name, default: product].png = product.png }
+        }
+    }
+
+    /// The partition's files that users get.
+    public var files: [WrittenFile] {
+        products.sorted { $0.key < $1.key }.flatMap { [$1.cog, $1.png].compactMap(\.self) } + overlays
+            + provenance
+    }
+
+    func bytes() throws -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        return Array(try encoder.encode(self))
+    }
+
+    func facts(ofTask number: Int) throws -> TaskFacts {
+        guard let facts = tasks[number] else { throw Self.lacking("task \(number)") }
+        return facts
+    }
+
+    /// Returns the products of one period.
+    func products(of mosaic: MosaicPlan) throws -> [IndexProduct] {
+        try zip(mosaic.outputs, mosaic.indices).map { output, index in
+            let numbers = products[output.name]?.statistics.map(Double.init(bitPattern:)) ?? []
+            guard let product = products[output.name], numbers.count == 5,
+                let count = Int(exactly: numbers[0])
+            else { throw Self.lacking(output.name) }
+            var own = PixelStatistics.none
+            (own.count, own.minimum, own.maximum) = (count, Float(numbers[1]), Float(numbers[2]))
+            (own.sum, own.deviations) = (numbers[3], numbers[4])
+            return IndexProduct(
+                index: output, band: index.name, period: mosaic.period, scenes: mosaic.scenes,
+                counts: product.counts, statistics: own, cog: product.cog, png: product.png)
+        }
+    }
+
+    private static func lacking(_ what: String) -> EngineError {
+        EngineError("no partition of the job describes \(what); submit the job again")
+    }
+}

@@ -1,0 +1,87 @@
+import Blobs
+import Foundation
+import Mosaic
+import Testing
+
+@testable import Engine
+
+/// A job that is assembled in partitions, from results on other nodes, has the files and the summary of
+/// `run`.
+@Suite struct PartitionTests {
+    private let limits = MachineLimits(threads: 2, memory: 1 << 31)
+
+    /// Three months of two outputs, on a grid of several tasks. The last month has no valid pixel.
+    private func trial(seed: Int) throws -> Trial {
+        let trial = try Trial()
+        for month in 1...3 {
+            let band = TinyBand(columns: 1100 + 470 * seed, rows: 1030) { x, y in
+                month == 3 || x < 520 && y < 520
+                    ? 0 : Double(500 + (x * 131 * month + y * 57 + x * y * seed) % 6000)
+            }
+            let item = """
+                {"type": "Feature", "stac_version": "1.0.0", "id": "s\(month)", "properties":
+                 {"datetime": "2024-0\(month)-03T10:00:00Z", "earthsearch:boa_offset_applied": true},
+                 "assets": {"nir": {"href": "B08.tif", "roles": ["data"]}}}
+                """
+            try trial.scene("s\(month)", ["B08": band], item: item)
+        }
+        trial.show("nir")
+        trial.request.expressions.append(NamedExpression(name: "half", formula: "nir / 2"))
+        (trial.request.png, trial.request.provenance, trial.request.overlay) = (true, true, seed == 0)
+        return trial
+    }
+
+    private func remote(_ store: BlobStore, _ job: RenderPlan) -> RemoteResults {
+        RemoteResults { task, range, buffer in
+            guard let entry = store.find(job.keys[task], verify: false) else {
+                throw MissingBlobs(tasks: [task])
+            }
+            buffer += Array(
+                try Data(contentsOf: URL(filePath: entry.path)).dropFirst(range.lowerBound).prefix(
+                    range.count))
+        }
+    }
+
+    @Test(arguments: [(0, false), (1, true)]) func filesAndSummaryAreThoseOfRun(seed: Int, isSeries: Bool)
+        throws
+    {
+        let trial = try trial(seed: seed)
+        if isSeries { trial.request.each = .month }
+        let alone = try trial.run(threads: 2)
+        let (job, others, home) = (
+            try trial.job(), try trial.store(), try BlobStore(folder: trial.folder + "/home")
+        )
+        let open = OpenJob(job, cacheBytes: 1 << 24)
+        for task in job.keys.indices where task % 3 == seed {
+            _ = try TaskPool.renderOnce(task, of: open, into: home) { _ in }
+        }
+        let partitions = OutputPartition.all(of: job, minBytes: 1)
+        #expect(partitions.count == (isSeries ? 3 : 4))
+        var folders: [String: String] = [:]
+        let records = try partitions.enumerated().map { number, partition in
+            let folder = "\(trial.folder)/partition-\(number)"
+            let files = try JobAssembler(job: job, store: home, limits: limits, into: folder).assemble(
+                partition, givenUp: [], remote: remote(others, job))
+            for file in files { folders[file.name] = folder }
+            return try JSONDecoder().decode(
+                PartitionRecord.self,
+                from: Data(contentsOf: URL(filePath: "\(folder)/\(PartitionRecord.fileName)")))
+        }
+        let root = trial.folder + "/joined"
+        let (files, summary) = try JobAssembler(job: job, store: home, limits: limits, into: root).join(
+            records)
+        #expect(files.map(\.name) == alone.summary.files)
+        for file in files where file.name != "provenance.json" {
+            let bytes = try Data(contentsOf: URL(filePath: "\(folders[file.name] ?? root)/\(file.name)"))
+            #expect(try bytes == alone.bytes(file.name), "\(file.name)")
+        }
+        #expect(summary.warnings == alone.summary.warnings && summary.tasks == alone.summary.tasks)
+        #expect(summary.products.map(\.mean) == alone.summary.products.map(\.mean))
+
+        for task in [2, 5] { others.remove(job.keys[task]) }
+        #expect(throws: MissingBlobs(tasks: [2, 5])) {
+            try JobAssembler(job: job, store: home, limits: limits, into: root).assemble(
+                partitions[0], givenUp: [], remote: remote(others, job))
+        }
+    }
+}
