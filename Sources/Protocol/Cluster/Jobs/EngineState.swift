@@ -20,6 +20,10 @@ public struct EngineState: Hashable, Sendable {
     public var knowsGuests = true
     /// False: it runs release 0.4.0 or an earlier one, which forgets old jobs and checks no copies.
     public var keepsJobs = true
+    /// Is false for releases up to 0.5.0, which expect all files of a job on one node.
+    public var supportsPartitions = true
+    /// The approximate free space for outputs, or `.max` if it is unknown.
+    public var freeBytes = Int.max
     /// Hashes of the folders whose scenes it shares; nil: unknown, or more than `maxSceneRoots`.
     public var sceneRoots: [UInt32]?
 
@@ -37,5 +41,5 @@ public struct EngineState: Hashable, Sendable {
     }
 
     /// Bytes on the wire.
-    public static let encodedSize = 32 + 4 + 8
+    public static let encodedSize = 32 + 4 + 8 + 10
 }

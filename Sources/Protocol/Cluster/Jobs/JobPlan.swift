@@ -42,6 +42,12 @@ public struct JobPlan: Sendable {
     public let allowsHoles: Bool
     /// Jobs of their own that have to end before the tasks begin; none for a mosaic in one piece.
     public let sheets: [PlannedSheet]
+    /// The groups of files that different nodes may assemble, numbered from 1. Small jobs have none.
+    public var partitions: [PlannedPartition] = []
+    /// The memory that a node needs to assemble the job or one of its partitions.
+    public var assemblyMemory = 0
+    /// What the home node of the largest sheet needs.
+    public var sheetNeed = AssemblyNeed()
     /// The most bytes of memory that any of the tasks needs.
     public let largestMemory: Int
     /// The cost of all tasks before each index, and at the end the cost of all.

@@ -26,6 +26,10 @@ public struct Peer: Hashable, Sendable {
     public var knowsGuests = true
     /// False: it forgets old jobs (`EngineState.keepsJobs`).
     public var keepsJobs = true
+    /// See `EngineState.supportsPartitions`.
+    public var supportsPartitions = true
+    /// See `EngineState.freeBytes`.
+    public var freeBytes = Int.max
     /// It is a guest, and the view has a node that is none.
     public internal(set) var onlyRenders = false
 
@@ -59,6 +63,7 @@ public struct Peer: Hashable, Sendable {
         (isDraining, isLegacy) = (engine?.isDraining ?? false, engine?.isLegacy ?? false)
         (isGuest, knowsGuests) = (engine?.isGuest ?? false, engine?.knowsGuests ?? true)
         keepsJobs = engine?.keepsJobs ?? true
+        (supportsPartitions, freeBytes) = (engine?.supportsPartitions ?? true, engine?.freeBytes ?? .max)
     }
 }
 

@@ -4,7 +4,8 @@
 
 /// Has the sheets of one run made, a few at a time, at the coordinator of the whole.
 struct SheetDealer: Sendable {
-    static let lookEvery = Span.seconds(1)
+    /// A node gets its next sheet while it assembles the last one, but has at most this many at a time.
+    static let maxPerNode = 3
     /// A node that has not begun a sheet after so long is passed over.
     static let timeout = Span.seconds(5)
 
@@ -18,23 +19,20 @@ struct SheetDealer: Sendable {
         var orders: [(id: JobID, sheet: PlannedSheet, node: NodeID)] = []
         /// Those that ended with holes, or without outputs.
         var faulty: [JobHeader] = []
-        /// Some sheet has outputs.
-        var hasOutputs = false
+        /// The sheets that have outputs.
+        var finished: [JobHeader] = []
         /// Jobs of earlier runs that nobody needs any more; named when all sheets have ended.
         var replaced: [JobID] = []
     }
 
-    /// By number: when a node was asked last, and how many were.
-    private var asked: [Int: (at: Instant, count: Int)] = [:]
-    /// When the sheets are looked at again.
-    var nextLook: Instant
-
-    init(now: Instant) { nextLook = now }
+    /// By number: when a node was asked last, and all nodes that were asked.
+    private var asked: [Int: (at: Instant, nodes: [NodeID])] = [:]
 
     /// Compares the plan's sheets with the book.
     mutating func look(
-        at sheets: [PlannedSheet], of whole: JobHeader, _ book: JobTable, _ view: PeerView, now: Instant
+        at plan: JobPlan, of whole: JobHeader, _ book: JobTable, _ view: PeerView, now: Instant
     ) -> Verdict {
+        let sheets = plan.sheets
         let jobs = Dictionary(grouping: book.sheets(of: whole.id)) { $0.sheet?.number ?? 0 }
         var chosen: [Int: JobHeader] = [:]
         for sheet in sheets {
@@ -45,28 +43,44 @@ struct SheetDealer: Sendable {
         let ended = sheets.compactMap { chosen[$0.number] }.filter { !$0.isLive }
         var verdict = Verdict(tally: SheetTally(ended: ended.count, count: sheets.count))
         verdict.faulty = ended.filter { !$0.isComplete }
-        verdict.hasOutputs = ended.contains { $0.state.manifest.outputs != nil }
+        verdict.finished = ended.filter { $0.state.manifest.outputs != nil }
         if ended.count == sheets.count {
             verdict.replaced = jobs.values.joined().filter { job in
                 Self.isReplaced(job, by: chosen[job.sheet?.number ?? 0], whole.state.run)
             }.map(\.id).sorted()
         }
         asked = asked.filter { chosen[$0.key] == nil }
-        let nodes = view.peers.filter {
-            view.isAlive($0.id) && $0.takesRoles && $0.fingerprint == whole.reign.fingerprint
-        }
-        guard !nodes.isEmpty else { return verdict }
-        // If all ran at once, all would end together and keep their results until then.
-        let free = nodes.count + 1 - (chosen.count - ended.count)
-        for sheet in sheets.lazy.filter({ chosen[$0.number] == nil }).prefix(max(0, free)) {
-            let before = asked[sheet.number]
-            if let before, now - before.at < Self.timeout { continue }
-            let count = before?.count ?? 0
-            asked[sheet.number] = (now, count + 1)
-            let node = nodes[(sheet.number + count) % nodes.count].id
-            verdict.orders.append((Self.id(of: sheet, whole, book, view), sheet, node))
+        verdict.orders = deal(plan, beside: chosen, view, now: now).map {
+            (Self.id(of: $0, whole, book, view), $0, $1)
         }
         return verdict
+    }
+
+    /// Gives a sheet to each suitable node that renders none. Nodes that store the scenes come first.
+    private mutating func deal(
+        _ plan: JobPlan, beside begun: [Int: JobHeader], _ view: PeerView, now: Instant
+    ) -> [(PlannedSheet, NodeID)] {
+        let homes = view.assemblers(with: plan.fingerprint, plan.sheetNeed).map(\.id)
+        let live = Dictionary(grouping: begun.values.filter(\.isLive), by: \.term.node)
+        let pending = asked.filter { now - $0.value.at < Self.timeout }
+        var free = Offers.preference(homes, holdingInputs: plan.inputHolders).flatMap { node in
+            let (own, coming) = (live[node] ?? [], pending.values.count { $0.nodes.last == node })
+            // A single node has nobody to steal from while its next sheet is prepared.
+            let wanted = min(
+                (homes.count == 1 ? 2 : 1) - own.count(where: \.isRendering), Self.maxPerNode - own.count)
+            return repeatElement(node, count: max(0, wanted - coming))
+        }
+        var orders: [(PlannedSheet, NodeID)] = []
+        for sheet in plan.sheets
+        where !free.isEmpty && begun[sheet.number] == nil && pending[sheet.number] == nil {
+            var tried = asked[sheet.number]?.nodes ?? []
+            if homes.allSatisfy(tried.contains) { tried = [] }
+            guard let place = free.firstIndex(where: { !tried.contains($0) }) else { continue }
+            let node = free.remove(at: place)
+            asked[sheet.number] = (now, tried + [node])
+            orders.append((sheet, node))
+        }
+        return orders
     }
 
     /// Whether a job is this run's answer for a sheet. What an earlier run left counts when it is whole.

@@ -1,7 +1,7 @@
 // A mosaic in sheets is one job for people, and a job for each sheet in the protocol. What ties them together
 // is in their headers (Jobs.md, Sheets).
 
-/// Of which mosaic a job makes a sheet.
+/// Names the job that a sheet or a partition belongs to.
 public struct SheetOrigin: Hashable, Sendable {
     /// The most sheets of one mosaic.
     public static let maxCount = 65_535
@@ -84,6 +84,9 @@ public struct PlannedSheet: Hashable, Sendable {
 extension JobHeader {
     /// The job's own tasks wait until its sheets have ended.
     public var waitsForSheets: Bool { isLive && reign.sheets.map { $0.ended < $0.count } == true }
+
+    /// The job is running, and its assembly has not begun.
+    var isRendering: Bool { isLive && reign.phase != .assembling }
 
     /// The run is complete.
     public var isComplete: Bool { if case .complete = state.manifest { true } else { false } }

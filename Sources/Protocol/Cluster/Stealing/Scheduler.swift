@@ -139,6 +139,10 @@ struct Scheduler: Sendable {
                 && peer.fingerprint == record.header.reign.fingerprint
                 && plan.largestMemory <= peer.memory
         }
+        // The home node of a sheet starts with all tasks, because the other nodes have sheets of their own.
+        if record.header.sheet != nil, nodes.contains(where: { $0.id == record.me }), !claims.free.isEmpty {
+            return [grant(claims.free, to: record.me, record, now: now)]
+        }
         let order = Offers.preference(nodes.map(\.id), holdingInputs: plan.inputHolders)
         let tried = probes.deal(
             claims.free, of: plan, among: order.map { ($0, view[$0]?.slots ?? 1) }, now: now)

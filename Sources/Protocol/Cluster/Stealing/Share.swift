@@ -182,7 +182,8 @@ public struct Share: Sendable {
 
     /// A thief asks; what it gets leaves the queue in the same step.
     mutating func asked(
-        _ ask: AskForWork, by thief: NodeID, slots: Int, over link: LinkMeasure, now: Instant
+        _ ask: AskForWork, by thief: NodeID, slots: Int, over link: LinkMeasure, assemblesHere: Bool = false,
+        now: Instant
     ) -> TaskSet {
         guard let plan else { return TaskSet() }
         if gave.contains(where: { $0.transfer.request == ask.request && $0.transfer.thief == thief }) {
@@ -197,7 +198,7 @@ public struct Share: Sendable {
         var load = Victim.Load(
             queue: queue.subtracting(TaskSet(copies)), runningCost: left, slots: slots, model: model,
             isSaturated: isSaturated)
-        load.holdsInputs = holdsInputs
+        (load.holdsInputs, load.assemblesHere) = (holdsInputs, assemblesHere)
         let given = Victim.give(ask, from: load, of: plan, over: link)
         guard !given.isEmpty else { return given }
         queue = queue.subtracting(given)

@@ -59,6 +59,8 @@ public enum Victim {
         public var isSaturated: Bool
         /// The inputs are on its own disk: a thief would have to fetch what it need not.
         public var holdsInputs = true
+        /// The victim assembles the outputs, so a thief has to send its results back.
+        public var assemblesHere = false
 
         /// A load.
         public init(queue: TaskSet, runningCost: Double, slots: Int, model: CostModel, isSaturated: Bool) {
@@ -106,7 +108,10 @@ public enum Victim {
         let after = max(before - plan.cost(half) * mine, plan.cost(half) * theirs)
         // What has to be fetched here as well, and results that go to the coordinator from here as well, are
         // no price of the theft.
-        let bytes = ask.holdsInputs || !load.holdsInputs ? 0 : plan.inputBytes(half) + plan.resultBytes(half)
+        let movesInputs = load.holdsInputs && !ask.holdsInputs
+        let bytes =
+            (movesInputs ? plan.inputBytes(half) : 0)
+            + (movesInputs || load.assemblesHere ? plan.resultBytes(half) : 0)
         var way = link
         if ask.bytesPerSecond > 0 { way.bytesPerSecond = ask.bytesPerSecond }
         let price = way.time(for: bytes) * gainFactor

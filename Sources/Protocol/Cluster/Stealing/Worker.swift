@@ -137,9 +137,12 @@ public struct Worker: Sendable {
 
     /// A thief asks for work of `job`. Empty: nothing for it.
     mutating func asked(
-        _ ask: AskForWork, of job: JobID, by thief: NodeID, over link: LinkMeasure, now: Instant
+        _ ask: AskForWork, of job: JobID, by thief: NodeID, over link: LinkMeasure,
+        assemblesHere: Bool = false, now: Instant
     ) -> (given: TaskSet, actions: [Action]) {
-        let given = shares[job]?.asked(ask, by: thief, slots: slots, over: link, now: now) ?? TaskSet()
+        let given =
+            shares[job]?.asked(
+                ask, by: thief, slots: slots, over: link, assemblesHere: assemblesHere, now: now) ?? TaskSet()
         return (given, given.isEmpty ? [] : beat(job, now))
     }
 

@@ -1,0 +1,92 @@
+// A partition is a group of a job's files that one node assembles from task results. Its tasks belong to the
+// job. The finished files get a header of their own, which names the job as a sheet's header does, so they
+// are replicated, drained, repaired and deleted like the outputs of any job (Jobs.md, Partitions).
+
+/// One partition of a plan.
+public struct PlannedPartition: Equatable, Sendable {
+    /// The tasks whose results it needs. Several partitions may need the same task.
+    public let tasks: TaskSet
+    /// An upper estimate of the size of its files.
+    public let bytes: Int
+
+    public init(tasks: TaskSet, bytes: Int) { (self.tasks, self.bytes) = (tasks, bytes) }
+}
+
+/// Tells a node to assemble a partition.
+public struct PartitionOrder: Equatable, Sendable {
+    public let plan: Digest
+    /// The partition's number, from 1.
+    public let number: Int
+    /// The number of partitions of the plan.
+    public let count: Int
+    /// The tasks that were given up.
+    public let missing: TaskSet
+    /// The nodes that hold the other results.
+    public let sources: [NodeID: TaskSet]
+    /// The node that shall hold the files as well.
+    public let replica: NodeID?
+
+    public init(
+        plan: Digest, number: Int, count: Int, missing: TaskSet, sources: [NodeID: TaskSet], replica: NodeID?
+    ) {
+        (self.plan, self.number, self.count) = (plan, number, count)
+        (self.missing, self.sources, self.replica) = (missing, sources, replica)
+    }
+
+    /// Identifies the files that will result.
+    public var key: Digest {
+        SheetOrigin.partitionKey(plan: plan, number: number, count: count, missing: missing)
+    }
+}
+
+/// Explains why a node could not assemble a partition.
+public struct PartitionFailure: Equatable, Sendable {
+    public var reason: String
+    /// The results that their holders no longer have, or found damaged.
+    public var lost: TaskSet
+    /// The results whose holders could not be reached.
+    public var unreachable: TaskSet
+
+    public init(reason: String, lost: TaskSet = TaskSet(), unreachable: TaskSet = TaskSet()) {
+        (self.reason, self.lost, self.unreachable) = (reason, lost, unreachable)
+    }
+}
+
+extension SheetOrigin {
+    /// The last word of a partition's key. The mark is in the key because release 0.5.0 drops unknown fields
+    /// when it passes a header on.
+    private static let partitionMark: UInt64 = 0x7061_7274_6974_696F
+
+    /// The words of the key identify the plan, the missing tasks, and the number and count of the partition.
+    static func partitionKey(plan: Digest, number: Int, count: Int, missing: TaskSet = TaskSet()) -> Digest {
+        let name = [plan.words.0, plan.words.1, plan.words.2, plan.words.3].reduce(0) { scrambled($0 ^ $1) }
+        let gaps = missing.ranges.reduce(0) { scrambled($0 ^ UInt64($1.lower << 32 | $1.upper)) }
+        return Digest(name, gaps, UInt64(number << 32 | count), partitionMark)
+    }
+
+    /// Whether the header belongs to a partition instead of a sheet.
+    public var isPartition: Bool { key?.words.3 == Self.partitionMark }
+
+    /// Returns the id of the header of a partition with these files. Nodes that write equal files share it.
+    public func partitionID(outputs: Digest) -> JobID {
+        id(attempt: Int(scrambled(outputs.words.0 ^ scrambled(outputs.words.1)) >> 1))
+    }
+}
+
+extension JobTable {
+    /// Returns the headers of a job's partitions, of all its runs.
+    public func partitions(of whole: JobID) -> [JobHeader] {
+        sheets(of: whole).filter { $0.sheet?.isPartition == true }
+    }
+
+    /// Returns whether the files of one of a complete job's partitions may be on no live node.
+    func lacksPartitions(of whole: JobHeader, _ view: PeerView) -> Bool {
+        let all = partitions(of: whole.id).filter {
+            $0.reign.plan == whole.reign.plan && $0.sheet?.key?.words.1 == 0
+        }
+        guard let key = all.first?.sheet?.key else { return false }
+        let served = Set(all.filter { $0.isServed(in: view) }.map(\.state.manifest))
+        return all.contains { !served.contains($0.state.manifest) }
+            || Set(all.map(\.sheet?.number)).count < key.words.2 & 0xFFFF
+    }
+}

@@ -1,0 +1,44 @@
+// These rules choose the nodes that assemble files, and the nodes that store their replicas (Jobs.md,
+// Outputs).
+
+/// The resources that a node needs to assemble some files.
+public struct AssemblyNeed: Hashable, Sendable {
+    /// Is compared with `Peer.memory`.
+    public var memory: Int
+    public var diskBytes: Int
+
+    public init(memory: Int = 0, diskBytes: Int = 0) { (self.memory, self.diskBytes) = (memory, diskBytes) }
+
+    func isMet(by peer: Peer) -> Bool { memory <= peer.memory && diskBytes <= peer.freeBytes }
+}
+
+extension PeerView {
+    /// Returns the live nodes that can assemble with an engine. Sizes are upper estimates, so if no node has
+    /// the disk space, those with the most get the work. If no node has the memory, any of them reports that.
+    func assemblers(with engine: Digest?, _ need: AssemblyNeed) -> [Peer] {
+        let able = peers.filter { isAlive($0.id) && $0.takesRoles && $0.fingerprint == engine }
+        let large = able.filter { need.memory <= $0.memory }
+        guard let most = large.map(\.freeBytes).max() else { return able }
+        return large.filter { $0.freeBytes >= (most >= need.diskBytes ? need.diskBytes : most / 2) }
+    }
+
+    /// Whether the files of a job may be spread over several nodes. Absent members count, since they may
+    /// return.
+    var allowsPartitions: Bool { peers.allSatisfy { $0.supportsPartitions || $0.standing == .left } }
+
+    /// Returns the nodes that could store a replica of so many bytes. Suspects are included: a job waits
+    /// until it is known whether they are alive.
+    func replicaNodes(besides holders: [NodeID], bytes: Int) -> [Peer] {
+        peers.filter {
+            mayAnswer($0.id) && $0.takesRoles && $0.freeBytes >= bytes && !holders.contains($0.id)
+        }
+    }
+
+    /// Returns whether the files of a finished job are on two regular nodes, or on all that could store them.
+    func isReplicated(_ header: JobHeader, bytes: Int) -> Bool {
+        let regular = header.outputHolders.filter { mayAnswer($0) && self[$0]?.isTransient == false }
+        guard regular.count(where: isAlive) < OutputCopies.wanted else { return true }
+        return regular.allSatisfy(isAlive)
+            && replicaNodes(besides: header.outputHolders, bytes: bytes).isEmpty
+    }
+}
