@@ -22,7 +22,9 @@ extension TestWorld {
         case .start(let job, let task, let plan, _): start(task, job, plan, id)
         case .pull(let job, let plan, let result, let from): pull(result, job, plan, from, id)
         case .discard(let job, _, let task): disks[id]?.blobs[job]?[task] = nil
-        case .assemble(let job, let run, let plan, let missing, _): assemble(job, run, plan, missing, id)
+        case .assemble(let job, let run, let assembly):
+            assemble(job, run, assembly.plan, assembly.missing, id)
+        case .assemblePartition: trouble.append("the plans of this world have no partitions")
         case .copyOutputs(let job, let outputs, let from):
             guard disks[from]?.outputs.contains(outputs) == true, alive.contains(from) else { return }
             shell(id, 0.1) { $0.outputsStored(job, outputs: outputs, now: $1) }

@@ -70,6 +70,7 @@
     /// | `guestsTakeRoles` | guests coordinate, keep and hold like other nodes | S16 |
     /// | `oldJobsForgotten` | a start passes over jobs and deletions of long ago | S10 |
     /// | `damagedCopiesCount` | a node with a damaged copy stays a holder | S10 |
+    /// | `completeWithoutReplica` | a job is complete while its files are on one node | S17 |
     public enum DeliberateFault: String, CaseIterable, Sendable {
         case lowerVersionAccepted, epochReused, recordMadeForAnother, deadRevivedBySync, frameRevivesTheDead
         case datagramOverfull, rumourToItsSubject, relayUnbounded, selfInTable, replayedAckAccepted
@@ -85,7 +86,7 @@
         case claimNeverExpires, releasedTasksLost, lateGrantAccepted, oldHeartbeatObeyed
         case pullsUnbounded, speculationUncapped, tooManyCopies, idleNeverAsks
         case contentsNeverCopied, leaversCountOnLeavers, sheetGapsIgnored, sheetsOutliveDeletion
-        case guestsTakeRoles, oldJobsForgotten, damagedCopiesCount
+        case guestsTakeRoles, oldJobsForgotten, damagedCopiesCount, completeWithoutReplica
     }
 #else
     /// A type without values: no fault can be switched on.

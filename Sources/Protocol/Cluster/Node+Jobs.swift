@@ -150,7 +150,8 @@ extension Node {
             // A header changes after the job's end, too: when the mosaic is copied to another node.
             let age = port.jobs?.book.age(ofEnded: header.id, now: now) ?? .zero
             membership.outbox.append(.job(.persist(header, contentFrom: source, finishedFor: age)))
-        case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble, .copyOutputs,
+        case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble,
+            .assemblePartition, .copyOutputs,
             .keepContents, .prepareSheet, .drained, .pin,
             .acknowledged, .refused, .answered, .changed, .erase, .conflict, .drop:
             membership.outbox.append(.job(action))

@@ -20,9 +20,9 @@ import Testing
     }
 
     private func view(hasLegacyNode: Bool) -> PeerView {
-        var other = Peer(id: node(2), start: 1)
+        var other = Peer(id: node(2), start: 1, fingerprint: digest(2))
         other.isLegacy = hasLegacyNode
-        return PeerView(me: node(1), peers: [Peer(id: node(1), start: 1), other])
+        return PeerView(me: node(1), peers: [Peer(id: node(1), start: 1, fingerprint: digest(2)), other])
     }
 
     @Test func deletingAJobLeavesThoseWhoseIdsCountUp() {
@@ -61,14 +61,15 @@ import Testing
     @Test(arguments: [true, false]) func sheetsTakeIdsThatAreFree(hasLegacyNode: Bool) {
         var book = JobTable()
         _ = book.update(header(JobID(high: 5, low: 0x10001)), now: at(0))
-        var dealer = SheetDealer(now: at(0))
+        var dealer = SheetDealer()
         let sheets = (1...5).map { PlannedSheet(number: $0, key: digest(UInt64($0))) }
+        let plan = JobPlan(digest: digest(1), fingerprint: digest(2), tasks: [], sheets: sheets)
         let (running, view) = (header(whole, isLive: true), view(hasLegacyNode: hasLegacyNode))
-        let orders = dealer.look(at: sheets, of: running, book, view, now: at(0)).orders
-        #expect(orders.map(\.sheet.number) == [1, 2, 3], "one more than there are nodes")
-        #expect(orders.map { $0.id.high == 5 } == [false, hasLegacyNode, hasLegacyNode])
-        #expect(dealer.look(at: sheets, of: running, book, view, now: at(1)).orders.isEmpty)
-        let again = dealer.look(at: sheets, of: running, book, view, now: at(5)).orders
+        let orders = dealer.look(at: plan, of: running, book, view, now: at(0)).orders
+        #expect(orders.map(\.sheet.number) == [1, 2], "one for each node")
+        #expect(orders.map { $0.id.high == 5 } == [false, hasLegacyNode])
+        #expect(dealer.look(at: plan, of: running, book, view, now: at(1)).orders.isEmpty)
+        let again = dealer.look(at: plan, of: running, book, view, now: at(5)).orders
         #expect(again.map(\.id) == orders.map(\.id))
         #expect(zip(again, orders).allSatisfy { $0.node != $1.node })
     }

@@ -96,7 +96,8 @@ public struct Coordinator: Sendable {
         case .accepted, .planning, .working: break
         }
         actions += record.advance(view, done: done, now: now)
-        actions += succession.advance(&record, isGranting: isGranting, view, now: now)
+        actions += succession.advance(
+            &record, isGranting: isGranting, betterNodes: betterNodes(view), view, now: now)
         if case .accepted(let inherited) = phase {
             actions += beginPlanning(inherited, view, now: now)
         } else {
@@ -126,6 +127,10 @@ public struct Coordinator: Sendable {
 
     // MARK: Helpers of all phases
 
+    private func betterNodes(_ view: PeerView) -> [NodeID] {
+        if case .working(let work) = phase { work.betterAssemblers(view) } else { [] }
+    }
+
     private var isSharing: Bool {
         if case .working(let work) = phase { work.stage == .sharing } else { false }
     }
@@ -137,7 +142,7 @@ public struct Coordinator: Sendable {
 
     /// Lets the work on `plan` go on, in place too: the phase gives its value away meanwhile. Nothing happens
     /// when there is no such work.
-    private mutating func work(
+    mutating func work(
         on plan: Digest? = nil, _ event: (inout Work, inout KeptRecord) -> [JobAction]
     ) -> [JobAction] {
         guard case .working(var work) = phase, plan == nil || plan == work.plan.digest else { return [] }
@@ -344,15 +349,6 @@ public struct Coordinator: Sendable {
         return []
     }
 
-    /// Hands out the plan's sheets; when all have ended, the job's own tasks begin.
-    ///
-    /// - Parameter replaced: gets the sheets of earlier runs that are to be deleted.
-    mutating func dealSheets(
-        _ book: JobTable, _ view: PeerView, replaced: inout [JobID], now: Instant
-    ) -> [JobAction] {
-        work { $0.dealSheets(book, &$1, view, replaced: &replaced, now: now) }
-    }
-
     // MARK: Workers and thieves
 
     /// A worker's heartbeat.
@@ -443,9 +439,11 @@ public struct Coordinator: Sendable {
     }
 
     /// The shell laid the outputs out.
-    mutating func assembled(_ outputs: Digest, run: RunID, _ view: PeerView, now: Instant) -> [JobAction] {
+    mutating func assembled(_ outputs: Digest, bytes: Int, run: RunID, _ view: PeerView, now: Instant)
+        -> [JobAction]
+    {
         guard run == header.state.run else { return [] }
-        return work { $0.assembled(outputs, &$1, view, now: now) }
+        return work { $0.assembled(outputs, bytes: bytes, &$1, view, now: now) }
     }
 
     /// The shell could not.

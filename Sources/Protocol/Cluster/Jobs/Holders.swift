@@ -3,8 +3,6 @@
 
 /// The coordinator's table of blobs and their live holders.
 public struct Holders: Equatable, Sendable {
-    /// How many live holders make a result durable.
-    public static let durable = 2
 
     private struct Node: Equatable, Sendable {
         let start: UInt64

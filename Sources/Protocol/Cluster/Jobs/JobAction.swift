@@ -29,9 +29,10 @@ public enum JobAction: Equatable, Sendable {
     case pull(JobID, plan: Digest, TaskResult, from: [NodeID])
     /// Drop a blob that does not match its digest.
     case discard(JobID, plan: Digest, TaskID)
-    /// Lay the blobs into outputs; `missing` are holes, `makers` those that are known. Then `assembled` or
-    /// `assemblyFailed`.
-    case assemble(JobID, RunID, plan: Digest, missing: TaskSet, makers: [TaskID: Maker] = [:])
+    /// Write the job's outputs. Then `assembled` or `assemblyFailed`.
+    case assemble(JobID, RunID, Assembly)
+    /// Write the files of a partition. Then `partitionAssembled` or `partitionFailed`, always.
+    case assemblePartition(SheetOrigin, PartitionOrder)
     /// Copy a run's outputs and manifest from this node; then `outputsStored`. It may be said again while the
     /// copy is under way, which changes nothing, and after it failed.
     case copyOutputs(JobID, Digest, from: NodeID)
@@ -60,6 +61,24 @@ public enum JobAction: Equatable, Sendable {
     case conflict(JobID, TaskID, Digest, Digest)
     /// A peer broke the rules: close its session.
     case drop(NodeID, reason: String)
+}
+
+/// What a coordinator's outputs are made of.
+public struct Assembly: Equatable, Sendable {
+    public let plan: Digest
+    /// The tasks that were given up, and why.
+    public var failures: [TaskID: JobReason] = [:]
+    /// The makers of the other tasks, as far as they are known.
+    public var makers: [TaskID: Maker] = [:]
+    /// The finished partitions in their order. Without any, all blobs are on this node.
+    public var partitions: [JobHeader] = []
+    /// The sheets that have files, if the job's own outputs are their overview.
+    public var sheets: [JobHeader] = []
+
+    public init(plan: Digest) { self.plan = plan }
+
+    /// The tasks that the outputs lack.
+    public var missing: TaskSet { TaskSet(failures.keys) }
 }
 
 /// Why a job is not taken.

@@ -56,7 +56,7 @@ extension Coordinator {
         case .storing, .ended: return false
         case .accepted: return hasTurn
         case .planning: return !header.reign.reason.hinders
-        case .working: return nextSheetLook == nil
+        case .working(let work): return work.stage != .sheets
         }
     }
 

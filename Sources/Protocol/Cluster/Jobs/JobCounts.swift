@@ -20,7 +20,7 @@ public struct JobCounts: Equatable, Sendable {
             return
         }
         switch header.state.manifest {
-        case .complete: complete += change
+        case .complete: complete += header.sheet?.isPartition == true ? 0 : change
         case .partial(_, .some): partial += change
         case .partial: failed += change
         case .cancelled, .running: cancelled += change

@@ -29,7 +29,9 @@ public enum JobEvent: Equatable, Sendable {
     case foundNoRoom(JobID, TaskID)
     case pulled(JobID, plan: Digest, TaskResult, from: NodeID, PullOutcome)
     case lostBlob(JobID, plan: Digest, TaskID)
-    case assembled(JobID, RunID, outputs: Digest)
+    case assembled(JobID, RunID, outputs: Digest, bytes: Int = 0)
+    case partitionAssembled(SheetOrigin, outputs: Digest)
+    case partitionFailed(SheetOrigin, PartitionFailure)
     case assemblyFailed(JobID, RunID, reason: String)
     case outputsStored(JobID, outputs: Digest)
     case outputsLost(JobID, outputs: Digest)
@@ -49,10 +51,12 @@ public enum JobEvent: Equatable, Sendable {
         case .submit, .request, .delete, .keepEnded, .drain, .restore, .saturated, .linkMeasured,
             .engineChanged:
             nil
+        // The partition of a deleted job gets its header, too, because its files are deleted by it.
+        case .partitionAssembled, .partitionFailed: nil
         case .died(let id, _, _), .planned(let id, _, _), .planWaits(let id, _, _), .planFailed(let id, _, _),
             .planKnown(let id, _, _), .progressed(let id, _, _), .finished(let id, _, _),
             .failed(let id, _, _, _), .foundNoRoom(let id, _), .pulled(let id, _, _, _, _),
-            .lostBlob(let id, _, _), .assembled(let id, _, _), .assemblyFailed(let id, _, _),
+            .lostBlob(let id, _, _), .assembled(let id, _, _, _), .assemblyFailed(let id, _, _),
             .outputsStored(let id, _), .contentsKept(let id, _, _), .sheetPrepared(let id, _, _, _),
             .outputsLost(let id, _), .dated(let id, _):
             id

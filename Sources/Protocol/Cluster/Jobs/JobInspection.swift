@@ -40,8 +40,13 @@ extension Coordinator {
         if case .working(let work) = phase { work.stage == .granting } else { false }
     }
 
-    /// When the sheets are looked at next; nil unless the job waits for some.
-    var nextSheetLook: Instant? { if case .working(let work) = phase { work.dealer?.nextLook } else { nil } }
+    /// When the job's sheets or partitions are next looked up in the book; nil if it has none.
+    var nextReview: Instant? { if case .working(let work) = phase { work.nextReview } else { nil } }
+
+    /// The tasks whose results nobody needs any more, because their partitions are finished.
+    public var assembledTasks: TaskSet {
+        if case .working(let work) = phase { work.partitions?.assembledTasks ?? TaskSet() } else { TaskSet() }
+    }
 
     /// True when nothing is left to do: the machine may go, the header stays.
     public var isOver: Bool { if case .ended = phase { record.storeAgain == nil } else { false } }
@@ -113,9 +118,6 @@ extension Coordinator {
         [
             JobBound(
                 what: "blobs under way", count: results?.pulling.count ?? 0, limit: PlanResults.pullLimit),
-            JobBound(
-                what: "blobs offered to keepers", count: results?.pushed.count ?? 0,
-                limit: PlanResults.holdLimit),
             JobBound(what: "keepers", count: header.reign.keepers.count, limit: Keepers.wanted),
             JobBound(what: "bytes of header", count: header.encodedSize, limit: JobHeader.sizeLimit),
             JobBound(what: "nodes with claims", count: claims?.nodes.count ?? 0, limit: view.peers.count),
@@ -140,7 +142,9 @@ extension NodeJobs {
         _ ask: AskForWork, of job: JobID, to thief: NodeID, over link: LinkMeasure, now: Instant
     ) -> TaskSet {
         var worker = worker
-        return worker.asked(ask, of: job, by: thief, over: link, now: now).given
+        return worker.asked(
+            ask, of: job, by: thief, over: link, assemblesHere: gathersResults(of: job), now: now
+        ).given
     }
 
     /// What this node holds against its bounds.

@@ -48,8 +48,10 @@ public struct JobMessage: Equatable, Sendable {
         case failed(plan: Digest, TaskID, FailureKind)
         /// Anyone: all that I hold.
         case holdings(plan: Digest, TaskSet, start: UInt64, sequence: UInt64)
-        /// Keeper.
+        /// Any node: I have stored a replica of these outputs.
         case outputsKept(Digest)
+        /// Home node: I am assembling the partition with this key, or have failed.
+        case partition(key: Digest, PartitionFailure?)
     }
 
     /// What a node is told to do; the comment names the receiver, and the sender if it is no coordinator.
@@ -70,9 +72,9 @@ public struct JobMessage: Equatable, Sendable {
         case grant(Grant)
         /// Holder: the receipt.
         case holdingsSeen(sequence: UInt64)
-        /// Keeper: copy these blobs from me; at most `resultLimit`.
-        case hold(plan: Digest, [TaskResult])
-        /// Holder, or keeper → coordinator: your blob does not match its digest.
+        /// Home node: assemble this partition.
+        case assemble(PartitionOrder)
+        /// Holder: your blob does not match its digest.
         case damaged(plan: Digest, TaskID)
         /// Any node, also from a holder: copy the files of the run, which `RunFiles.name` names.
         case keepOutputs(Digest)
@@ -111,7 +113,8 @@ extension JobMessage.Body {
         switch self {
         case .order(.keep(let header)), .order(.handOver(let header)), .talk(.header(let header)): header
         case .order(.beat), .order(.wantResults), .order(.reply), .order(.victim), .order(.grant),
-            .order(.holdingsSeen), .order(.hold), .order(.damaged), .order(.keepOutputs), .order(.takeSheet),
+            .order(.holdingsSeen), .order(.assemble), .order(.damaged), .order(.keepOutputs),
+            .order(.takeSheet),
             .report,
             .talk(.probe), .talk(.coordinating), .talk(.results), .talk(.ask), .talk(.nothing),
             .talk(.request), .talk(.answer), .talk(.leaving), .talk(.staying):

@@ -22,6 +22,8 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         /// A task gave two different results.
         case conflict
         case tasksFailed, sheetsFailed
+        /// A lost result was computed again, and differs from the first.
+        case inputChanged
 
         /// It tells how far the work is, and nothing hinders that.
         public var isProgress: Bool {

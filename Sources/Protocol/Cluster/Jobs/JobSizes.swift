@@ -16,7 +16,7 @@ extension JobMessage.Body {
         case .report(.notKept(let reason)): reason.utf8.count + 2
         case .order(.beat): 4
         case .talk(.probe), .talk(.coordinating), .order(.victim): 16
-        case .talk(.results(_, let results)), .order(.hold(_, let results)): 34 + results.encodedSize
+        case .talk(.results(_, let results)): 34 + results.encodedSize
         case .report(.knows(_, let tasks, _)), .report(.holdings(_, let tasks, _, _)):
             34 + 16 + tasks.encodedSize
         case .order(.wantResults(_, let tasks)): 34 + tasks.encodedSize
@@ -29,6 +29,12 @@ extension JobMessage.Body {
         case .report(.failed(_, _, let kind)): 34 + 10 + kind.reason.encodedSize
         case .order(.holdingsSeen): 8
         case .order(.damaged): 38
+        case .order(.assemble(let order)):
+            order.sources.values.reduce(34 + 20 + order.missing.encodedSize) { $0 + 13 + $1.encodedSize }
+        case .report(.partition(_, let failure)):
+            38
+                + (failure.map { $0.reason.utf8.count + $0.lost.encodedSize + $0.unreachable.encodedSize }
+                    ?? 0)
         case .order(.keepOutputs), .report(.outputsKept): 32
         case .order(.takeSheet): 18 + 4 + 34 + 34 + 2
         case .talk(.leaving(_, let missing, _)): 34 * (1 + missing.count) + 11

@@ -297,9 +297,6 @@ extension NodeJobs {
                 return pinned + [.send(message(header, body), to: header.term.node)]
             }
         }
-        if outcome == .mismatch, coordinators[id] == nil, peer == header.term.node {
-            return [.send(message(header, .order(.damaged(plan: plan, result.task))), to: peer)]
-        }
         let sequence = records[id]?.holdings?.sequence ?? 0
         return coordinate(id, now) {
             $0.pulled(result.task, from: peer, outcome, sequence: sequence, $1, now: now)
@@ -314,11 +311,11 @@ extension NodeJobs {
     }
 
     /// The outputs of a run are on our disk.
-    public mutating func assembled(_ id: JobID, run: RunID, outputs: Digest, now: Instant) -> [JobAction] {
+    public mutating func assembled(_ id: JobID, run: RunID, outputs: Digest, bytes: Int = 0, now: Instant)
+        -> [JobAction]
+    {
         records[id, default: JobRecord()].outputs = outputs
-        let actions = coordinate(id, now) { $0.assembled(outputs, run: run, $1, now: now) }
-        dismiss(id)
-        return actions
+        return coordinate(id, now) { $0.assembled(outputs, bytes: bytes, run: run, $1, now: now) }
     }
 
     /// The outputs could not be made.

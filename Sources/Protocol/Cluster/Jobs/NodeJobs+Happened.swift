@@ -33,8 +33,11 @@ extension NodeJobs {
         case .pulled(let id, let plan, let result, let peer, let outcome):
             return pulled(id, plan: plan, result, from: peer, outcome, now: now)
         case .lostBlob(let id, let plan, let task): lostBlob(id, plan: plan, task, now: now)
-        case .assembled(let id, let run, let outputs):
-            return assembled(id, run: run, outputs: outputs, now: now)
+        case .assembled(let id, let run, let outputs, let bytes):
+            return assembled(id, run: run, outputs: outputs, bytes: bytes, now: now)
+        case .partitionAssembled(let origin, let outputs):
+            return partitionAssembled(origin, outputs: outputs, now: now)
+        case .partitionFailed(let origin, let failure): return partitionFailed(origin, failure, now: now)
         case .assemblyFailed(let id, let run, let reason):
             return assemblyFailed(id, run: run, reason: reason, now: now)
         case .outputsStored(let id, let outputs): return outputsStored(id, outputs: outputs, now: now)

@@ -34,7 +34,11 @@ extension NodeJobs {
         let isAwaited = records[id]?.awaitsContents == true
         records[id, default: JobRecord()].contents = JobRecord.Contents(files: files, missing: missing)
         records[id]?.awaitsContents = false
-        return (isAwaited ? nameOurselves(header, now) : []) + reviewHolding(book[id] ?? header, now)
+        // With these headers, a job's holders notice after a restart that all holders of a partition are
+        // gone.
+        let partitions = book.partitions(of: id).filter { records[$0.id]?.stored == nil }
+        return partitions.map { .persist($0, contentFrom: nil) }
+            + (isAwaited ? nameOurselves(header, now) : []) + reviewHolding(book[id] ?? header, now)
     }
 
     // MARK: Other nodes
@@ -53,16 +57,28 @@ extension NodeJobs {
             return [receipt, .send(message(header, .talk(.header(header))), to: peer)]
         }
         guard view.own.takesRoles else { return [] }
-        guard name == header.request else { return [.copyOutputs(header.id, name, from: peer)] }
+        // A partition that is being assembled here will give the same files.
+        if let origin = header.sheet, assemblies[origin] != nil { return [] }
+        guard name == header.request else {
+            // The replica of a running job comes with its record, so that a restart finds whose files these
+            // are.
+            return (header.isLive ? keep(header, from: peer, now: now) : []) + [
+                .copyOutputs(header.id, name, from: peer)
+            ]
+        }
         if header.files?.name == name { gatherContents(of: header.id) }
         return []
     }
 
     /// Has other nodes copy the files that are on too few, and gathers the contents that are missing here.
     mutating func copyFiles(_ now: Instant) -> [JobAction] {
-        var actions: [JobAction] = outputCopies.advance(view, now: now).compactMap { copy in
-            guard let header = book[copy.job], let files = header.files else { return nil }
-            return .send(message(header, .order(.keepOutputs(files.name))), to: copy.node)
+        var actions: [JobAction] = outputCopies.advance(view, now: now).flatMap { copy -> [JobAction] in
+            guard let header = book[copy.job], let files = header.files else { return [] }
+            // The header of a new partition has not reached the other node by gossip yet.
+            let first: [JobMessage.Body] = header.sheet?.isPartition == true ? [.talk(.header(header))] : []
+            return (first + [.order(.keepOutputs(files.name))]).map {
+                .send(message(header, $0), to: copy.node)
+            }
         }
         while let id = contentCopies.next(now: now) {
             guard let header = book[id], header.files != nil else {
@@ -128,6 +144,7 @@ extension NodeJobs {
         // A guest only says so that another node can copy them.
         if view.own.onlyRenders, header.outputHolders.contains(where: view.isReliable) { return [] }
         return map(book.update(new, now: now), now) + [.persist(new, contentFrom: nil)]
+            + announce(partition: new)
     }
 
     /// Tells everybody that this node does not have the files of an ended job that others say it has: its

@@ -87,8 +87,10 @@ extension NodeJobs {
             case .holdings(let plan, let held, let start, let sequence):
                 return coordinator.holdings(
                     held, plan: plan, from: peer, start: start, sequence: sequence, view, now: now)
-            // Coordinators of an earlier version publish when a second node says so.
-            case .outputsKept: return []
+            case .outputsKept(let outputs):
+                return coordinator.work { $0.replicated(outputs, by: peer, &$1, view, now: now) }
+            case .partition(let key, let failure):
+                return coordinator.work { $0.partitionReported(key, failure, by: peer, &$1, view, now: now) }
             }
         }
     }
@@ -200,7 +202,8 @@ extension NodeJobs {
     private mutating func asked(
         _ ask: AskForWork, _ header: JobHeader, by thief: NodeID, _ link: LinkMeasure, now: Instant
     ) -> [JobAction] {
-        let (given, steps) = worker.asked(ask, of: header.id, by: thief, over: link, now: now)
+        let (given, steps) = worker.asked(
+            ask, of: header.id, by: thief, over: link, assemblesHere: gathersResults(of: header.id), now: now)
         guard !given.isEmpty, let share = worker.shares[header.id] else {
             return [.send(message(header, .talk(.nothing(request: ask.request, byVictim: true))), to: thief)]
         }

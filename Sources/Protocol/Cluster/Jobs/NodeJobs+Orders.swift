@@ -40,12 +40,8 @@ extension NodeJobs {
         case .holdingsSeen(let sequence):
             if records[id]?.holdings?.sequence ?? 0 == sequence { records[id]?.holdingsSeen = true }
             return []
-        case .hold(let plan, let results):
-            return peer == me ? [] : hold(results, plan: plan, header, from: peer)
+        case .assemble(let order): return assemble(order, of: header, now: now)
         case .damaged(let plan, let task):
-            // What a keeper, or one that was replaced since, finds when it copies from its coordinator,
-            // nobody else finds until the assembly.
-            guard isFromCoordinator || coordinators[id] != nil else { return [] }
             lostBlob(id, plan: plan, task, now: now)
             return [.discard(id, plan: plan, task)]
         case .keepOutputs(let name):
@@ -138,28 +134,6 @@ extension NodeJobs {
             now)
     }
 
-    private mutating func hold(
-        _ results: [TaskResult], plan: Digest, _ header: JobHeader, from peer: NodeID
-    ) -> [JobAction] {
-        guard results.count <= JobMessage.resultLimit else {
-            return [.drop(peer, reason: "\(results.count) blobs at once")]
-        }
-        guard let known = records[header.id]?.plan, known.digest == plan, view.own.hasRoom else { return [] }
-        guard results.allSatisfy({ known.all.contains($0.task) }) else {
-            return [.drop(peer, reason: "a blob of a task that the plan does not have")]
-        }
-        let held = records[header.id]?.holdings?.held ?? TaskSet()
-        return results.map { result in
-            guard held.contains(result.task) else {
-                return .pull(header.id, plan: plan, result, from: [peer])
-            }
-            let sequence = records[header.id]?.holdings?.sequence ?? 0
-            let body = JobMessage.Body.report(
-                .finished(
-                    plan: plan, result, took: nil, start: start, holdSequence: sequence))
-            return .send(message(header, body), to: peer)
-        }
-    }
 }
 
 extension JobRecord.Stored {
@@ -169,12 +143,12 @@ extension JobRecord.Stored {
 }
 
 extension JobMessage.Order {
-    /// Victims grant, keepers find damage, holders copy the outputs of ended jobs, and any node may lack
+    /// Victims grant,  holders copy the outputs of ended jobs, and any node may lack
     /// results.
     fileprivate var mayComeFromOthers: Bool {
         switch self {
-        case .grant, .wantResults, .damaged, .keepOutputs: true
-        case .keep, .beat, .handOver, .reply, .victim, .holdingsSeen, .hold, .takeSheet: false
+        case .grant, .wantResults, .keepOutputs: true
+        case .keep, .beat, .handOver, .reply, .victim, .holdingsSeen, .assemble, .damaged, .takeSheet: false
         }
     }
 }

@@ -34,17 +34,17 @@ extension NodeJobs {
     /// Looks after the wholes and the sheets that this node coordinates.
     ///
     /// - Parameter changed: jobs whose headers changed since the last time.
-    mutating func advanceSheets(changed: Set<JobID>, _ now: Instant) -> [JobAction] {
-        guard book.hasSheets || coordinators.values.contains(where: { $0.nextSheetLook != nil }) else {
+    mutating func reviewChildren(changed: Set<JobID>, _ now: Instant) -> [JobAction] {
+        guard book.hasSheets || coordinators.values.contains(where: { $0.nextReview != nil }) else {
             return []
         }
-        let wholes = Set(changed.compactMap { book[$0].flatMap { $0.isLive ? nil : $0.sheet?.whole } })
+        let wholes = Set(changed.compactMap { book[$0].flatMap { $0.isRendering ? nil : $0.sheet?.whole } })
         var actions: [JobAction] = []
         for id in coordinators.keys.sorted() {
-            if let look = coordinators[id]?.nextSheetLook, look <= now || wholes.contains(id) {
+            if let look = coordinators[id]?.nextReview, look <= now || wholes.contains(id) {
                 var replaced: [JobID] = []
                 actions += coordinate(id, now) { [book] coordinator, view in
-                    coordinator.dealSheets(book, view, replaced: &replaced, now: now)
+                    coordinator.work { $0.review(book, &$1, view, replaced: &replaced, now: now) }
                 }
                 for sheet in replaced { actions += map(book.delete(sheet, now: now), now) }
             } else if let header = coordinators[id].flatMap({ $0.isStored ? $0.header : nil }),
@@ -64,9 +64,10 @@ extension NodeJobs {
         return whole.state.run > sheet.run || whole.state.run == sheet.run && !whole.isLive
     }
 
-    /// Whether a sheet of a mosaic has no outputs that a node could serve.
+    /// Whether a sheet or a partition of a job has no outputs that a node could serve.
     func lacksSheets(_ whole: JobHeader) -> Bool {
-        let all = book.sheets(of: whole.id, includingDeleted: true)
+        if book.lacksPartitions(of: whole, view) { return true }
+        let all = book.sheets(of: whole.id, includingDeleted: true).filter { $0.sheet?.isPartition == false }
         let served = Set(all.filter { $0.isServed(in: view) }.compactMap(\.sheet?.number))
         return served.count < whole.reign.sheets?.count ?? Set(all.compactMap(\.sheet?.number)).count
     }

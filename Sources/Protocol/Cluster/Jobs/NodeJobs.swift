@@ -55,6 +55,8 @@ public struct NodeJobs: Sendable {
     var records: [JobID: JobRecord] = [:]
     var outputCopies = OutputCopies()
     var contentCopies = ContentCopies()
+    /// The partitions that this node is assembling.
+    var assemblies: [SheetOrigin: PartitionOrder] = [:]
     /// This node leaves for good.
     public internal(set) var drain: Drain?
     var thief = Thief()
@@ -140,7 +142,7 @@ public struct NodeJobs: Sendable {
             isViewNew || stirred.contains(id) || isDue(deadline(of: watch, id), now)
         }
         for id in watched.keys.sorted() { actions += watch(id, now) }
-        actions += advanceSheets(changed: stirred, now)
+        actions += reviewChildren(changed: stirred, now)
         actions += giveTurns(now)
         actions += repeatRequests(now)
         actions += work(worker.advance(now: now), now)
@@ -238,7 +240,9 @@ public struct NodeJobs: Sendable {
             let reason = book[job] == nil ? "this node does not know job \(job)" : "job \(job) was deleted"
             return [.answered(job, number: number, .refused(reason: reason))]
         }
-        if kind == .cancel, let refusal = refusal(toTouch: header, verb: "cancel") {
+        if kind == .cancel || header.sheet?.isPartition == true,
+            let refusal = refusal(toTouch: header, verb: "\(kind)")
+        {
             return [.answered(job, number: number, refusal)]
         }
         guard requests.count < Self.requestLimit else {
@@ -301,7 +305,8 @@ public struct NodeJobs: Sendable {
             case .pin(let id, let plan, let isPinned): result += pin(id, plan, isPinned)
             case .plan: result += remakeRequest(ofSheet: id) + [action]
             case .send, .exchange, .rumour, .persist, .persistResults, .fetchPlan, .start, .stop,
-                .pull, .discard, .assemble, .copyOutputs, .keepContents, .prepareSheet, .drained,
+                .pull, .discard, .assemble, .assemblePartition, .copyOutputs, .keepContents, .prepareSheet,
+                .drained,
                 .acknowledged, .refused, .answered,
                 .erase, .conflict, .drop:
                 result += settle([action], now)
@@ -424,7 +429,7 @@ public struct NodeJobs: Sendable {
         let jobs = watches.keys.sorted() + coordinators.keys.sorted()
         return jobs.sorted().compactMap { id in
             guard let header = book[id], header.isLive, header.reign.fingerprint == print,
-                working.contains(header.reign.phase), !header.waitsForSheets
+                working.contains(header.reign.phase), !header.waitsForSheets, !isBusyAtHome(with: header)
             else { return nil }
             let coordinator = header.term.node
             let answers = view.mayAnswer(coordinator) ? coordinator : nil

@@ -1,4 +1,4 @@
-// Finished outputs get a second copy as soon as they are published, and stay on two live nodes: when one of
+// Finished outputs stay on two live nodes: when one of
 // those that the header names dies or leaves, the first of the others has another node copy them. A run
 // without outputs has its request kept in the same way. Whoever has a copy names itself in the header, so
 // nobody waits for an answer: what the header says is the state, on every node.
@@ -15,6 +15,8 @@ struct OutputCopies: Sendable {
     static let repetition = Span.seconds(10)
     /// A node that has no copy after so long has some trouble: the next is asked.
     static let timeout = Span.seconds(600)
+    /// A node with fewer free bytes is asked after the others.
+    private static let lowSpace = 1 << 30
 
     /// Who is asked to make a copy.
     private struct Asked {
@@ -44,6 +46,8 @@ struct OutputCopies: Sendable {
     private var requeueAt: Instant?
     /// What the last review of all jobs went by.
     private var reviewedFor: [Peer] = []
+    /// The node that the coordinator chose for the replica of a partition.
+    private var preferred: [JobID: NodeID] = [:]
     /// Nodes that were asked in vain.
     private var vain: [JobID: Set<NodeID>] = [:]
 
@@ -59,6 +63,9 @@ struct OutputCopies: Sendable {
             forget(header.id)
         }
     }
+
+    /// Makes a node the first that is asked for the next copy of a job's files.
+    mutating func prefer(_ node: NodeID, for id: JobID) { preferred[id] = node }
 
     /// The job is deleted.
     mutating func deleted(_ id: JobID) {
@@ -109,7 +116,7 @@ struct OutputCopies: Sendable {
     private mutating func forget(_ id: JobID) {
         // Its turn goes to the next job at once.
         if let ask = asked[id], scarce.count > 1 { nextDeadline = min(nextDeadline ?? .never, ask.last) }
-        (scarce[id], asked[id], vain[id]) = (nil, nil, nil)
+        (scarce[id], asked[id], vain[id], preferred[id]) = (nil, nil, nil, nil)
         passed.remove(id)
     }
 
@@ -151,7 +158,11 @@ struct OutputCopies: Sendable {
     /// The first by the job's own order that was not asked in vain; when all were, they are asked again.
     private mutating func candidate(for id: JobID, _ job: Scarce, _ view: PeerView) -> NodeID? {
         let free = view.ranked(for: id).filter { $0.takesRoles && !job.holders.contains($0.id) }
-        let able = (free.filter { !$0.isLegacy } + free.filter { $0.isLegacy && !job.needsCurrent }).map(\.id)
+        func rank(_ peer: Peer) -> Int {
+            if peer.id == preferred[id] { return 0 }
+            return peer.isLegacy ? 4 : !peer.supportsPartitions ? 3 : peer.freeBytes < Self.lowSpace ? 2 : 1
+        }
+        let able = free.filter { !$0.isLegacy || !job.needsCurrent }.sorted { rank($0) < rank($1) }.map(\.id)
         if let next = able.first(where: { vain[id]?.contains($0) != true }) { return next }
         vain[id] = nil
         return able.first

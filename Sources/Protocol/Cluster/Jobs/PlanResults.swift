@@ -1,12 +1,11 @@
-// The results of a plan at the coordinator. A digest is a fact; where its blob is, is soft. A blob is durable
-// with two live holders, and the coordinator pulls each once, because it needs them all for the outputs
-// (Jobs.md, Results). A new run that keeps the plan keeps them, too.
+// The results of a plan at the coordinator. A digest is a fact; where its blob is, is soft. The coordinator
+// copies the blobs that it will assemble itself. Blobs have no replicas: a lost one is computed again
+// (Jobs.md, Results). A new run that keeps the plan keeps the results, too.
 
 /// What is known of one plan's results, who holds the blobs, and which of them are on their way.
 struct PlanResults: Sendable {
     static let pullTime = Span.seconds(30)
     static let pullLimit = 16
-    static let holdLimit = 64
 
     let plan: JobPlan
     /// Task → digest.
@@ -21,8 +20,9 @@ struct PlanResults: Sendable {
     private(set) var pulling: [TaskID: Instant] = [:]
     /// Results that are held elsewhere, not here, and not on their way.
     private var absent = TaskSet()
-    /// Blobs that a keeper was offered, until it has them.
-    private(set) var pushed: [TaskID: Instant] = [:]
+    /// Whether blobs stay where they were made, because the job is assembled in partitions. Blobs on guests
+    /// and draining nodes are copied nevertheless.
+    var staysInPlace = false
 
     /// The results of `plan`, of which `log` is known if it is of this plan: facts stay facts.
     init(of plan: JobPlan, known log: DoneLog?) {
@@ -35,6 +35,9 @@ struct PlanResults: Sendable {
 
     /// Known results without a blob anywhere.
     var lost: TaskSet { done.done.subtracting(holders.held) }
+
+    /// Tasks whose blobs some node has.
+    var available: TaskSet { holders.held.intersection(done.done) }
 
     /// Tasks whose blobs this node has.
     func here(_ me: NodeID) -> TaskSet { holders.held(by: me).intersection(done.done) }
@@ -104,23 +107,23 @@ struct PlanResults: Sendable {
 
     // MARK: Copies of blobs
 
-    /// Copies what is not here, and what is not durable.
+    /// Copies the blobs that are needed here.
     mutating func copy(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         pulling = pulling.filter { now - $0.value < Self.pullTime }
-        pushed = pushed.filter { now - $0.value < Self.pullTime && !isDurable($0.key) }
-        absent = holders.held.intersection(done.done).subtracting(holders.held(by: record.me))
+        absent = available.subtracting(holders.held(by: record.me))
             .subtracting(TaskSet(pulling.keys))
-        return pullNext(record, now: now) + push(record, view, now: now)
+        for peer in view.peers where staysInPlace && !peer.isTransient {
+            absent.subtract(holders.held(by: peer.id))
+        }
+        return pullNext(record, now: now)
     }
 
     /// Copies one result where it is needed.
     mutating func copy(_ task: TaskID, _ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
-        if holders.held(by: record.me).contains(task) {
-            // An offer that was taken makes room for the next.
-            guard !isDurable(task) || pushed.removeValue(forKey: task) != nil else { return [] }
-            return push(record, view, now: now)
+        let isPlaced = holders.holders(of: task).contains {
+            $0 == record.me || staysInPlace && view[$0]?.isTransient == false
         }
-        guard pulling[task] == nil else { return [] }
+        guard !isPlaced, pulling[task] == nil else { return [] }
         absent.insert(task)
         return pullNext(record, now: now)
     }
@@ -129,7 +132,7 @@ struct PlanResults: Sendable {
     mutating func pulled(_ task: TaskID) { pulling[task] = nil }
 
     /// Nobody waits for the blobs that are on their way.
-    mutating func forgetCopies() { (pulling, pushed) = ([:], [:]) }
+    mutating func forgetCopies() { pulling = [:] }
 
     /// Copies what is absent here, a few blobs at a time.
     mutating func pullNext(_ record: KeptRecord, now: Instant) -> [JobAction] {
@@ -144,26 +147,6 @@ struct PlanResults: Sendable {
             actions.append(.pull(record.header.id, plan: done.plan, result, from: from))
         }
         return actions
-    }
-
-    /// Whether nobody has to compute a task again when this node dies now: another one has its result, too.
-    func outlive(_ record: KeptRecord, _ view: PeerView) -> Bool {
-        guard record.keepers.ids.contains(where: view.isAlive) else { return true }
-        return done.done.tasks.allSatisfy(isDurable)
-    }
-
-    private func isDurable(_ task: TaskID) -> Bool { holders.holders(of: task).count >= Holders.durable }
-
-    /// Our own results go to the first keeper.
-    private mutating func push(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
-        guard let keeper = record.keepers.ids.first(where: view.isAlive) else { return [] }
-        let single = holders.held(by: record.me).subtracting(holders.held(by: keeper))
-            .intersection(done.done).subtracting(TaskSet(pushed.keys)).tasks
-            .filter { !isDurable($0) }
-            .prefix(max(0, Self.holdLimit - pushed.count))
-        guard !single.isEmpty else { return [] }
-        for task in single { pushed[task] = now }
-        return [record.send(.order(.hold(plan: done.plan, done.results(of: TaskSet(single)))), to: keeper)]
     }
 
     /// Our own stall is no delay of a copy.

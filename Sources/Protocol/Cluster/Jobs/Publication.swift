@@ -1,6 +1,6 @@
 // How the blobs become outputs that nobody can spoil: laid out under temporary names, and only then named in
 // the manifest. A late writer of an old term writes files that no manifest names (Jobs.md, Outputs). The
-// second copy is made afterwards (`OutputCopies`): until then the tasks' results are on other nodes.
+// manifest waits for a replica on a second node.
 
 /// Takes one run from its last blob to its manifest, at the coordinator.
 public struct Publication: Equatable, Sendable {
@@ -8,14 +8,13 @@ public struct Publication: Equatable, Sendable {
     public enum Action: Equatable, Sendable {
         /// Lay the blobs into temporary outputs; digest, fsync, rename.
         case assemble
-        /// Outputs and manifest are on our disk: replace the manifest.
-        case publish(outputs: Digest)
+        /// Ask this node to copy the outputs.
+        case replicate(Digest, to: NodeID)
+        /// The outputs are on these nodes. This is repeated until the coordinator has ended the run.
+        case publish(outputs: Digest, holders: [NodeID])
         /// The outputs cannot be made; the reason is the last error.
         case giveUp(reason: String)
     }
-
-    /// So long it waits at most until other nodes have the results, too.
-    static let timeout = Span.seconds(10)
 
     enum State: Equatable, Sendable {
         /// Blobs are still missing.
@@ -26,8 +25,8 @@ public struct Publication: Equatable, Sendable {
         case abandoned
         /// It failed; again after a pause.
         case resting(BackOff, reason: String)
-        /// They are here. Results that only this node has are still on their way to another.
-        case made(Digest, since: Instant)
+        /// The outputs are here, and are copied to a second node.
+        case made(Replication)
         /// Nothing more to do.
         case over
     }
@@ -39,7 +38,7 @@ public struct Publication: Equatable, Sendable {
     public var nextDeadline: Instant? {
         switch state {
         case .resting(let wait, _): wait.until
-        case .made(_, let since): since + Self.timeout
+        case .made(let replication): replication.nextDeadline
         case .idle, .assembling, .abandoned, .over: nil
         }
     }
@@ -51,6 +50,9 @@ public struct Publication: Equatable, Sendable {
         case .assembling, .abandoned, .resting, .made: true
         }
     }
+
+    /// Whether the outputs already take up space on the disk.
+    var isWritingOrWritten: Bool { if case .resting = state { false } else { isAtWork } }
 
     /// Every blob that the run can have is here.
     mutating func begin() -> [Action] {
@@ -68,14 +70,29 @@ public struct Publication: Equatable, Sendable {
         }
     }
 
+    /// The sheets or partitions changed that the outputs describe, so even finished outputs do not count.
+    mutating func discard() {
+        if case .made = state { state = .idle } else { interrupt() }
+    }
+
     /// The outputs are on our disk.
-    ///
-    /// - Parameter areSafe: other nodes have all results, so that the outputs can be made again without us.
-    mutating func assembled(_ outputs: Digest, areSafe: Bool, now: Instant) -> [Action] {
+    mutating func assembled(_ outputs: Digest, bytes: Int) {
         if state == .abandoned { state = .idle }
-        guard state == .assembling else { return [] }
-        state = .made(outputs, since: now)
-        return advance(areSafe: areSafe, now: now)
+        if state == .assembling { state = .made(Replication(of: outputs, bytes: bytes)) }
+    }
+
+    /// Another node has stored outputs.
+    mutating func replicated(_ outputs: Digest, by peer: Peer) {
+        guard case .made(var replication) = state, replication.outputs == outputs else { return }
+        replication.confirm(by: peer)
+        state = .made(replication)
+    }
+
+    /// Our own stall is no delay of the replica.
+    mutating func stalled(_ length: Span) {
+        guard case .made(var replication) = state else { return }
+        replication.stalled(length)
+        state = .made(replication)
     }
 
     /// The shell could not assemble: a full disk, a blob that vanished.
@@ -98,15 +115,26 @@ public struct Publication: Equatable, Sendable {
     }
 
     /// Publishes what is safe, and tries again after a failure.
-    mutating func advance(areSafe: @autoclosure () -> Bool, now: Instant) -> [Action] {
+    mutating func advance(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [Action] {
         switch state {
         case .resting(let wait, _) where wait.until <= now:
             state = .assembling
             return [.assemble]
-        case .made(let outputs, let since) where areSafe() || now - since >= Self.timeout:
-            state = .over
-            return [.publish(outputs: outputs)]
-        case .idle, .assembling, .abandoned, .resting, .made, .over: return []
+        case .made(var replication):
+            let step =
+                record.hasObjectStore || record.fault.is.completeWithoutReplica
+                ? .done(holders: [view.me]) : replication.advance(record.header, view, now: now)
+            state = .made(replication)
+            switch step {
+            case .wait: return []
+            case .ask(let node): return [.replicate(replication.outputs, to: node)]
+            case .done(let holders): return [.publish(outputs: replication.outputs, holders: holders)]
+            case .failed:
+                // Our own files may be damaged, so they are written again.
+                state = .assembling
+                return [.assemble]
+            }
+        case .idle, .assembling, .abandoned, .resting, .over: return []
         }
     }
 }

@@ -31,13 +31,16 @@ struct Succession: Sendable {
 
     /// Without the job's engine or room, or from a guest, the role goes to another node; keepers come first.
     ///
-    /// - Parameter isGranting: tasks are granted, which the header says again when nothing is amiss any more.
+    /// - Parameters:
+    ///   - isGranting: tasks are granted, which the header says again when nothing is amiss any more.
+    ///   - betterNodes: nodes with the memory or the disk space for the assembly, if this one lacks it.
     mutating func advance(
-        _ record: inout KeptRecord, isGranting: Bool, _ view: PeerView, now: Instant
+        _ record: inout KeptRecord, isGranting: Bool, betterNodes: [NodeID] = [], _ view: PeerView,
+        now: Instant
     ) -> [JobAction] {
         let needed = record.header.reign.fingerprint ?? view.commonestFingerprint
         let hasEngine = needed == nil || view.own.fingerprint == needed
-        guard !hasEngine || !view.own.takesRoles else {
+        guard !hasEngine || !view.own.takesRoles || !betterNodes.isEmpty else {
             (asked, tried) = (nil, [])
             let waited = [.waitingForRoom, .waitingForEngine].contains(record.header.reign.phase)
             return waited && isGranting ? record.enter(.running) : []
@@ -49,6 +52,7 @@ struct Succession: Sendable {
         }
         let ranked = view.ranked(for: record.header.id).filter {
             $0.takesRoles && (needed == nil || $0.fingerprint == needed)
+                && (betterNodes.isEmpty || betterNodes.contains($0.id))
         }.map(\.id)
         let keepers = record.keepers.ids
         let order = keepers.filter(ranked.contains) + ranked.filter { !keepers.contains($0) }

@@ -1,9 +1,10 @@
 // The work of one run at its coordinator, from the plan to the manifest: tasks are handed out (`Scheduler`),
-// results come in, and when every blob is here, the outputs are made (`Publication`).
+// results come in, and the outputs are made of them (`Work+Outputs.swift`).
 
 /// A run whose plan is known.
 struct Work: Sendable {
     static let gatherFor = Span.seconds(3)
+    static let reviewEvery = Span.seconds(1)
 
     enum Stage: Equatable, Sendable {
         /// The plan goes to the keepers before its first task starts. → sheets, granting
@@ -11,24 +12,28 @@ struct Work: Sendable {
         /// After a take-over: logs unite and claims are reported anew, until then nothing is granted. →
         /// sheets, granting
         case gathering(until: Instant)
-        /// The plan's sheets are made, each by a job of its own. → granting, over
+        /// The plan's sheets are made, each by a job of its own, or its finished partitions are looked up. →
+        /// granting, over
         case sheets
-        /// Tasks are granted, results come in, outputs are made. → over
+        /// Tasks are granted, results come in, outputs are made. → over, or sheets if one is lost
         case granting
         /// The manifest says how it ended.
         case over
     }
 
-    private(set) var stage: Stage
-    private(set) var results: PlanResults
-    private(set) var scheduler: Scheduler
-    private(set) var publication = Publication()
-    /// The holes of the outputs that are being made.
-    private var missing = TaskSet()
-    /// Hands out the sheets, until all have ended.
-    private(set) var dealer: SheetDealer?
-    /// What is wrong with the sheets, in a sentence.
-    private var sheetNote: JobReason?
+    var stage: Stage
+    var results: PlanResults
+    var scheduler: Scheduler
+    var publication = Publication()
+    /// What the outputs that are being written are made of.
+    var assembly: Assembly?
+    var dealer = SheetDealer()
+    /// How the sheets stand, once all have ended.
+    var sheets: SheetDealer.Verdict?
+    /// Is nil if this node assembles all files.
+    var partitions: PartitionDealer?
+    /// When the sheets or partitions are next looked up in the book; nil without any.
+    var nextReview: Instant?
     /// Another coordinator, or an earlier run, had the job before: nodes may be at work.
     private let isInherited: Bool
 
@@ -36,17 +41,22 @@ struct Work: Sendable {
     init(_ stage: Stage, _ results: PlanResults, _ inherited: InheritedState, _ record: KeptRecord) {
         (self.stage, self.results, isInherited) = (stage, results, inherited.isInherited)
         scheduler = Scheduler(of: results.plan, inherited.speeds, fault: record.fault)
+        self.results.staysInPlace = false
     }
 
     var plan: JobPlan { results.plan }
+
+    /// Whether no task is left to compute.
+    var isRendered: Bool { scheduler.claims.open.isEmpty && scheduler.failures.waiting.isEmpty }
 
     /// When `advance` has something to do.
     var nextDeadline: Instant? {
         switch stage {
         case .sharing: scheduler.claims.nextDeadline
         case .gathering(let until): min(until, scheduler.claims.nextDeadline ?? until)
-        case .sheets: dealer?.nextLook
-        case .granting: [scheduler.nextDeadline, publication.nextDeadline].compactMap { $0 }.min()
+        case .sheets: nextReview
+        case .granting:
+            [scheduler.nextDeadline, publication.nextDeadline, nextReview].compactMap { $0 }.min()
         case .over: nil
         }
     }
@@ -55,6 +65,8 @@ struct Work: Sendable {
     mutating func stalled(_ length: Span) {
         scheduler.stalled(length)
         results.stalled(length)
+        publication.stalled(length)
+        partitions?.stalled(length)
         if case .gathering(let until) = stage { stage = .gathering(until: until + length) }
     }
 
@@ -84,52 +96,18 @@ struct Work: Sendable {
     }
 
     private mutating func begin(_ record: inout KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
-        guard !plan.sheets.isEmpty else { return start(&record, view, now: now) }
-        (stage, dealer) = (.sheets, SheetDealer(now: now))
+        guard !plan.sheets.isEmpty || !plan.partitions.isEmpty else { return start(&record, view, now: now) }
+        (stage, nextReview) = (.sheets, now)
         return []
     }
 
-    /// Hands out sheets, and says how far they are. A sheet with holes makes the whole partial.
-    mutating func dealSheets(
-        _ book: JobTable, _ record: inout KeptRecord, _ view: PeerView, replaced: inout [JobID], now: Instant
-    ) -> [JobAction] {
-        dealer?.nextLook = now + SheetDealer.lookEvery
-        let sheets = plan.sheets
-        // Without room or engine `Succession` has the word.
-        guard view.own.takesRoles, view.own.fingerprint == record.header.reign.fingerprint,
-            let verdict = dealer?.look(at: sheets, of: record.header, book, view, now: now)
-        else { return [] }
-        let (tally, note) = (verdict.tally, record.fault.is.sheetGapsIgnored ? nil : verdict.note)
-        let isOver = tally.ended == tally.count
-        let actions = record.change {
-            ($0.reign.phase, $0.reign.sheets) = (.running, tally)
-            // Older nodes read the numbers from this sentence.
-            $0.reign.reason =
-                isOver
-                ? .none
-                : JobReason(
-                    "\(tally.ended) of \(tally.count) sheets are complete", code: .makingSheets,
-                    tally: JobReason.Tally(tally.ended, of: tally.count))
-        }
-        if let note, !plan.allowsHoles || isOver && !verdict.hasOutputs {
-            return actions + fail(note, &record)
-        }
-        guard isOver else {
-            return actions
-                + verdict.orders.map {
-                    record.send(.order(.takeSheet($0.id, $0.sheet, plan: plan.digest)), to: $0.node)
-                }
-        }
-        (dealer, sheetNote, replaced) = (nil, note, verdict.replaced)
-        return actions + start(&record, view, now: now)
-    }
-
     /// Opens what is undone. A fresh run is offered at once; after a take-over nodes keep what they have.
-    private mutating func start(_ record: inout KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
+    mutating func start(_ record: inout KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         let isFresh = !isInherited && !scheduler.hasBegun
         stage = .granting
         scheduler.begin(done: results.done.done, fault: record.fault)
         if !record.fault.is.lostBlobsIgnored { scheduler.claims.reopen(results.lost) }
+        scheduler.claims.close(partitions?.assembledTasks ?? TaskSet())
         var actions = record.enter(.running)
         if isFresh, view.own.hasRoom { actions += scheduler.offer(record, view, now: now) }
         return actions + advanceGrants(&record, view, now: now)
@@ -140,16 +118,16 @@ struct Work: Sendable {
         _ record: inout KeptRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         var actions = scheduler.advance(record, view, now: now) + followHolders(record, view, now: now)
-        let steps = publication.advance(areSafe: results.outlive(record, view), now: now)
-        actions += publish(steps, &record)
+        actions += advancePublication(&record, view, now: now)
         if stage == .granting { actions += settle(&record) + complete(&record, now: now) }
         return actions
     }
 
     /// Names the phase, unless the job waits for more than inputs: that `Succession` names, and ends.
-    private mutating func settle(_ record: inout KeptRecord) -> [JobAction] {
+    mutating func settle(_ record: inout KeptRecord) -> [JobAction] {
         let named: [JobPhase] = [.running, .waitingForInput, .assembling]
         guard named.contains(record.header.reign.phase), !publication.isAtWork else { return [] }
+        if partitions != nil, isRendered { return record.enter(.assembling) }
         return record.enter(scheduler.lacksInputs ? .waitingForInput : .running)
     }
 
@@ -220,6 +198,11 @@ struct Work: Sendable {
         let (task, outcome) = (result.task, results.add(result))
         switch outcome {
         case .outside: return [.drop(node, reason: "a result of task \(task) of \(plan.count)")]
+        case .conflict where !results.holders.held.contains(task):
+            let reason =
+                "the input of task \(task) changed: its lost result was computed again on \(node), "
+                + "and differs; restore the scenes, or submit the job again"
+            return fail(JobReason(reason, code: .inputChanged, nodes: [node]), &record)
         case .conflict(let kept):
             let reason = "\(task) gave two digests, \(kept) and \(result.digest), the second on \(node)"
             return [.conflict(record.header.id, task, kept, result.digest)]
@@ -300,12 +283,13 @@ struct Work: Sendable {
         return actions + followHolders(record, view, now: now) + complete(&record, now: now)
     }
 
-    /// Drops holders that are gone, recomputes what nobody holds, and copies what is not durable.
-    private mutating func followHolders(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
+    /// Drops holders that are gone, recomputes what nobody holds, and copies what is needed here.
+    mutating func followHolders(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         guard stage == .granting else { return [] }
         results.forgetTheGone(view)
         let orphans = results.lost.subtracting(scheduler.claims.open)
-            .subtracting(scheduler.failures.poison).subtracting(scheduler.failures.waiting)
+            .subtracting(scheduler.failures.poison).subtracting(scheduler.failures.waiting).subtracting(
+                partitions?.assembledTasks ?? TaskSet())
         if !orphans.isEmpty, !record.fault.is.lostBlobsIgnored {
             publication.interrupt()
             scheduler.claims.reopen(orphans)
@@ -313,74 +297,4 @@ struct Work: Sendable {
         return results.copy(record, view, now: now)
     }
 
-    // MARK: Outputs and end
-
-    /// Everything that the run can have is here: lay it out. Where no holes are allowed, the first ends the
-    /// run.
-    private mutating func complete(_ record: inout KeptRecord, now: Instant) -> [JobAction] {
-        guard stage == .granting, publication.state == .idle else { return [] }
-        let poison = scheduler.failures.poison
-        guard plan.allowsHoles || poison.isEmpty else { return fail(poisonNote, &record) }
-        guard scheduler.claims.open.isEmpty, scheduler.failures.waiting.isEmpty else { return [] }
-        let here = results.here(record.me)
-        let holes = record.fault.is.assembledWithHoles ? 1 : 0
-        guard plan.all.subtracting(here).subtracting(poison).count <= holes else { return [] }
-        guard !here.isEmpty else { return fail(poisonNote, &record) }
-        return record.enter(.assembling)
-            + publish(publication.begin(), &record)
-    }
-
-    /// What `Publication` decided.
-    private mutating func publish(
-        _ steps: [Publication.Action], _ record: inout KeptRecord
-    ) -> [JobAction] {
-        var actions: [JobAction] = []
-        for step in steps {
-            switch step {
-            case .assemble:
-                missing = plan.all.subtracting(results.here(record.me))
-                let header = record.header
-                actions.append(
-                    .assemble(
-                        header.id, header.state.run, plan: plan.digest, missing: missing,
-                        makers: results.makers))
-            case .publish(let outputs):
-                guard stage == .granting else { continue }
-                let isWhole = missing.isEmpty && sheetNote == nil
-                let manifest: Manifest =
-                    isWhole
-                    ? .complete(outputs: outputs)
-                    : .partial(done: plan.count - missing.count, outputs: outputs)
-                stage = .over
-                actions += record.end(
-                    manifest, note: isWhole ? .none : sheetNote ?? poisonNote, holders: [record.me])
-            case .giveUp(let reason): actions += fail(JobReason(reason), &record)
-            }
-        }
-        return actions
-    }
-
-    /// The shell laid the outputs out.
-    mutating func assembled(
-        _ outputs: Digest, _ record: inout KeptRecord, _ view: PeerView, now: Instant
-    ) -> [JobAction] {
-        guard stage == .granting else { return [] }
-        let areSafe = results.outlive(record, view)
-        return publish(publication.assembled(outputs, areSafe: areSafe, now: now), &record)
-    }
-
-    /// The shell could not.
-    mutating func assemblyFailed(_ reason: String, _ record: inout KeptRecord, now: Instant) -> [JobAction] {
-        guard stage == .granting else { return [] }
-        return publish(publication.failed(reason: reason, now: now), &record)
-    }
-
-    private var poisonNote: JobReason { scheduler.failures.note(ofTasks: plan.count) }
-
-    /// Ends the run without outputs, loudly.
-    private mutating func fail(_ reason: JobReason, _ record: inout KeptRecord) -> [JobAction] {
-        guard stage != .over else { return [] }
-        stage = .over
-        return record.end(.partial(done: results.done.done.count, outputs: nil), note: reason)
-    }
 }

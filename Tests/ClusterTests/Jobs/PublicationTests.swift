@@ -1,0 +1,66 @@
+import Testing
+
+@testable import Cluster
+
+@Suite struct PublicationTests {
+    private let peers = (1...3).map { Peer(id: NodeID(short: $0), start: 1) }
+    private var publication = Publication()
+
+    private mutating func advance(_ now: Instant, among peers: [Peer]) -> [Publication.Action] {
+        let header = JobHeader(
+            id: job(1), title: "", request: digest(9), term: Term(counter: 1, node: peers[0].id, start: 1))
+        let record = KeptRecord(of: header, start: 1, hasObjectStore: false, now: at(0))
+        return publication.advance(record, PeerView(me: peers[0].id, peers: peers), now: now)
+    }
+
+    private mutating func assemble() {
+        #expect(publication.begin() == [.assemble])
+        #expect(publication.begin() == [])
+        publication.assembled(digest(1), bytes: 1000)
+    }
+
+    @Test mutating func aSingleNodePublishesAtOnce() {
+        assemble()
+        #expect(advance(at(1), among: [peers[0]]) == [.publish(outputs: digest(1), holders: [peers[0].id])])
+    }
+
+    @Test mutating func theManifestWaitsForAReplicaHoweverLongItTakes() {
+        assemble()
+        #expect(advance(at(1), among: peers) == [.replicate(digest(1), to: peers[1].id)])
+        #expect(advance(at(20), among: peers) == [.replicate(digest(1), to: peers[1].id)])
+        #expect(advance(at(31), among: peers) == [.replicate(digest(1), to: peers[2].id)])
+        publication.replicated(digest(2), by: peers[2])
+        #expect(advance(at(31), among: peers) == [])
+        publication.replicated(digest(1), by: peers[1])
+        #expect(
+            advance(at(32), among: peers) == [
+                .publish(outputs: digest(1), holders: [peers[0].id, peers[1].id])
+            ])
+    }
+
+    @Test mutating func aSuspectIsWaitedForAndANodeWithoutSpaceIsNot() {
+        var nodes = peers
+        (nodes[1].standing, nodes[2].freeBytes) = (.suspect, 999)
+        assemble()
+        #expect(advance(at(1), among: nodes) == [])
+        nodes[1].standing = .dead
+        #expect(advance(at(2), among: nodes) == [.publish(outputs: digest(1), holders: [peers[0].id])])
+    }
+
+    @Test mutating func anInterruptedAssemblyDoesNotCount() {
+        _ = publication.begin()
+        publication.interrupt()
+        publication.assembled(digest(1), bytes: 1)
+        #expect(advance(at(1), among: peers) == [])
+        #expect(publication.begin() == [.assemble])
+    }
+
+    @Test mutating func aFailedAssemblyIsTriedAgain() {
+        _ = publication.begin()
+        #expect(publication.failed(reason: "disk full", now: at(0)) == [])
+        #expect(publication.nextDeadline == at(1))
+        #expect(advance(at(1), among: peers) == [.assemble])
+        #expect(publication.failed(reason: "disk full", now: at(2)) == [])
+        #expect(publication.nextDeadline == at(4))
+    }
+}
