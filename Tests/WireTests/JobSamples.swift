@@ -141,7 +141,16 @@ extension Samples {
         [
             .report(.holdings(plan: digest(), tasks(), start: word(), sequence: counter(10_000))),
             .order(.holdingsSeen(sequence: counter(10_000))),
-            .order(.hold(plan: digest(), results(JobMessage.resultLimit))),
+            .order(
+                .assemble(
+                    PartitionOrder(
+                        plan: digest(), number: 2, count: 12, missing: tasks(),
+                        sources: [NodeID(short: word()): tasks()], replica: NodeID(short: word())))),
+            .report(.partition(key: digest(), nil)),
+            .report(
+                .partition(
+                    key: digest(),
+                    PartitionFailure(reason: "the disk is full", lost: tasks(), unreachable: tasks()))),
             .order(.damaged(plan: digest(), task())),
             .order(.keepOutputs(digest())),
             .report(.outputsKept(digest())),
@@ -159,7 +168,8 @@ extension Samples {
     mutating func bulkRequests() -> [BulkRequest] {
         let path = "a" + text(areExtreme ? 4000 : 80)
         return [
-            .content(digest()), .blob(key: digest()), .manifest(digest()), .output(digest()),
+            .content(digest()), .blob(key: digest()), .result(key: digest()), .manifest(digest()),
+            .output(digest()),
             .sceneStatus(path: path),
             .sceneRange(
                 path: path, version: word(),

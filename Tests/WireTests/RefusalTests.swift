@@ -41,8 +41,8 @@ import Wire
     @Test func tooManyAreRefused() {
         let results = (0...JobMessage.resultLimit).map { TaskResult(task: TaskID($0), digest: digest) }
         #expect(
-            refusal(of: frame(.order(.hold(plan: digest, results))))
-                == .refused("hold.results", "501 of them, more than 500"))
+            refusal(of: frame(.talk(.results(plan: digest, results))))
+                == .refused("results.results", "501 of them, more than 500"))
         let jobs = [JobID](repeating: JobID(high: 0, low: 0), count: 201)
         #expect(refusal(of: .book(.want(jobs))) == .refused("book.want", "201 of them, more than 200"))
     }

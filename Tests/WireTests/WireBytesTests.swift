@@ -49,10 +49,12 @@ import Wire
     }
 
     @Test func aSignedClaimIsTheseBytes() throws {
+        var engine = EngineState(fingerprint: Digest(8, 9, 10, 11), slots: 12, memory: 13, hasRoom: true)
+        engine.supportsPartitions = false
         let claim = AliveClaim(
             id: NodeID(short: 0x0102), start: StartID(bits: 3), version: Version(epoch: 4, incarnation: 5),
             address: Address("a:1"), keys: [KeyID(bits: 6), KeyID(bits: 7)],
-            engine: EngineState(fingerprint: Digest(8, 9, 10, 11), slots: 12, memory: 13, hasRoom: true))
+            engine: engine)
         let expected = bytes(
             """
             01  00 00 00 00 00 00 01 02  00 00 00 00 00 00 00 03  00 00 00 04  00 00 00 05
@@ -66,6 +68,11 @@ import Wire
             keys: claim.keys,
             engine: claim.engine, name: "vm1")
         #expect(named.signedBytes == expected + bytes("03 76 6d 31"))
+        (engine.supportsPartitions, engine.freeBytes) = (true, 14)
+        let withPartitions = AliveClaim(
+            id: claim.id, start: claim.start, version: claim.version, address: claim.address,
+            keys: claim.keys, engine: engine, name: "vm1")
+        #expect(withPartitions.signedBytes == named.signedBytes + bytes("50  00 00 00 00 00 00 00 0e"))
         let key = [UInt8](repeating: 1, count: 32)
         let signature = [UInt8](repeating: 2, count: 64)
         let record = WireRecord.make(claim, publicKey: key, signature: signature)

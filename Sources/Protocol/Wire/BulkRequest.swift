@@ -6,6 +6,8 @@ public indirect enum BulkRequest: Hashable, Sendable {
     case content(Digest)
     /// A task's blob, by the task's key.
     case blob(key: Digest)
+    /// A task's blob behind its head. The sender checks the digest, so parts of it can be trusted.
+    case result(key: Digest)
     /// A run's manifest, by the digest that names its outputs.
     case manifest(Digest)
     /// An output file, by its digest.
@@ -30,7 +32,7 @@ public indirect enum BulkRequest: Hashable, Sendable {
     /// Whether a digest names the bytes, so that any holder can send the rest of them.
     public var isItem: Bool {
         switch self {
-        case .content, .blob, .manifest, .output: true
+        case .content, .blob, .result, .manifest, .output: true
         case .sceneStatus, .sceneRange, .sceneFolder, .instruction, .question, .rest, .part: false
         }
     }

@@ -23,7 +23,8 @@ public enum WireBulk {
             proto = self.proto(item)
             (proto.offset, proto.length) = (UInt64(clamping: offset), UInt64(clamping: count))
             return proto
-        case .content, .blob, .manifest, .output, .sceneStatus, .sceneRange, .sceneFolder, .instruction,
+        case .content, .blob, .result, .manifest, .output, .sceneStatus, .sceneRange, .sceneFolder,
+            .instruction,
             .question:
             proto.asks = asks(request)
         }
@@ -35,6 +36,7 @@ public enum WireBulk {
         switch request {
         case .content(let digest): .content(Data(digest))
         case .blob(let key): .blob(Data(key))
+        case .result(let key): .result(Data(key))
         case .manifest(let digest): .manifest(Data(digest))
         case .output(let digest): .output(Data(digest))
         case .sceneStatus(let path): .sceneStatus(path)
@@ -67,6 +69,7 @@ public enum WireBulk {
         switch try Field.known(proto.asks, "bulk request") {
         case .content(let digest): return .content(try Field.digest(digest, "content"))
         case .blob(let key): return .blob(key: try Field.digest(key, "blob"))
+        case .result(let key): return .result(key: try Field.digest(key, "result"))
         case .manifest(let digest): return .manifest(try Field.digest(digest, "manifest"))
         case .output(let digest): return .output(try Field.digest(digest, "output"))
         case .sceneStatus(let path): return .sceneStatus(path: try self.path(path))

@@ -54,9 +54,8 @@ extension JobMessage.Body {
         // Blobs, outputs, users.
         case .holdings(let holdings): self = try Self.holdings(holdings)
         case .holdingsSeen(let sequence): self = .order(.holdingsSeen(sequence: sequence))
-        case .hold(let results):
-            let (plan, list) = try results.core("hold")
-            self = .order(.hold(plan: plan, list))
+        case .assemble(let order): self = .order(.assemble(try order.core()))
+        case .partition(let report): self = .report(try report.core())
         case .damaged(let damaged):
             self = .order(
                 .damaged(

@@ -49,7 +49,8 @@ extension ProtoJobMessage.OneOf_Body {
         case .report(.holdings(let plan, let tasks, let start, let sequence)):
             self = .holdings(ProtoHoldings(plan, tasks, start, sequence))
         case .order(.holdingsSeen(let sequence)): self = .holdingsSeen(sequence)
-        case .order(.hold(let plan, let results)): self = .hold(ProtoPlanResults(plan, results))
+        case .order(.assemble(let order)): self = .assemble(ProtoPartitionOrder(order))
+        case .report(.partition(let key, let failure)): self = .partition(ProtoPartitionReport(key, failure))
         case .order(.damaged(let plan, let task)): self = .damaged(ProtoPlanTask(plan, task))
         case .order(.keepOutputs(let outputs)): self = .keepOutputs(Data(outputs))
         case .report(.outputsKept(let outputs)): self = .outputsKept(Data(outputs))

@@ -7,8 +7,8 @@ public import Cluster
 // - record: public key 32, signature 64, claim
 // - claim: format 1, id 8, start 8, epoch 4, incarnation 4, length 1, address, count 1, key ids 4 each, flags
 //   1; with an engine: fingerprint 32, slots 4, memory 8; if it has a name: length 1, name; if it names scene
-//   roots, the name's length is always there, and then: count 1, hashes 4 each; then what later versions
-//   add
+//   roots or supports partitions, the name's length is always there; with roots: count 1, hashes 4 each;
+//   with partitions: the letter P, free bytes 8; then what later versions add
 //
 // Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
 // is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are. Key ids ascend.
@@ -40,10 +40,17 @@ extension AliveClaim {
         for word in [print.0, print.1, print.2, print.3] { bytes.append(number: word) }
         bytes.append(number: UInt32(clamping: engine.slots))
         bytes.append(number: UInt64(clamping: engine.memory))
-        guard let roots = engine.sceneRoots else { return bytes + signedName }
-        precondition(roots.count <= EngineState.maxSceneRoots, "too many scene roots to tell: \(self)")
-        bytes += (name.isEmpty ? [0] : signedName) + [UInt8(roots.count)]
-        for root in roots { bytes.append(number: root) }
+        guard engine.sceneRoots != nil || engine.supportsPartitions else { return bytes + signedName }
+        bytes += name.isEmpty ? [0] : signedName
+        if let roots = engine.sceneRoots {
+            precondition(roots.count <= EngineState.maxSceneRoots, "too many scene roots to tell: \(self)")
+            bytes.append(UInt8(roots.count))
+            for root in roots { bytes.append(number: root) }
+        }
+        if engine.supportsPartitions {
+            bytes.append(WireRecord.partitionsTag)
+            bytes.append(number: UInt64(clamping: engine.freeBytes))
+        }
         return bytes
     }
 
@@ -65,6 +72,7 @@ public enum WireRecord {
     static let guestFlag: UInt8 = 32
     static let knowsGuestsFlag: UInt8 = 64
     static let keepsJobsFlag: UInt8 = 128
+    static let partitionsTag = UInt8(ascii: "P")
     static let keyByteCount = 32
     static let signatureByteCount = 64
     /// Bytes of a record at most, so that one always fits into a datagram.
@@ -151,14 +159,17 @@ private struct ClaimReader {
         let flags = try number(UInt8.self)
         var engine = flags & WireRecord.engineFlag == 0 ? nil : try engine(flags)
         let name = name()
+        rest = rest.dropFirst(1 + Int(rest.first ?? 0))
         if engine != nil, flags & WireRecord.rootsFlag != 0 { engine?.sceneRoots = try sceneRoots() }
+        let supportsPartitions = rest.popFirst() == WireRecord.partitionsTag && rest.count >= 8
+        engine?.supportsPartitions = supportsPartitions
+        if supportsPartitions { engine?.freeBytes = Int(clamping: try number(UInt64.self)) }
         return AliveClaim(
             id: id, start: start, version: version, address: Address(address), keys: keys, engine: engine,
             name: name)
     }
 
     private mutating func sceneRoots() throws(WireError) -> [UInt32] {
-        _ = try bytes(Int(try number(UInt8.self)))
         let count = Int(try number(UInt8.self))
         try Field.count(count, most: EngineState.maxSceneRoots, "record.sceneRoots")
         var roots: [UInt32] = []

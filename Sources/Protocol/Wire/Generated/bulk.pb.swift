@@ -44,13 +44,22 @@ nonisolated struct ProtoBulkRequest: Sendable {
     set {asks = .content(newValue)}
   }
 
-  /// A task's blob, by the task's key.
+  /// A task's blob, by the task's key. Only releases up to 0.5.0 ask for it.
   var blob: Data {
     get {
       if case .blob(let v)? = asks {return v}
       return Data()
     }
     set {asks = .blob(newValue)}
+  }
+
+  /// A task's blob behind its head of 64 bytes, which has the digest and the counters. The sender checks the digest.
+  var result: Data {
+    get {
+      if case .result(let v)? = asks {return v}
+      return Data()
+    }
+    set {asks = .result(newValue)}
   }
 
   /// A run's manifest, by the digest that names its outputs.
@@ -126,8 +135,10 @@ nonisolated struct ProtoBulkRequest: Sendable {
   nonisolated enum OneOf_Asks: Equatable, Sendable {
     /// A request or a plan, by its digest (32 bytes, as all below).
     case content(Data)
-    /// A task's blob, by the task's key.
+    /// A task's blob, by the task's key. Only releases up to 0.5.0 ask for it.
     case blob(Data)
+    /// A task's blob behind its head of 64 bytes, which has the digest and the counters. The sender checks the digest.
+    case result(Data)
     /// A run's manifest, by the digest that names its outputs.
     case manifest(Data)
     /// An output file.
@@ -608,7 +619,7 @@ fileprivate nonisolated let _protobuf_package = "arbutus.wire"
 
 nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".BulkRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}content\0\u{1}blob\0\u{1}manifest\0\u{1}output\0\u{3}scene_status\0\u{3}scene_range\0\u{3}scene_folder\0\u{2}\u{9}question\0\u{2}\u{8}instruction\0\u{1}offset\0\u{1}length\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}content\0\u{1}blob\0\u{1}manifest\0\u{1}output\0\u{3}scene_status\0\u{3}scene_range\0\u{3}scene_folder\0\u{2}\u{9}question\0\u{2}\u{8}instruction\0\u{1}offset\0\u{1}length\0\u{1}result\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -705,6 +716,14 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
       }()
       case 25: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
       case 26: try { try decoder.decodeSingularUInt64Field(value: &self.length) }()
+      case 27: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.asks != nil {try decoder.handleConflictingOneOf()}
+          self.asks = .result(v)
+        }
+      }()
       default: break
       }
     }
@@ -752,7 +771,7 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
       guard case .instruction(let v)? = self.asks else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
     }()
-    case nil: break
+    default: break
     }
     if self.offset != 0 {
       try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 25)
@@ -760,6 +779,9 @@ nonisolated extension ProtoBulkRequest: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.length != 0 {
       try visitor.visitSingularUInt64Field(value: self.length, fieldNumber: 26)
     }
+    try { if case .result(let v)? = self.asks {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 27)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 

@@ -427,7 +427,7 @@ nonisolated struct ProtoSheetOrigin: Sendable {
   /// Counted row by row from 1; at most 65,535.
   var number: UInt32 = 0
 
-  /// A hash of all that decides its files.
+  /// A hash of all that decides its files. The key of a partition ends with the letters "partitio".
   var key: Data {
     get {_key ?? Data()}
     set {_key = newValue}
@@ -924,15 +924,6 @@ nonisolated struct ProtoJobMessage: Sendable {
     set {body = .holdingsSeen(newValue)}
   }
 
-  /// Coordinator → keeper: copy these blobs from me; at most 500.
-  var hold: ProtoPlanResults {
-    get {
-      if case .hold(let v)? = body {return v}
-      return ProtoPlanResults()
-    }
-    set {body = .hold(newValue)}
-  }
-
   /// Coordinator → holder: your blob of this task does not match its digest.
   var damaged: ProtoPlanTask {
     get {
@@ -951,7 +942,7 @@ nonisolated struct ProtoJobMessage: Sendable {
     set {body = .keepOutputs(newValue)}
   }
 
-  /// Keeper → coordinator: done.
+  /// That node → the asker: done.
   var outputsKept: Data {
     get {
       if case .outputsKept(let v)? = body {return v}
@@ -1004,6 +995,24 @@ nonisolated struct ProtoJobMessage: Sendable {
     set {body = .staying(newValue)}
   }
 
+  /// Coordinator → home node. Only nodes with the job's engine get it, so no release up to 0.5.0 does.
+  var assemble: ProtoPartitionOrder {
+    get {
+      if case .assemble(let v)? = body {return v}
+      return ProtoPartitionOrder()
+    }
+    set {body = .assemble(newValue)}
+  }
+
+  /// Home node → coordinator.
+  var partition: ProtoPartitionReport {
+    get {
+      if case .partition(let v)? = body {return v}
+      return ProtoPartitionReport()
+    }
+    set {body = .partition(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1041,13 +1050,11 @@ nonisolated struct ProtoJobMessage: Sendable {
     case holdings(ProtoHoldings)
     /// Coordinator → holder: the receipt, with the sequence of `holdings`.
     case holdingsSeen(UInt64)
-    /// Coordinator → keeper: copy these blobs from me; at most 500.
-    case hold(ProtoPlanResults)
     /// Coordinator → holder: your blob of this task does not match its digest.
     case damaged(ProtoPlanTask)
     /// Coordinator or holder → any node: copy the outputs of this digest; of a run without any, its request.
     case keepOutputs(Data)
-    /// Keeper → coordinator: done.
+    /// That node → the asker: done.
     case outputsKept(Data)
     /// Any node → coordinator: what a user asks.
     case request(ProtoUserRequest)
@@ -1058,12 +1065,83 @@ nonisolated struct ProtoJobMessage: Sendable {
     case leaving(ProtoPromise)
     /// That holder → the node that leaves: I do.
     case staying(ProtoPromise)
+    /// Coordinator → home node. Only nodes with the job's engine get it, so no release up to 0.5.0 does.
+    case assemble(ProtoPartitionOrder)
+    /// Home node → coordinator.
+    case partition(ProtoPartitionReport)
 
   }
 
   init() {}
 
   fileprivate var _term: ProtoTerm? = nil
+}
+
+/// Assemble one partition of this plan.
+nonisolated struct ProtoPartitionOrder: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var plan: Data = Data()
+
+  /// From 1 to `count`, which is at most 65,535.
+  var number: UInt32 = 0
+
+  var count: UInt32 = 0
+
+  /// The set of tasks that were given up.
+  var missing: Data = Data()
+
+  /// The nodes that hold the other results, and a set of tasks for each node.
+  var sources: [UInt64] = []
+
+  var held: [Data] = []
+
+  /// The node that shall hold the files as well.
+  var replica: UInt64 {
+    get {_replica ?? 0}
+    set {_replica = newValue}
+  }
+  /// Returns true if `replica` has been explicitly set.
+  var hasReplica: Bool {self._replica != nil}
+  /// Clears the value of `replica`. Subsequent reads from it will return its default value.
+  mutating func clearReplica() {self._replica = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _replica: UInt64? = nil
+}
+
+nonisolated struct ProtoPartitionReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var key: Data = Data()
+
+  /// Why the assembly failed, in at most 1024 bytes. It is absent while the assembly continues.
+  var failure: String {
+    get {_failure ?? String()}
+    set {_failure = newValue}
+  }
+  /// Returns true if `failure` has been explicitly set.
+  var hasFailure: Bool {self._failure != nil}
+  /// Clears the value of `failure`. Subsequent reads from it will return its default value.
+  mutating func clearFailure() {self._failure = nil}
+
+  /// Sets of tasks: the holders lack these results, or could not be reached.
+  var lost: Data = Data()
+
+  var unreachable: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _failure: String? = nil
 }
 
 /// Coordinate a sheet of this plan, as a job of this id.
@@ -2446,7 +2524,7 @@ nonisolated extension ProtoBookWant: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".JobMessage"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}run\0\u{1}term\0\u{2}\u{2}keep\0\u{1}kept\0\u{3}not_kept\0\u{1}beat\0\u{1}header\0\u{3}hand_over\0\u{1}probe\0\u{1}coordinating\0\u{1}results\0\u{1}knows\0\u{3}want_results\0\u{1}heartbeat\0\u{1}reply\0\u{1}ask\0\u{1}victim\0\u{1}grant\0\u{1}nothing\0\u{1}finished\0\u{1}failed\0\u{1}holdings\0\u{3}holdings_seen\0\u{1}hold\0\u{1}damaged\0\u{3}keep_outputs\0\u{3}outputs_kept\0\u{1}request\0\u{1}answer\0\u{3}take_sheet\0\u{1}leaving\0\u{1}staying\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}run\0\u{1}term\0\u{2}\u{2}keep\0\u{1}kept\0\u{3}not_kept\0\u{1}beat\0\u{1}header\0\u{3}hand_over\0\u{1}probe\0\u{1}coordinating\0\u{1}results\0\u{1}knows\0\u{3}want_results\0\u{1}heartbeat\0\u{1}reply\0\u{1}ask\0\u{1}victim\0\u{1}grant\0\u{1}nothing\0\u{1}finished\0\u{1}failed\0\u{1}holdings\0\u{3}holdings_seen\0\u{2}\u{2}damaged\0\u{3}keep_outputs\0\u{3}outputs_kept\0\u{1}request\0\u{1}answer\0\u{3}take_sheet\0\u{1}leaving\0\u{1}staying\0\u{1}assemble\0\u{1}partition\0\u{c}\u{1a}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2705,19 +2783,6 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.body = .holdingsSeen(v)
         }
       }()
-      case 26: try {
-        var v: ProtoPlanResults?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .hold(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .hold(v)
-        }
-      }()
       case 27: try {
         var v: ProtoPlanTask?
         var hadOneofValue = false
@@ -2810,6 +2875,32 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
           self.body = .staying(v)
+        }
+      }()
+      case 35: try {
+        var v: ProtoPartitionOrder?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .assemble(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .assemble(v)
+        }
+      }()
+      case 36: try {
+        var v: ProtoPartitionReport?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .partition(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .partition(v)
         }
       }()
       default: break
@@ -2916,10 +3007,6 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .holdingsSeen(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 25)
     }()
-    case .hold?: try {
-      guard case .hold(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 26)
-    }()
     case .damaged?: try {
       guard case .damaged(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
@@ -2952,6 +3039,14 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .staying(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 34)
     }()
+    case .assemble?: try {
+      guard case .assemble(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 35)
+    }()
+    case .partition?: try {
+      guard case .partition(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 36)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -2962,6 +3057,119 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.run != rhs.run {return false}
     if lhs._term != rhs._term {return false}
     if lhs.body != rhs.body {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoPartitionOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PartitionOrder"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plan\0\u{1}number\0\u{1}count\0\u{1}missing\0\u{1}sources\0\u{1}held\0\u{1}replica\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.plan) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.missing) }()
+      case 5: try { try decoder.decodeRepeatedFixed64Field(value: &self.sources) }()
+      case 6: try { try decoder.decodeRepeatedBytesField(value: &self.held) }()
+      case 7: try { try decoder.decodeSingularFixed64Field(value: &self._replica) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.plan.isEmpty {
+      try visitor.visitSingularBytesField(value: self.plan, fieldNumber: 1)
+    }
+    if self.number != 0 {
+      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 2)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 3)
+    }
+    if !self.missing.isEmpty {
+      try visitor.visitSingularBytesField(value: self.missing, fieldNumber: 4)
+    }
+    if !self.sources.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.sources, fieldNumber: 5)
+    }
+    if !self.held.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.held, fieldNumber: 6)
+    }
+    try { if let v = self._replica {
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 7)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoPartitionOrder, rhs: ProtoPartitionOrder) -> Bool {
+    if lhs.plan != rhs.plan {return false}
+    if lhs.number != rhs.number {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.missing != rhs.missing {return false}
+    if lhs.sources != rhs.sources {return false}
+    if lhs.held != rhs.held {return false}
+    if lhs._replica != rhs._replica {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoPartitionReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PartitionReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}failure\0\u{1}lost\0\u{1}unreachable\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._failure) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.lost) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.unreachable) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 1)
+    }
+    try { if let v = self._failure {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    if !self.lost.isEmpty {
+      try visitor.visitSingularBytesField(value: self.lost, fieldNumber: 3)
+    }
+    if !self.unreachable.isEmpty {
+      try visitor.visitSingularBytesField(value: self.unreachable, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoPartitionReport, rhs: ProtoPartitionReport) -> Bool {
+    if lhs.key != rhs.key {return false}
+    if lhs._failure != rhs._failure {return false}
+    if lhs.lost != rhs.lost {return false}
+    if lhs.unreachable != rhs.unreachable {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,0 +1,54 @@
+import Cluster
+
+#if canImport(FoundationEssentials)
+    internal import FoundationEssentials
+#else
+    internal import Foundation
+#endif
+
+extension ProtoPartitionOrder {
+    init(_ order: PartitionOrder) {
+        self.init()
+        (plan, missing) = (Data(order.plan), Data(order.missing))
+        (number, count) = (UInt32(clamping: order.number), UInt32(clamping: order.count))
+        let sorted = order.sources.sorted { $0.key < $1.key }
+        (sources, held) = (sorted.map(\.key.short), sorted.map { Data($0.value) })
+        if let node = order.replica { replica = node.short }
+    }
+
+    func core() throws(WireError) -> PartitionOrder {
+        guard number >= 1, number <= count, count <= SheetOrigin.maxCount else {
+            throw .refused("assemble.number", "there is no partition \(number) of \(count)")
+        }
+        guard sources.count == held.count else {
+            throw .refused("assemble.held", "\(held.count) sets for \(sources.count) nodes")
+        }
+        var holders: [NodeID: TaskSet] = [:]
+        for (node, tasks) in zip(sources, held) {
+            holders[NodeID(short: node)] = try Field.tasks(tasks, "assemble.held")
+        }
+        return PartitionOrder(
+            plan: try Field.digest(plan, "assemble.plan"), number: Int(number), count: Int(count),
+            missing: try Field.tasks(missing, "assemble.missing"), sources: holders,
+            replica: hasReplica ? NodeID(short: replica) : nil)
+    }
+}
+
+extension ProtoPartitionReport {
+    init(_ key: Digest, _ failure: PartitionFailure?) {
+        self.init()
+        self.key = Data(key)
+        guard let failure else { return }
+        (self.failure, lost, unreachable) = (
+            failure.reason.sentence, Data(failure.lost), Data(failure.unreachable)
+        )
+    }
+
+    func core() throws(WireError) -> JobMessage.Report {
+        let details = PartitionFailure(
+            reason: try Field.text(failure, most: WireLimit.sentence, "partition.failure"),
+            lost: try Field.tasks(lost, "partition.lost"),
+            unreachable: try Field.tasks(unreachable, "partition.unreachable"))
+        return .partition(key: try Field.digest(key, "partition.key"), hasFailure ? details : nil)
+    }
+}
