@@ -1,5 +1,6 @@
 import ArgumentParser
 import Cluster
+import Engine
 import Foundation
 import Mosaic
 import Simulator
@@ -20,7 +21,7 @@ struct ForecastOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Bandwidth of each node in both directions, such as 1Gb/s (default: transfers take no time).",
+            "Bandwidth of each node in both directions, such as 1Gb/s (default: unlimited).",
             valueName: "rate"))
     var link: String?
 
@@ -43,6 +44,16 @@ struct ForecastOptions: ParsableArguments {
         help: ArgumentHelp(
             "Cut the mosaic into so many sheets; the tasks are shared out evenly.", valueName: "n"))
     var sheets: Int?
+
+    @Option(
+        help: ArgumentHelp("Number of mosaics of a series; the tasks are shared out evenly.", valueName: "n"))
+    var periods = 1
+
+    @Flag(help: "Forecast a table, which one node assembles.")
+    var table = false
+
+    @Option(help: ArgumentHelp("Seconds that planning takes on a core of speed 1.", valueName: "s"))
+    var planSeconds = 0.1
 
     @Option(
         help: ArgumentHelp(
@@ -82,7 +93,7 @@ struct ForecastOptions: ParsableArguments {
         }
         (options.cores, options.slots) = (cores, link == nil ? cores : cores + 1)
         options.link = try link.map(Self.capacity)
-        options.warm = true
+        (options.warm, options.dataCosts) = (true, DataCosts())
         options.joinSpan = .milliseconds(5)
         options.network.latency = Span(nanoseconds: 100_000)
         options.network.jitter = Span(nanoseconds: 50_000)
@@ -97,6 +108,14 @@ struct ForecastOptions: ParsableArguments {
             at: .seconds(3), machine: 0, tasks: Array(all.prefix(sheets == nil ? 0 : 1)) + all,
             inputsAt: link == nil ? nil : scenesAt)
         job.sheets = sheets ?? 0
+        guard (1...tasks).contains(periods) else {
+            throw RequestError("invalid value \(periods) for --periods: use 1 to the number of tasks")
+        }
+        if sheets == nil, !table {
+            job.periods = OutputPartition.rangeCount(
+                of: periods, bytes: all.reduce(0) { $0 + $1.resultBytes })
+        }
+        job.planningSeconds = try Self.checked(planSeconds, "--plan-seconds", 0...86_400)
         options.jobs = [job]
     }
 
@@ -105,7 +124,9 @@ struct ForecastOptions: ParsableArguments {
         var words = ["arbutus simulate --seed \(options.seed) --nodes \(options.nodes) --tasks \(tasks)"]
         words.append("--task-seconds \(taskSeconds ?? 1.2) --speeds \(speeds ?? "1") --cores \(cores)")
         words.append("--spread \(spread) --costly \(costly) --error \(error)")
-        if let link { words.append("--link \(link) --input-mb \(inputMB) --result-mb \(resultMB)") }
+        words.append("--plan-seconds \(planSeconds) --result-mb \(resultMB)")
+        if let link { words.append("--link \(link) --input-mb \(inputMB)") }
+        if table || periods > 1 { words.append(table ? "--table" : "--periods \(periods)") }
         if let extra { words.append("--extra '\(extra)'") }
         if let schedule { words.append("--schedule \(schedule)") }
         if let sheets { words.append("--sheets \(sheets)") }
@@ -118,7 +139,9 @@ struct ForecastOptions: ParsableArguments {
         let work = options.jobs.flatMap(\.tasks).reduce(0) { $0 + $1.seconds }
         let slowest = options.speeds.min() ?? 1
         let bytes = options.jobs.flatMap(\.tasks).reduce(0) { $0 + $1.inputBytes + 2 * $1.resultBytes }
-        return work / slowest + Double(bytes) / (options.link?.up ?? .infinity)
+        // Handling a gigabyte takes a few seconds.
+        return (work + planSeconds + Double(bytes) * 5e-9) / slowest + Double(bytes)
+            / (options.link?.up ?? .infinity)
     }
 
     private func costs() throws -> TaskCosts {
@@ -189,15 +212,18 @@ extension SimulateCommand {
         }
         let limit = Span.seconds(100) + .seconds(3 * forecast.alone(options))
         if options.kinds.isEmpty { options.faultSpan = .seconds(2) }
+        let alone = Simulation.runJob(options.onFastestNode, limit: limit).makespan
         if forecast.sheets != nil {
-            let facts = SheetFacts(Simulation.runSheets(options, limit: limit))
+            var facts = SheetFacts(Simulation.runSheets(options, limit: limit))
+            facts.scaling = ScalingFacts(facts.makespanSeconds, oneNode: alone, options)
             try Terminal.print(json ? JSONText.of(facts) : facts.text)
             guard facts.violation == nil, facts.makespanSeconds != nil else {
                 throw ExitCode(ExitStatus.failed)
             }
             return
         }
-        let facts = ForecastFacts(Simulation.runJob(options, limit: limit), options: options)
+        var facts = ForecastFacts(Simulation.runJob(options, limit: limit), options: options)
+        facts.scaling = ScalingFacts(facts.makespanSeconds, oneNode: alone, options)
         try Terminal.print(json ? JSONText.of(facts) : facts.text)
         guard facts.violation == nil, facts.makespanSeconds != nil else { throw ExitCode(ExitStatus.failed) }
     }
@@ -207,6 +233,7 @@ extension SimulateCommand {
 struct SheetFacts: Codable {
     /// From the submission to the complete mosaic; nil when it did not end in time.
     var makespanSeconds: Double?
+    var scaling: ScalingFacts?
     /// What the computing alone takes on all cores.
     var computingSeconds: Double
     /// A node, in order: the most bytes on its disk, and the job data that it received.
@@ -223,6 +250,7 @@ struct SheetFacts: Codable {
     var text: String {
         var table = Table([.left, .left])
         table.add("makespan", makespanSeconds.map(Quantity.duration) ?? "not in the given time")
+        scaling?.addRows(to: &table)
         table.add("computing", Quantity.duration(computingSeconds) + " on all cores")
         table.add(
             "bytes per node",
@@ -241,6 +269,7 @@ struct ForecastFacts: Codable {
     var tasks: Int
     /// From the submission to the published outputs; nil when the job did not end in time.
     var makespanSeconds: Double?
+    var scaling: ScalingFacts?
     /// From the first task to the last result.
     var computingSeconds: Double?
     /// Core seconds at speed 1.
@@ -279,13 +308,13 @@ struct ForecastFacts: Codable {
         func most(_ bytes: [Int]) -> String { Quantity.bytes(bytes.max() ?? 0) }
         var table = Table([.left, .left])
         table.add("makespan", makespanSeconds.map(Quantity.duration) ?? "not in the given time")
+        scaling?.addRows(to: &table)
         table.add(
             "computing",
             (computingSeconds.map(Quantity.duration) ?? "not all tasks")
                 + "; the rest is planning and writing")
         table.add(
             "work", "\(tasks) tasks, \(Quantity.duration(workSeconds)) of one core of speed 1")
-        table.add("efficiency", percent(efficiency) + " of all cores, while computing")
         table.add("steals", "\(steals)")
         table.add("duplicates", "\(percent(rescuedTwice)) from rescues, \(percent(duplicates)) others")
         table.add(

@@ -29,6 +29,8 @@ public struct RunOptions: Sendable {
     public var cores = 2
     /// What steps cost the processors; nil: no time.
     public var stepCosts: StepCosts?
+    /// What planning, transfers and assembly cost the processors; nil: no time.
+    public var dataCosts: DataCosts?
     /// Each machine's link for bulk data; nil: it costs no time.
     public var link: LinkCapacity?
     /// Faults beside the mixed ones.
@@ -55,10 +57,13 @@ public struct RunOptions: Sendable {
         return configuration
     }
 
-    /// The same with guests, and with the jobs in sheets, where the schedule says so.
+    /// The same with guests, and with the jobs in sheets or partitions, where the schedule says so.
     var cut: RunOptions {
         var (options, chance) = (self, SeededGenerator(seed: seed ^ 0x7368_6565_7473))
         if kinds.contains(.guests) { options.hosts = hosts ?? Draw.hosts(among: nodes) }
+        for number in jobs.indices where kinds.contains(.homes) && !kinds.contains(.sheets) {
+            options.jobs[number].periods = min(jobs[number].tasks.count, 1 + chance.below(6))
+        }
         guard kinds.contains(.sheets) else { return options }
         for number in jobs.indices {
             options.jobs[number].sheets = min(jobs[number].tasks.count - 1, 1 + chance.below(8))

@@ -90,7 +90,7 @@ extension Checks {
         }
         guard world.time - max(since, machine.stalledUntil) > limit else { return }
         let known = done.done.union(claims.open).union(coordinator.failures.poison)
-            .union(coordinator.failures.waiting)
+            .union(coordinator.failures.waiting).union(coordinator.assembledTasks)
         if let nobodys = TaskSet(0, done.count).subtracting(known).first {
             return fail("S4", "\(who()): \(nobodys) is neither done nor to be done", world.time)
         }
@@ -120,7 +120,7 @@ extension Checks {
             other.isRunning || table[other.identity.id]?.standing.isPresent == true
         }
         let settled = done.done.subtracting(claims.open).subtracting(coordinator.failures.poison)
-            .subtracting(coordinator.failures.waiting)
+            .subtracting(coordinator.failures.waiting).subtracting(coordinator.assembledTasks)
         var unheld: [TaskID: Int64] = [:]
         func holds(_ disk: WorkDisk, _ task: TaskID) -> Bool {
             guard let digest = disk.blobs[done.plan]?[task]?.digest else { return false }
@@ -234,6 +234,7 @@ extension Checks {
             .died, .persistFailed, .planned,
             .planWaits,
             .planFailed, .planKnown, .progressed, .pulled, .lostBlob, .assembled, .assemblyFailed,
+            .partitionAssembled, .partitionFailed,
             .outputsStored, .outputsLost, .dated, .saturated, .linkMeasured, .engineChanged:
             break
         }

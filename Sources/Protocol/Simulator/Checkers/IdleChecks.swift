@@ -83,7 +83,8 @@ extension Checks {
         let own = jobs.view.own
         for id in jobIDs {
             guard let leader = watch.leaders[id], leader.running != nil, let header = jobs.book[id],
-                header.isLive, header.reign.fingerprint == own.fingerprint, own.hasRoom
+                header.isLive, header.reign.fingerprint == own.fingerprint, own.hasRoom,
+                !jobs.isBusyAtHome(with: header)
             else { continue }
             // Beside other nodes, an engine that only guests have counts as missing.
             if own.onlyRenders, header.reign.phase == .waitingForEngine { continue }

@@ -128,6 +128,11 @@ struct JobObserver {
         let missing: TaskSet
         /// What a cluster of one node would have made.
         let expected: Digest
+        let bytes: Int
+        /// The results that the files of a partition hold.
+        var blobs: [TaskID: Digest] = [:]
+        /// The outputs of the partitions or sheets that the manifest describes.
+        var children: [Digest] = []
     }
 
     /// A new process knows nothing.

@@ -61,7 +61,7 @@ extension Checks {
             !machine.work.has(content) && running.contains { $0.work.has(content) }
         }
         if let lacking { return "it lacks content \(lacking)" }
-        guard header.isComplete, let plan = files.plan.flatMap({ world.plans[$0] }),
+        guard header.isComplete, header.sheet == nil, let plan = files.plan.flatMap({ world.plans[$0] }),
             let book = machine.node.jobs?.book, header.state.author == header.term
         else { return nil }
         let sheets = book.sheets(of: header.id)

@@ -7,6 +7,29 @@ extension Checks {
     /// known (9 s), the first attempt, and one more when the first request was lost.
     private static let copiedWithin: Int64 = 25_000_000_000
 
+    /// S17: when a job becomes complete, each of its files is on the disks of two regular nodes, unless its
+    /// coordinator knows of no second one with room. The loss of a disk may still be unknown to it.
+    func checkReplicas(of header: JobHeader, by machine: Machine, _ world: World) {
+        guard header.sheet?.isPartition != true, let own = header.state.manifest.outputs,
+            let view = machine.node.jobs?.view,
+            disturbedIdentities.isEmpty, watch.diskLost.map({ world.time - $0 > Self.copiedWithin }) ?? true
+        else { return }
+        for outputs in [own] + (watch.outputs[own]?.children ?? []) {
+            let holders = world.machines.filter {
+                $0.work.hasOutputs(outputs) && view[$0.identity.id]?.onlyRenders != true
+            }.map(\.identity.id)
+            let spare = view.peers.first {
+                view.isAlive($0.id) && $0.takesRoles && $0.freeBytes >= watch.outputs[outputs]?.bytes ?? 0
+                    && !holders.contains($0.id)
+            }
+            if holders.count < 2, let spare {
+                fail(
+                    "S17", "job \(header.id) is complete with files on \(holders) alone, beside \(spare.id)",
+                    world.time)
+            }
+        }
+    }
+
     /// S10: the outputs of an ended job are on two live disks again, also after many deaths one by one.
     /// The disks of guests count only where there are no others.
     func checkOutputCopies(_ world: World) {

@@ -14,10 +14,10 @@ extension Checks {
         case .stop(let id, let task): ended(id, task, machine, world.time)
         case .acknowledged(let id, _, let copies): checkAcknowledged(id, copies, machine, world)
         case .pull(let id, _, _, _): checkBounds(of: id, machine, world)
-        case .assemble(let id, _, _, let missing, _): checkHoles(missing, of: id, machine, world)
+        case .assemble(let id, _, let assembly): checkHoles(assembly.missing, of: id, machine, world)
         case .drained(let isWhole): if isWhole { checkLeaving(machine, world) }
         case .send, .exchange, .rumour, .persist, .persistResults, .plan, .fetchPlan, .discard, .copyOutputs,
-            .keepContents, .prepareSheet, .pin,
+            .keepContents, .prepareSheet, .assemblePartition, .pin,
             .refused, .answered, .changed, .erase, .conflict, .drop:
             break
         }
@@ -28,6 +28,7 @@ extension Checks {
     private func checkGuest(_ action: JobAction, _ machine: Machine, _ world: World) {
         var isRole = false
         if case .plan = action { isRole = true }
+        if case .assemblePartition = action { isRole = true }
         if case .copyOutputs = action { isRole = true }
         let rows = machine.node.membership.table.rows
         guard isRole, let host = rows.first(where: { $0.standing == .alive && !$0.record.isGuest }) else {
@@ -63,6 +64,7 @@ extension Checks {
         guard old != header.state else { return }
         if case .complete = header.state.manifest, completedAt[header.id] == nil {
             completedAt[header.id] = world.time
+            if options.checks { checkReplicas(of: header, by: machine, world) }
         }
         guard options.checks else { return }
         if let sheet = header.sheet {
@@ -111,14 +113,38 @@ extension Checks {
             world.time)
     }
 
-    /// Outputs were laid out from these blobs.
-    func assembled(_ plan: Digest, _ missing: TaskSet, _ machine: Machine, _ world: World) -> Digest {
-        guard let job = world.plans[plan] else { preconditionFailure("no plan \(plan)") }
-        let blobs = machine.work.blobs[plan] ?? [:]
-        let outputs = Workload.outputs(of: job, missing) { blobs[$0]?.digest }
+    /// Records the outputs of a job, which are made of these blobs or of those in its partitions.
+    func assembled(_ plan: JobPlan, _ assembly: Assembly, blobs own: [TaskID: Digest], bytes: Int) -> Digest {
+        let partitions = assembly.partitions.compactMap(\.state.manifest.outputs)
+        var blobs = partitions.isEmpty ? own : [:]
+        for partition in partitions { blobs.merge(watch.outputs[partition]?.blobs ?? [:]) { $1 } }
+        for (planned, partition) in zip(plan.partitions, partitions) {
+            for task in planned.tasks.tasks where watch.outputs[partition]?.blobs[task] == nil {
+                blobs[task] = nil
+            }
+        }
+        let kind = partitions.reduce(0) { SeededGenerator.scramble($0 ^ $1.words.1) }
+        let outputs = Workload.outputs(of: plan, assembly.missing, kind: kind) { blobs[$0] }
         watch.outputs[outputs] = JobObserver.Outputs(
-            plan: plan, missing: missing,
-            expected: Workload.outputs(of: job, missing) { Workload.result(plan, $0).digest })
+            plan: plan.digest, missing: assembly.missing,
+            expected: Workload.outputs(of: plan, assembly.missing, kind: kind) {
+                Workload.result(plan.digest, $0).digest
+            },
+            bytes: bytes, children: partitions + assembly.sheets.compactMap(\.state.manifest.outputs))
+        return outputs
+    }
+
+    /// Records the files of a partition. Their gaps are judged with the outputs of the job.
+    func assembled(_ order: PartitionOrder, of plan: JobPlan, blobs: [TaskID: Digest]) -> Digest {
+        let (partition, kind) = (plan.partitions[order.number - 1], UInt64(order.number))
+        let others = plan.all.subtracting(partition.tasks).union(order.missing)
+        let outputs = Workload.outputs(of: plan, others, kind: kind) { blobs[$0] }
+        watch.outputs[outputs] = JobObserver.Outputs(
+            plan: plan.digest, missing: TaskSet(),
+            expected: Workload.outputs(of: plan, others, kind: kind) {
+                Workload.result(plan.digest, $0).digest
+            },
+            bytes: partition.bytes, blobs: blobs)
         return outputs
     }
 

@@ -56,12 +56,16 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case guests
     /// Years pass, and copies of mosaics decay.
     case years
+    /// The files of jobs are assembled in partitions, on several nodes.
+    case homes
 
     /// What is deleted is looked at no longer, and the others change the whole run: these happen less often.
-    private static let rare: [ScheduleKind] = [.deletions, .drains, .replacements, .sheets, .guests, .years]
+    private static let rare: [ScheduleKind] = [
+        .deletions, .drains, .replacements, .sheets, .guests, .years, .homes,
+    ]
 
     /// These change how the run is set up, which no list of faults can say.
-    static let shaping: [ScheduleKind] = [.firstMinutes, .sheets, .guests]
+    static let shaping: [ScheduleKind] = [.firstMinutes, .sheets, .guests, .homes]
 
     /// Faults of this kind for `nodes` machines within `span`.
     func faults(nodes: Int, span: Span, jobs: [Workload], seed: UInt64) -> [ScheduledFault] {
@@ -97,7 +101,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         case .deletions: draw.deletions()
         case .drains: draw.drains()
         case .replacements: draw.replacements()
-        case .sheets: break  // `RunOptions.cut`
+        case .sheets, .homes: break  // `RunOptions.cut`
         case .guests: draw.guests()
         case .years: draw.years()
         }

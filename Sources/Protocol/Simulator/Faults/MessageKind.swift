@@ -16,8 +16,8 @@ public enum MessageKind: String, CaseIterable, Sendable {
     case bookRoot, bookBuckets, bookHeaders, bookWant
     // About one job.
     case keep, kept, notKept, beat, header, handOver, probe, coordinating, results, knows, wantResults
-    case heartbeat, reply, ask, victim, grant, nothing, finished, failed, holdings, holdingsSeen, hold
-    case damaged, keepOutputs, outputsKept, request, answer, takeSheet, leaving, staying
+    case heartbeat, reply, ask, victim, grant, nothing, finished, failed, holdings, holdingsSeen, assemble
+    case damaged, keepOutputs, outputsKept, request, answer, takeSheet, leaving, staying, partition
 
     init(_ message: Datagram.Message) {
         self =
@@ -87,7 +87,8 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .report(.failed): .failed
             case .report(.holdings): .holdings
             case .order(.holdingsSeen): .holdingsSeen
-            case .order(.hold): .hold
+            case .order(.assemble): .assemble
+            case .report(.partition): .partition
             case .order(.damaged): .damaged
             case .order(.keepOutputs): .keepOutputs
             case .report(.outputsKept): .outputsKept

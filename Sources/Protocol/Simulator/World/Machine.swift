@@ -41,6 +41,10 @@ final class Machine {
     var workImage: WorkDisk?
     /// Which engine it has.
     var engine = 1
+    /// Is false while it runs release 0.5.0.
+    var supportsPartitions = true
+    /// The free space that it reports.
+    var freeBytes = Int.max
     /// What is added to the clock's origin when the next process starts.
     var clockJump: Int64 = 0
     /// Seconds that a task of one second takes here: 1 / speed.

@@ -14,6 +14,10 @@ public struct Workload: Equatable, Sendable {
     public var inputsAt: Int?
     /// Into how many sheets all tasks but the first are cut, which is the overview; 0: none.
     public var sheets = 0
+    /// The job has a partition for each of so many periods, or with 1 for its COG and its PNG; 0: none.
+    public var periods = 0
+    /// The seconds of a core of speed 1 that planning takes, where `DataCosts` are given.
+    public var planningSeconds = 0.0
     public var owner = ""
 
     /// Tasks of so many seconds on a core of speed 1, known to the planner.
@@ -43,9 +47,20 @@ public struct Workload: Equatable, Sendable {
         let cut = (0..<(sheet == 0 ? sheets : 0)).map {
             PlannedSheet(number: $0 + 1, key: Digest(engine.words.1, number, UInt64($0), 0x73_68_74))
         }
-        return JobPlan(
+        var plan = JobPlan(
             digest: Digest(0x70_6C_61_6E, number, engine.words.1, request.words.3), fingerprint: engine,
             tasks: planned, inputHolders: inputHolders, sheets: cut)
+        plan.partitions = (0..<periods).map { period in
+            let own = TaskSet(period * plan.count / periods, (period + 1) * plan.count / periods)
+            return PlannedPartition(tasks: own, bytes: plan.resultBytes(own))
+        }
+        if periods == 1 {
+            let bytes = plan.resultBytes(plan.all)
+            plan.partitions = [bytes - bytes / 5, bytes / 5].map {
+                PlannedPartition(tasks: plan.all, bytes: $0)
+            }
+        }
+        return plan
     }
 
     /// The position of the workload whose plan or request this is.
@@ -69,11 +84,12 @@ public struct Workload: Equatable, Sendable {
         return TaskResult(task: task, digest: Digest(0x62_6C_6F_62, bits, 0, 0))
     }
 
-    /// What is laid out from these blobs: a hash over keys and digests in order.
+    /// What is laid out from these blobs: a hash over keys and digests in order. `kind` tells different files
+    /// of the same blobs apart.
     static func outputs(
-        of plan: JobPlan, _ missing: TaskSet, blob: (TaskID) -> Digest?
+        of plan: JobPlan, _ missing: TaskSet, kind: UInt64 = 0, blob: (TaskID) -> Digest?
     ) -> Digest {
-        var hash: UInt64 = 0x6F_75_74
+        var hash: UInt64 = 0x6F_75_74 ^ kind
         for task in plan.all.tasks {
             let digest = missing.contains(task) ? nil : blob(task)
             for word in [plan.tasks[task.index].key, digest ?? plan.digest].flatMap({

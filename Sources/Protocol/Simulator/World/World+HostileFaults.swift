@@ -101,7 +101,7 @@ extension World {
                     .failed(
                         plan: plan, far, .error(reason: JobReason(String(repeating: "no ", count: 10_000)))))
             case 11: .report(.holdings(plan: plan, beyond, start: chance.next(), sequence: .max))
-            case 12: .order(.hold(plan: plan, tooMany))
+            case 12: .report(.partition(key: plan, PartitionFailure(reason: "", lost: TaskSet([far]))))
             case 13: .order(.damaged(plan: plan, far))
             case 14:
                 .order(

@@ -75,7 +75,8 @@ extension World {
             start(task, id, plan, isolated: isolated, machine)
         case .pull(let id, let plan, let result, let from): pull(result, id, plan, from, machine)
         case .discard(_, let plan, let task): discard(task, plan, machine)
-        case .assemble(let id, let run, let plan, let missing, _): assemble(id, run, plan, missing, machine)
+        case .assemble(let id, let run, let assembly): assemble(id, run, assembly, machine)
+        case .assemblePartition(let origin, let order): assemble(order, as: origin, machine)
         case .copyOutputs(let id, let outputs, let from): copyOutputs(outputs, id, from, machine)
         case .keepContents(let header, let nodes): keepContents(header, from: nodes, machine)
         case .prepareSheet(let id, let sheet, let plan, let node):
@@ -116,7 +117,9 @@ extension World {
             (world.plans[plan.digest], world.planOwners[plan.digest]) = (plan, id)
             machine.work.requests.insert(request)
             machine.work.plans.insert(plan.digest)
-            world.deliver(machine, .job(.planned(id, run, plan)))
+            world.spend(Workload.sheet(of: request) == 0 ? job.planningSeconds : 0, on: machine) {
+                $0.deliver(machine, .job(.planned(id, run, plan)))
+            }
         }
     }
 
@@ -129,7 +132,7 @@ extension World {
         }
     }
 
-    private func discard(_ task: TaskID, _ plan: Digest, _ machine: Machine) {
+    func discard(_ task: TaskID, _ plan: Digest, _ machine: Machine) {
         guard let result = machine.work.blobs[plan]?.removeValue(forKey: task) else { return }
         machine.work.rotten.remove(result.digest)
         machine.work.knownRotten[result.digest] = nil
@@ -197,7 +200,7 @@ extension World {
             }
         }
         let (index, generation, peer) = (machine.index, machine.generation, source.identity.id)
-        move(bytes, from: source, to: machine) { world, came in
+        transfer(bytes, from: source, to: machine, uses: [\.store]) { world, came in
             let machine = world.machines[index]
             guard machine.isRunning, machine.generation == generation else { return }
             guard came, source.work.blobs[plan]?[result.task] != nil else {
@@ -216,52 +219,4 @@ extension World {
         }
     }
 
-    private func assemble(_ id: JobID, _ run: RunID, _ plan: Digest, _ missing: TaskSet, _ machine: Machine) {
-        let wanted = (plans[plan]?.all ?? TaskSet()).subtracting(missing)
-        for task in wanted.tasks where machine.work.blobs[plan]?[task] == nil {
-            return checks.fail("S5", "node \(machine.identity.id) assembles \(id) without \(task)", time)
-        }
-        springAmbushes(id)
-        let rotten = wanted.tasks.filter { task in
-            machine.work.blobs[plan]?[task].map { machine.work.rotten.contains($0.digest) } ?? false
-        }
-        if !rotten.isEmpty || machine.disk.isFull {
-            return work(machine, after: .milliseconds(100)) { world, machine in
-                for task in rotten {
-                    world.discard(task, plan, machine)
-                    world.deliver(machine, .job(.lostBlob(id, plan: plan, task)))
-                }
-                let reason = rotten.isEmpty ? "the disk is full" : "a blob does not match its digest"
-                world.deliver(machine, .job(.assemblyFailed(id, run, reason: reason)))
-            }
-        }
-        let outputs = checks.assembled(plan, missing, machine, self)
-        work(machine, after: layOutTime(plan)) { world, machine in
-            machine.work.keep(outputs, of: id)
-            world.deliver(machine, .job(.assembled(id, run, outputs: outputs)))
-        }
-    }
-
-    private func copyOutputs(_ outputs: Digest, _ id: JobID, _ from: NodeID, _ machine: Machine) {
-        guard let host = holder(from, from: machine), host.work.hasOutputs(outputs),
-            machine.bench.copying.insert(outputs).inserted
-        else { return }
-        let (index, generation) = (machine.index, machine.generation)
-        let plan = host.node.jobs?.book[id]?.reign.plan.flatMap { plans[$0] }
-        let bytes = bulk.capacity == nil ? 0 : plan.map { $0.resultBytes($0.all) } ?? 0
-        move(bytes, from: host, to: machine) { world, came in
-            let machine = world.machines[index]
-            guard machine.isRunning, machine.generation == generation else { return }
-            machine.bench.copying.remove(outputs)
-            guard came, !machine.disk.isFull else { return }
-            machine.work.keep(outputs, of: id)
-            world.deliver(machine, .job(.outputsStored(id, outputs: outputs)))
-        }
-    }
-
-    /// Laying blobs out is a copy at the disk's speed; without links to model, nobody asks how long it takes.
-    private func layOutTime(_ plan: Digest) -> Span {
-        guard bulk.capacity != nil, let plan = plans[plan] else { return .milliseconds(200) }
-        return .milliseconds(200) + .seconds(Double(plan.resultBytes(plan.all)) / VirtualDisk.bytesPerSecond)
-    }
 }

@@ -28,7 +28,7 @@ extension World {
             return inputsAreHere(key, number, machine)
         }
         let (index, generation) = (machine.index, machine.generation)
-        move(virtual(key).inputBytes, from: owner, to: machine) { world, came in
+        transfer(virtual(key).inputBytes, from: owner, to: machine) { world, came in
             let machine = world.machines[index]
             guard machine.isRunning, machine.generation == generation,
                 machine.bench.executions[key]?.number == number
@@ -52,7 +52,16 @@ extension World {
     }
 
     /// Gives free cores to tasks that wait for one.
-    private func compute(_ machine: Machine) {
+    func compute(_ machine: Machine) {
+        while machine.bench.computing < machine.bench.cores, !machine.bench.chores.isEmpty {
+            let chore = machine.bench.chores.removeFirst()
+            machine.bench.computing += 1
+            work(machine, after: .seconds(chore.seconds * machine.secondsPerCost)) { world, machine in
+                machine.bench.computing -= 1
+                chore.done(world)
+                world.compute(machine)
+            }
+        }
         while machine.bench.computing < machine.bench.cores, !machine.bench.waiting.isEmpty {
             let key = machine.bench.waiting.removeFirst()
             guard let execution = machine.bench.executions[key] else { continue }
@@ -91,7 +100,8 @@ extension World {
             return deliver(machine, .job(.failed(id, plan: key.plan, key.task, kind)))
         }
         guard hasRoom else { return deliver(machine, .job(.foundNoRoom(id, key.task))) }
-        let result = Workload.result(key.plan, key.task)
+        var result = Workload.result(key.plan, key.task)
+        if changedSources.contains(id) { result = TaskResult(task: key.task, digest: Digest(0, 0, 1, 1)) }
         machine.work.blobs[key.plan, default: [:]][key.task] = result
         machine.work.rotten.remove(result.digest)
         machine.work.knownRotten[result.digest] = nil

@@ -90,6 +90,7 @@ extension World {
             fingerprint: Workload.engine(machine.engine), slots: checks.options.slots,
             hasRoom: !machine.disk.isFull)
         engine.isGuest = machine.isGuest
+        (engine.supportsPartitions, engine.freeBytes) = (machine.supportsPartitions, machine.freeBytes)
         return engine
     }
 

@@ -37,6 +37,8 @@ final class World {
     var plans: [Digest: JobPlan] = [:]
     /// The job that each plan was made for.
     var planOwners: [Digest: JobID] = [:]
+    /// The jobs whose scenes have other pixels now, with the same sizes and times.
+    var changedSources: Set<JobID> = []
     var bulk: BulkTraffic
     var meter = JobMeter()
     var generator: SeededGenerator

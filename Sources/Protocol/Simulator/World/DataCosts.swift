@@ -1,0 +1,14 @@
+/// What moving and writing data costs a core of speed 1, in seconds per gigabyte. `scripts/bench cluster`
+/// compares the forecasts that follow from these figures with real nodes.
+public struct DataCosts: Equatable, Sendable {
+    /// Reading, encrypting and sending.
+    var send = 1.8
+    /// Receiving and decrypting.
+    var receive = 1.6
+    /// Hashing and writing to a disk.
+    var store = 1.6
+    /// Reading results, and compressing overviews and images.
+    var assemble = 1.0
+
+    public init() {}
+}
