@@ -16,7 +16,10 @@ extension FaultScenarios {
             return [job(fault, nodes: 3, tasks: 60, [(9, .crash(0)), (40, .start(0))])]
         case .claimNeverExpires, .releasedTasksLost:
             return [job(fault, nodes: 4, tasks: 80, [(8, .crash(2)), (9, .crash(3))])]
-        case .outputsNeverCopiedAgain: return [job(fault, nodes: 4, tasks: 12)]
+        case .outputsNeverCopiedAgain:
+            var options = job(fault, nodes: 4, tasks: 12, [(20, .crash(0))])
+            options.faultSpan = .seconds(60)
+            return [options]
         case .lostBlobsIgnored:
             return [job(fault, nodes: 5, tasks: 80, [(9, .crash(0)), (9, .crash(1))])]
         case .keepersNeverReplaced:
@@ -77,6 +80,7 @@ extension FaultScenarios {
             options.jobSpan = .seconds(30)
             return [options]
         case .oldJobsForgotten: return [job(fault, nodes: 3, tasks: 6, [(20, .days(400))])]
+        case .completeWithoutReplica: return [job(fault, nodes: 3, tasks: 6, [])]
         case .damagedCopiesCount:
             var options = job(fault, nodes: 3, tasks: 6, [(20, .damage(job: 0, 0))])
             options.faultSpan = .seconds(60)

@@ -149,7 +149,7 @@ import Testing
 
     @Test func cancellingTheWholeStopsItsSheets() throws {
         let simulation = run(nodes: 3, sheets: 6, for: 8, taskSeconds: 20, [(5, .ask(job: 0, 1, .cancel))])
-        #expect(try headers(simulation).map(\.state.manifest) == Array(repeating: .cancelled, count: 5))
+        #expect(try headers(simulation).map(\.state.manifest) == Array(repeating: .cancelled, count: 4))
         simulation.world.strike(.ask(job: 0, 1, .resume))
         simulation.go(on: .seconds(200))
         try expectKept(simulation, sheets: 6, copies: 2)

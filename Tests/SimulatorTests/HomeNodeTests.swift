@@ -1,0 +1,227 @@
+import Cluster
+import Testing
+
+@testable import Simulator
+
+/// How the files of a job are divided among the nodes.
+enum OutputShape: CaseIterable, Sendable { case onePiece, oneFile, series, sheets }
+
+/// A job on six nodes, which a test advances from condition to condition while all invariants are checked.
+private final class Scenario {
+    let simulation: Simulation
+    let id = Workload.id(0)
+    var world: World { simulation.world }
+
+    init(_ shape: OutputShape, seed: UInt64, _ change: (inout Simulation.Options) -> Void = { _ in }) {
+        var options = Simulation.Options()
+        (options.nodes, options.seed, options.faultSpan, options.joinSpan) = (
+            6, seed, .seconds(2), .milliseconds(100)
+        )
+        options.jobs = [Workload(at: .seconds(8), machine: 0, costs: Array(repeating: 2, count: 96))]
+        options.jobs[0].periods = shape == .series ? 12 : shape == .oneFile ? 1 : 0
+        options.jobs[0].sheets = shape == .sheets ? 12 : 0
+        change(&options)
+        simulation = Simulation(options)
+        simulation.strike()
+    }
+
+    var books: [JobTable] { world.machines.filter(\.isRunning).compactMap { $0.node.jobs?.book } }
+    var header: JobHeader? { books.compactMap { $0[id] }.max { ($0.state, $0.term) < ($1.state, $1.term) } }
+    var coordinator: Machine? { world.bearer(.coordinator, of: id) }
+    /// The finished sheets or partitions that the coordinator knows.
+    var children: [JobHeader] { coordinator?.node.jobs?.book.sheets(of: id).filter(\.isComplete) ?? [] }
+
+    /// The outputs of the job and of all that its manifest describes.
+    var files: [Digest] {
+        header?.state.manifest.outputs.map { [$0] + (world.checks.watch.outputs[$0]?.children ?? []) } ?? []
+    }
+
+    func holders(of outputs: Digest?) -> [Machine] {
+        world.machines.filter { $0.isRunning && outputs.map($0.work.hasOutputs) == true }
+    }
+
+    func run(sourceLocation: SourceLocation = #_sourceLocation, until isReached: () -> Bool) throws {
+        let end = world.time + 600_000_000_000
+        while !isReached(), world.time < end, world.checks.violation == nil {
+            simulation.go(on: .milliseconds(20))
+        }
+        try #require(world.checks.violation == nil, sourceLocation: sourceLocation)
+        let wasReached = isReached()
+        try #require(wasReached, sourceLocation: sourceLocation)
+    }
+
+    func runToCompletion(sourceLocation: SourceLocation = #_sourceLocation) throws {
+        try run(sourceLocation: sourceLocation) { header?.isComplete == true }
+    }
+
+    var isReplicated: Bool {
+        !files.isEmpty && files.allSatisfy { holders(of: $0).count { !$0.isGuest } >= 2 }
+    }
+
+    /// Restarts a machine with another release.
+    func install(on index: Int, engine: Int, supportsPartitions: Bool) {
+        world.machines[index].supportsPartitions = supportsPartitions
+        world.strike(.engine(index, engine))
+    }
+}
+
+/// The schedules of Simulation.md, Home nodes.
+@Suite struct HomeNodeTests {
+    @Test(arguments: OutputShape.allCases, [false, true])
+    func filesSurviveTheLossOfTheSourcesAndOfEachDiskInTurn(shape: OutputShape, isSlow: Bool) throws {
+        let job = Scenario(shape, seed: 1) { $0.link = isSlow ? .gigabits(0.01) : nil }
+        try job.runToCompletion()
+        #expect(job.isReplicated)
+        let (files, runs) = (job.files, job.world.checks.taskRuns)
+        #expect(files.count == (shape == .onePiece ? 1 : shape == .oneFile ? 3 : 13))
+        for task in 0..<96 { job.world.strike(.trouble(job: 0, task: task, .isPoison)) }
+        for index in 0..<6 {
+            job.simulation.go(on: .seconds(1))
+            job.world.strike(.replace(index))
+            #expect(files.allSatisfy { !job.holders(of: $0).isEmpty })
+            try job.run { job.isReplicated }
+        }
+        #expect(job.files == files && job.world.checks.taskRuns == runs)
+    }
+
+    enum Departure: CaseIterable, Sendable { case death, deathWithCoordinator, drain }
+
+    @Test(arguments: [OutputShape.series, .sheets], Departure.allCases)
+    func theHoldersOfAnEarlyPartitionGoBeforeTheCommit(shape: OutputShape, departure: Departure) throws {
+        for seed: UInt64 in 1...3 {
+            let job = Scenario(shape, seed: seed)
+            func early() -> JobHeader? {
+                job.children.first {
+                    $0.outputHolders.count == 2
+                        && !$0.outputHolders.contains(job.world.machines[0].identity.id)
+                }
+            }
+            try job.run { job.children.count >= 9 && early() != nil }
+            for holder in job.holders(of: early()?.state.manifest.outputs) {
+                job.world.strike(
+                    departure == .drain ? .drain(holder.index, isReplaced: false) : .kill(holder.index))
+            }
+            if departure == .deathWithCoordinator { job.world.strike(.kill(0)) }
+            try job.runToCompletion()
+            #expect(job.files.allSatisfy { !job.holders(of: $0).isEmpty })
+            job.simulation.go(on: .seconds(40))
+            try job.run { job.isReplicated }
+        }
+    }
+
+    @Test(arguments: [OutputShape.oneFile, .series]) func guestsLeaveWithoutALoss(shape: OutputShape) throws {
+        let job = Scenario(shape, seed: 1) { $0.hosts = 3 }
+        try job.run { job.world.checks.taskRuns > 72 }
+        for guest in 3..<6 { job.world.strike(.farewell(guest, .left)) }
+        try job.runToCompletion()
+        // Only the tasks that the guests were running, or had just ended, are repeated.
+        #expect(job.isReplicated && job.world.checks.taskRuns <= 96 + 12)
+    }
+
+    @Test(arguments: 1...3) func anIsolatedHomeNodePublishesHolesBesideItsReplacement(seed: UInt64) throws {
+        let job = Scenario(.series, seed: seed)
+        try job.run { job.world.checks.taskRuns > 30 }
+        let isolated = try #require(job.world.bearer(.firstKeeper, of: job.id))
+        try job.run { !job.children.isEmpty }
+        job.simulation.go(on: .milliseconds(500))
+        for task in 0..<96 where task % 8 == 7 {
+            job.world.strike(.trouble(job: 0, task: task, .failsOn(isolated.index)))
+        }
+        job.world.strike(.partition((0..<6).map { $0 == isolated.index ? 1 : 0 }))
+        try job.run { job.header?.isComplete == true && isolated.node.jobs?.book[job.id]?.isLive == false }
+        #expect(isolated.node.jobs?.book[job.id]?.isComplete == false)
+        let files = job.files
+        job.world.strike(.partition([]))
+        try job.run {
+            job.books.allSatisfy { $0[job.id]?.isComplete == true && $0.partitions(of: job.id).count > 12 }
+        }
+        #expect(job.files == files && job.isReplicated)
+        #expect(files.dropFirst().allSatisfy { job.world.checks.watch.outputs[$0]?.blobs.count == 8 })
+    }
+
+    @Test(arguments: [OutputShape.oneFile, .series]) func aHomeNodeDiesAndASourceChanges(shape: OutputShape)
+        throws
+    {
+        let job = Scenario(shape, seed: 1)
+        func home() -> Machine? { job.world.machines.dropFirst().first { !$0.bench.assemblies.isEmpty } }
+        try job.run { job.header?.reign.phase == .assembling && home() != nil }
+        // Both holders of a single file assemble it.
+        while let machine = job.world.machines.dropFirst().first(where: {
+            $0.isRunning && !$0.bench.assemblies.isEmpty
+        }) {
+            job.world.strike(.kill(machine.index))
+        }
+        job.world.changedSources.insert(job.id)
+        try job.run { job.header?.isLive == false }
+        #expect(job.header?.note.code == .inputChanged && job.files.isEmpty)
+    }
+
+    @Test(arguments: [OutputShape.series, .sheets]) func anUpgradeInTheMiddleAndAnOldNodeThatReturns(
+        shape: OutputShape
+    ) throws {
+        let job = Scenario(shape, seed: 1)
+        job.world.strike(.farewell(5, .left))
+        try job.run { job.children.count >= 6 }
+        for index in 0..<5 {
+            job.install(on: index, engine: 2, supportsPartitions: true)
+            job.simulation.go(on: .seconds(1))
+        }
+        try job.runToCompletion()
+        #expect(job.isReplicated && job.header?.reign.fingerprint == Workload.engine(2))
+        job.world.machines[5].supportsPartitions = false
+        job.world.strike(.replace(5))
+        try job.run {
+            let known = job.world.machines[5].node.jobs?.book.all.compactMap(\.state.manifest.outputs) ?? []
+            return job.files.allSatisfy(known.contains)
+        }
+        job.world.strike(.delete(job: 0, 5))
+        try job.run { job.world.machines.allSatisfy(\.work.outputsByJob.isEmpty) }
+    }
+
+    @Test func aSeriesStaysInOnePieceWhileAnOldMemberIsAbsent() throws {
+        let job = Scenario(.series, seed: 1)
+        job.install(on: 5, engine: 0, supportsPartitions: false)
+        job.simulation.go(on: .seconds(3))
+        job.world.strike(.kill(5))
+        try job.runToCompletion()
+        #expect(job.files.count == 1 && job.isReplicated)
+    }
+
+    @Test(arguments: [OutputShape.oneFile, .series, .sheets], [false, true])
+    func assembliesAndReplicasFillADiskOrDelayHeartbeats(shape: OutputShape, isFull: Bool) throws {
+        let job = Scenario(shape, seed: 2) { ($0.link, $0.dataCosts) = (.gigabits(0.01), DataCosts()) }
+        func busy() -> Machine? {
+            job.world.machines.first { !$0.bench.assemblies.isEmpty || !$0.bench.copying.isEmpty }
+        }
+        try job.run { busy() != nil }
+        let index = try #require(busy()).index
+        job.world.strike(isFull ? .diskFull(index, true) : .stall(index, .seconds(6)))
+        try job.runToCompletion()
+        #expect(job.isReplicated)
+    }
+
+    @Test(arguments: [OutputShape.onePiece, .oneFile, .series]) func aNodeWithoutDiskSpaceAssemblesNothing(
+        shape: OutputShape
+    ) throws {
+        let job = Scenario(shape, seed: 1)
+        job.world.machines[0].freeBytes = 1 << 20
+        job.install(on: 0, engine: 1, supportsPartitions: true)
+        try job.runToCompletion()
+        let large = job.files.dropFirst(shape == .onePiece ? 0 : 1)
+        #expect(job.isReplicated && !large.contains(where: job.world.machines[0].work.hasOutputs))
+    }
+
+    @Test func aResumeComputesOnlyTheLostPartitions() throws {
+        let job = Scenario(.series, seed: 1)
+        try job.runToCompletion()
+        job.simulation.go(on: .seconds(2))
+        let (files, runs) = (job.files, job.world.checks.taskRuns)
+        for holder in job.holders(of: files[6]) { job.world.strike(.kill(holder.index)) }
+        let lost = files.dropFirst().count { job.holders(of: $0).isEmpty }
+        job.simulation.go(on: .seconds(30))
+        job.world.strike(.ask(job: 0, try #require(job.world.machines.first { $0.isRunning }).index, .resume))
+        try job.run { job.header?.state.run == RunID(2) && job.header?.isComplete == true }
+        #expect(job.files == files && job.isReplicated)
+        #expect(job.world.checks.taskRuns - runs <= 8 * lost + 2)
+    }
+}
