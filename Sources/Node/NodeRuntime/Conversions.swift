@@ -51,5 +51,12 @@ extension JobPlan {
             sheets: (content.cut?.sheets ?? []).compactMap { sheet in
                 Digest(hexadecimal: sheet.key).map { PlannedSheet(number: sheet.number, key: $0) }
             })
+        assemblyMemory = MemoryNeed(job.plan, png: job.request.png).minimum
+        partitions = OutputPartition.all(of: job).map {
+            PlannedPartition(tasks: TaskSet($0.tasks(in: job.plan).map(TaskID.init)), bytes: $0.bytes)
+        }
+        if let need = content.cut?.need {
+            sheetNeed = AssemblyNeed(memory: need.memory, diskBytes: need.diskBytes)
+        }
     }
 }

@@ -1,4 +1,5 @@
 import Blobs
+import Cluster
 import Foundation
 import Journals
 import Transport
@@ -15,6 +16,8 @@ struct LocalItems: Sendable {
     let answer: @Sendable (PeerQuestion) throws -> [UInt8]?
     /// Finds a file of the node's further part, which other nodes ask for as for an output.
     var partFile: @Sendable (ContentHash) -> String? = { _ in nil }
+    /// Fetches a range of an output from other nodes, if the asker cannot do that itself.
+    var relay: @Sendable (Range<Int>, _ output: Digest, _ asker: NodeID) -> [UInt8]? = { _, _, _ in nil }
 
     /// An item's bytes, in memory or as a part of a file, which `BulkItemReader` closes.
     enum Source {
@@ -42,6 +45,10 @@ struct LocalItems: Sendable {
                 let file = try? store.open(entry)
             else { return nil }
             return .file(descriptor: file, offset: BlobStore.Entry.headBytes, length: entry.length)
+        case .result(let key):
+            // The store may remove the blob before it is opened.
+            guard let entry = store.find(key.hash), let file = try? store.open(entry) else { return nil }
+            return .file(descriptor: file, offset: 0, length: BlobStore.Entry.headBytes + entry.length)
         case .output(let digest):
             let path = partFile(digest.hash) ?? outputs.path(of: digest.hash)
             let file = Foundation.open(path, O_RDONLY | O_CLOEXEC)

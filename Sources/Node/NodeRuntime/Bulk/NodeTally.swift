@@ -95,7 +95,7 @@ extension BulkRequest {
     var kind: String {
         switch self {
         case .content: "content"
-        case .blob: "blob"
+        case .blob, .result: "blob"
         case .manifest: "manifest"
         case .output: "output"
         case .sceneStatus, .sceneRange, .sceneFolder: "scene"

@@ -45,6 +45,24 @@ package protocol PeerFiles: Sendable {
 }
 
 extension PeerFiles {
+    /// Returns a range of an item, or less where the item ends.
+    func bytes(_ range: Range<Int>, of item: BulkRequest, from nodes: [NodeID]) throws -> [UInt8] {
+        var bytes: [UInt8] = []
+        try read(range, of: item, from: nodes, into: &bytes)
+        return bytes
+    }
+
+    /// Replaces the contents of a buffer with that range.
+    func read(_ range: Range<Int>, of item: BulkRequest, from nodes: [NodeID], into buffer: inout [UInt8])
+        throws
+    {
+        buffer.removeAll(keepingCapacity: true)
+        buffer.reserveCapacity(range.count)
+        try copy(
+            .part(of: item, from: range.lowerBound, count: range.count), from: nodes, limit: range.upperBound
+        ) { buffer.append(contentsOf: $0) }
+    }
+
     /// All bytes of something small.
     package func bytes(_ request: BulkRequest, from node: NodeID, limit: Int) throws -> [UInt8] {
         var bytes: [UInt8] = []

@@ -47,6 +47,27 @@ package final class RoomWatch: Sendable {
         return UInt64(facts.f_bavail) * block >= min(UInt64(least), UInt64(facts.f_blocks) * block / 4)
     }
 
+    /// Returns the free space of the fullest of the folders' disks.
+    static func freeBytes(in folders: [String]) -> Int {
+        folders.map { folder in
+            var facts = statvfs()
+            return statvfs(folder, &facts) == 0
+                ? Int(clamping: UInt64(facts.f_bavail) * UInt64(facts.f_frsize)) : 0
+        }.min() ?? 0
+    }
+
+    /// Reports the free space whenever it has changed by an eighth, because each report is gossiped to all
+    /// nodes.
+    func followFreeBytes(in folders: [String], from last: Int, report: @escaping @Sendable (Int) -> Void) {
+        queue.asyncAfter(deadline: .now() + pause / .seconds(1)) { [weak self] in
+            guard let self, !state.withLock({ $0.isOver }) else { return }
+            let free = Self.freeBytes(in: folders)
+            let hasChanged = abs(free - last) > last / 8
+            if hasChanged { report(free) }
+            followFreeBytes(in: folders, from: hasChanged ? free : last, report: report)
+        }
+    }
+
     /// Whether a write failed because the journal's disk is full. That is the node's state: it is said when
     /// it begins and when it ends, and not for each write.
     @discardableResult

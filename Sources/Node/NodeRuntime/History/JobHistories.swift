@@ -138,8 +138,10 @@ final class JobHistories: @unchecked Sendable {
         switch action {
         case .pull(let job, _, let result, _):
             queue.async { self.open[job]?.writer.asksFor(result.task, at: time) }
-        case .assemble(let job, _, _, let missing, let makers):
-            queue.async { self.open[job]?.writer.assembles(makers, missing: missing, at: time) }
+        case .assemble(let job, _, let assembly):
+            queue.async {
+                self.open[job]?.writer.assembles(assembly.makers, missing: assembly.missing, at: time)
+            }
         case .changed(let header): changed(header)
         default: break
         }

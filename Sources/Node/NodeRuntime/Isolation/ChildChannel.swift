@@ -25,7 +25,7 @@ final class ChildChannel: Sendable {
         case read(node: String, path: String, version: UInt64, offset: Int, count: Int)
         case access(SourceFile, insteadOf: SourceAccess?)
         /// The blob is in the store.
-        case finished(bytesRead: Int)
+        case finished
         case unreadable([RasterError])
         case failed(String)
         case noRoom(String)
@@ -37,6 +37,7 @@ final class ChildChannel: Sendable {
         /// The folder of the blob store.
         var store: String
         var cacheBytes: Int
+        var runTag: UInt32 = 0
     }
 
     /// A peer's file, as `PeerFileStatus` has it.

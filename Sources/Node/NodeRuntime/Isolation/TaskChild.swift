@@ -34,7 +34,8 @@ public enum TaskChild {
             Downloads.keep(in: work.store)
             let open = OpenJob(
                 job, cacheBytes: work.cacheBytes, sources: files,
-                resources: RenderResources(seriesBytes: work.cacheBytes, spillFolder: work.store))
+                resources: RenderResources(seriesBytes: work.cacheBytes, spillFolder: work.store),
+                runTag: work.runTag)
             guard job.plan.tasks.indices.contains(work.task) else {
                 return .failed("the plan has no task \(work.task)")
             }
@@ -43,8 +44,8 @@ public enum TaskChild {
                 do { try channel.send(ChildChannel.Report.progress(blocks)) } catch { exit(1) }
             }
             return switch outcome {
-            case .finished(_, _, let bytesRead): .finished(bytesRead: bytesRead)
-            case .unreadable(let errors): .unreadable(errors)
+            case .finished: .finished
+            case .unreadable(let errors, _): .unreadable(errors)
             case .failed(let reason): .failed(reason)
             case .noRoom(let reason): .noRoom(reason)
             case .stopped: .failed("stopped")

@@ -44,7 +44,8 @@ struct TaskIsolation: Sendable {
             store.unpin(key)
             throw error
         }
-        let work = ChildChannel.Work(task: number, store: store.folder, cacheBytes: cacheBytes)
+        let work = ChildChannel.Work(
+            task: number, store: store.folder, cacheBytes: cacheBytes, runTag: job.runTag)
         let said = Result {
             try channel.send(ChildChannel.Order.render(work), content)
             return try converse(channel, job.sources, progress, isStopped)
@@ -104,12 +105,12 @@ struct TaskIsolation: Sendable {
         _ started: ContinuousClock.Instant
     ) -> TaskPool.Outcome {
         switch said {
-        case .success(.finished(let bytesRead)?):
+        case .success(.finished?):
             guard let entry = store.find(key) else {
                 return .failed("the process that rendered the task left no valid result; \(ending)")
             }
             return .finished(
-                entry, seconds: (ContinuousClock.now - started).inSeconds, bytesRead: bytesRead)
+                entry, seconds: (ContinuousClock.now - started).inSeconds)
         case .success(.unreadable(let errors)?): return .unreadable(errors)
         case .success(.failed(let reason)?): return .failed(reason)
         case .success(.noRoom(let reason)?): return .noRoom(reason)

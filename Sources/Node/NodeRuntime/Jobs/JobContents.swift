@@ -144,6 +144,11 @@ extension JobID {
         }
     }
 
+    /// Returns the number that marks the results of a run (`TaskCounters.runTag`).
+    func tag(of run: RunID) -> UInt32 {
+        max(1, UInt32(truncatingIfNeeded: Digest(of: bytes).words.0) &+ run.number)
+    }
+
     /// A new job's id. Nodes of release 0.3.0 cut only jobs into sheets whose ids end with four zeros.
     static func new() -> JobID { JobID(high: RandomBytes.number(), low: RandomBytes.number() & ~0xFFFF) }
 

@@ -7,7 +7,7 @@ import Synchronization
 import Threads
 import Wire
 
-// What moves between nodes, and what the coordinator makes of it.
+// Copies of blobs and outputs from other nodes.
 
 extension JobShell {
     /// Copies a blob from one of the nodes into our store, and checks it against the digest.
@@ -19,7 +19,9 @@ extension JobShell {
             return answer(.pulled(job, plan: plan, result, from: first, .held))
         }
         guard !nodes.isEmpty else { return }
-        let isFirst = copies.begin(key) { [self] in transfers.add { self.pull(result, job, plan, nodes) } }
+        let isFirst = copies.begin(key) { [self] in
+            resultTransfers.add { self.pull(result, job, plan, nodes) }
+        }
         guard isFirst else { return }
         defer { copies.end(key) }
         // Several nodes may each send a part. When that is not the blob, each is asked for all of it.
@@ -30,7 +32,7 @@ extension JobShell {
                 let next = sources.removeFirst()
                 let entry = try parts.store.put(key, digest: result.digest.hash) { take in
                     givers = try parts.peers.copy(
-                        .blob(key: Digest(key)), from: next, limit: 1 << 30, take: take)
+                        .result(key: Digest(key)), from: next, limit: 1 << 30, take: take)
                 }
                 if entry == nil, givers.count > 1 {
                     sources = givers.map { [$0] }
@@ -60,45 +62,8 @@ extension JobShell {
         answer(.pulled(job, plan: plan, result, from: first, .unreachable))
     }
 
-    /// Lays the blobs into outputs and publishes them on this node.
-    func assemble(
-        _ job: JobID, _ run: RunID, _ plan: Digest, _ missing: TaskSet, _ makers: [TaskID: Maker],
-        _ signal: StopSignal
-    ) {
-        guard !signal.isSet else { return parts.logger.info("job \(job) ended before its assembly") }
-        closeTasks(of: job)
-        let work = parts.outputs.workFolder()
-        do {
-            try parts.outputs.checkIsThere()
-            let known = try contents.plan(plan, of: job)
-            if let owner = parts.owner {
-                return owner.finish(known.content.job(reading: try parts.scenes.opener(of: known)))
-            }
-            let holes = missing.tasks.map { ($0.index, "the task was cancelled") }
-            let made = makers.map { task, maker in
-                (task.index, JobAssembler.Maker(node: "\(maker.node)", seconds: maker.took.seconds))
-            }
-            let files = try JobAssembler(job: known.engine, store: parts.store, limits: parts.limits).run(
-                into: work, givenUp: Dictionary(uniqueKeysWithValues: holes),
-                makers: Dictionary(uniqueKeysWithValues: made), stop: { signal.isSet })
-            let digest = try parts.outputs.publish(files, of: job, from: work)
-            if isDeleted(job) { removeOutputs(of: job) }
-            answer(.assembled(job, run, outputs: Digest(digest)))
-        } catch let lost as MissingBlobs {
-            for task in lost.tasks { answer(.lostBlob(job, plan: plan, TaskID(task))) }
-            answer(.assemblyFailed(job, run, reason: "\(lost)"))
-        } catch is JobCancelled {
-            parts.logger.info("assembly of job \(job) was cancelled")
-        } catch {
-            // The job waits for room, here or elsewhere, and fails of nothing else.
-            noteRoom(after: error)
-            answer(.assemblyFailed(job, run, reason: "\(error)"))
-        }
-        remove(work)
-    }
-
     /// Outputs could not be written: perhaps because their disk is full, or gone.
-    private func noteRoom(after error: any Error) {
+    func noteRoom(after error: any Error) {
         let isThere = OutputStore.isThere(parts.outputs.folder)
         if !isThere || !RoomWatch.isEnough(parts.outputs.folder) {
             parts.room.lost("\(error)", isFull: isThere)
@@ -137,19 +102,20 @@ extension JobShell {
             }
             try self.parts.outputs.checkIsThere()
             try FileManager.default.createDirectory(atPath: work, withIntermediateDirectories: true)
+            TaskHold.wait(in: "replica")
             // Under names of their content: provenance.json differs from one assembly to the next.
-            let parts = manifest.files.enumerated().map { "\(work)/.\($0)-\($1.digest)" }
-            for (file, path) in zip(manifest.files, parts) { try copy(file, from: node, to: path) }
-            for (file, path) in zip(manifest.files, parts) {
+            let parts = manifest.ownFiles.enumerated().map { "\(work)/.\($0)-\($1.digest)" }
+            for (file, path) in zip(manifest.ownFiles, parts) { try copy(file, from: node, to: path) }
+            for (file, path) in zip(manifest.ownFiles, parts) {
                 try FileManager.default.moveItem(atPath: path, toPath: "\(work)/\(file.name)")
             }
-            _ = try self.parts.outputs.publish(manifest.files, of: job, from: work)
+            _ = try self.parts.outputs.publish(manifest, of: job, from: work)
             if isDeleted(job) { removeOutputs(of: job) }
             remove(work)
             done(true)
         } catch {
             parts.logger.warning("cannot copy the outputs of job \(job) from node \(node): \(error)")
-            if !OutputStore.isThere(parts.outputs.folder) { noteRoom(after: error) }
+            noteRoom(after: error)
             if error is DamagedOutput { suspect.withLock { $0 }(job) }
             if error is BulkFailure { keep(work, of: digest.hash) } else { remove(work) }
             done(false)
@@ -166,7 +132,7 @@ extension JobShell {
     }
 
     /// Copies what is missing of an output file.
-    func copy(_ file: JobAssembler.File, from node: NodeID, to path: String) throws {
+    func copy(_ file: WrittenFile, from node: NodeID, to path: String) throws {
         guard let hash = ContentHash(hexadecimal: file.digest) else {
             throw RuntimeError("output \(file.name) has no digest")
         }

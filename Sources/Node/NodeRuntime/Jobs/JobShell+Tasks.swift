@@ -68,13 +68,13 @@ extension JobShell {
     ) {
         parts.owner?.taskEnded(task.index, outcome)
         switch outcome {
-        case .finished(let entry, _, _):
+        case .finished(let entry, _):
             // Until the protocol says what it needs, the job keeps all of its blobs.
             pinAtWork(job, plan)
             answer(.finished(job, plan: plan, TaskResult(task: task, digest: Digest(entry.digest))))
             parts.store.unpin(entry.key)
             if isDeleted(job) { parts.store.removeUnused([entry.key]) }
-        case .unreadable(let errors): answer(.failed(job, plan: plan, task, FailureKind(errors)))
+        case .unreadable(let errors, _): answer(.failed(job, plan: plan, task, FailureKind(errors)))
         case .failed(let reason): answer(.failed(job, plan: plan, task, .error(reason: JobReason(reason))))
         case .noRoom(let reason):
             parts.room.lost(reason)
@@ -97,7 +97,7 @@ extension JobShell {
             if let open = state[job]?.open, open.plan == plan { return open.job }
             let open = OpenJob(
                 known.engine, cacheBytes: cacheBytes(for: known.engine), sources: sources,
-                resources: resources)
+                resources: resources, runTag: job.tag(of: state[job]?.run ?? .first))
             state[job, default: Work()].open = (plan, open)
             return open
         }

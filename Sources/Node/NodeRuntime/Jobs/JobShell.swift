@@ -40,6 +40,7 @@ final class JobShell: Sendable {
     /// What the shell knows of one job in work.
     struct Work {
         var request: Digest?
+        var run = RunID.first
         /// The plan whose tasks run here.
         var open: (plan: Digest, job: OpenJob)?
         /// What was open before the assembly. Only tasks that still run keep it, so that they can be stopped.
@@ -77,8 +78,12 @@ final class JobShell: Sendable {
     private let planning = PlanningThreads()
     let assembling = DispatchQueue(label: "arbutus assembly")
     let transfers: TransferQueue
+    /// The results of tables are so small that the round trip limits their rate, unless many are under way.
+    let resultTransfers = TransferQueue(atOnce: 16)
     let copies = CopiesUnderWay()
     let sizes: OutputSizes
+    /// Caches the lists of partitions of the jobs that were shown lately, by the digest of their outputs.
+    let partitionLists = Mutex<[Digest: [String]]>([:])
     /// For requests and plans, which must not wait behind mosaics.
     private let contentTransfers = TransferQueue(atOnce: 4)
     /// The most bytes that are free on the disk of any node, if this one has not enough. May block.
@@ -119,13 +124,16 @@ final class JobShell: Sendable {
         case .start(let job, let task, let plan, let isolated): start(task, job, plan, isolated: isolated)
         case .stop(let job, let task): stop(task, job)
         case .pull(let job, let plan, let result, let nodes):
-            transfers.add { self.pull(result, job, plan, nodes) }
+            resultTransfers.add { self.pull(result, job, plan, nodes) }
         case .discard(let job, let plan, let task):
             if let key = key(of: task, plan, job) { parts.store.remove(key) }
-        case .assemble(let job, let run, let plan, let missing, let makers):
+        case .assemblePartition(let origin, let order):
+            let signal = stopSignal(of: origin.whole)
+            assembling.async { self.assemble(order, as: origin, signal) }
+        case .assemble(let job, let run, let assembly):
             // Taken now: the job may be cancelled before its turn, and is unknown here then.
             let signal = stopSignal(of: job)
-            assembling.async { self.assemble(job, run, plan, missing, makers, signal) }
+            assembling.async { self.assemble(job, run, assembly, signal) }
         case .copyOutputs(let job, let digest, let node):
             transfers.add { self.copyOutputs(digest, job, from: node) }
         case .keepContents(let header, let nodes):
@@ -148,6 +156,7 @@ final class JobShell: Sendable {
         parts.room.shutDown()
         pool.shutDown()
         transfers.shutDown()
+        resultTransfers.shutDown()
         contentTransfers.shutDown()
         planning.shutDown()
         assembling.sync {}
@@ -241,6 +250,7 @@ final class JobShell: Sendable {
                 try parts.owner?.plan(fingerprint: parts.fingerprint, isWanted: isWanted)
                 ?? sheetContent(request, of: job)
                 ?? cutIfNeeded(self.content(of: job, request, work, asking: &asked), of: job)
+            TaskHold.wait(in: "planning")
             let known = try contents.keep(content, of: job)
             if isWanted() { post(.planned(job, run, known.plan)) }
         } catch {
@@ -342,7 +352,10 @@ final class JobShell: Sendable {
         needs.withLock { $0.note(header) }
         if let plan = header.reign.plan, !header.isDeleted { formerPlans.withLock { $0[header.id] = plan } }
         guard header.isLive else { return ended(header.id) }
-        state.withLock { $0[header.id, default: Work()].request = header.request }
+        state.withLock {
+            $0[header.id, default: Work()].request = header.request
+            $0[header.id]?.run = header.state.run
+        }
     }
 
     func stopSignal(of job: JobID) -> StopSignal { state.withLock { $0[job, default: Work()].stop } }

@@ -51,10 +51,10 @@ final class OutputSizes: Sendable {
     }
 
     private func bytes(of digest: Digest, on node: NodeID) throws -> Int? {
-        if node == own { return outputs.bytes(of: digest.hash) }
+        if node == own { return outputs.manifest(digest.hash)?.publicFiles.reduce(0) { $0 + $1.bytes } }
         let text = try peers.bytes(.manifest(digest), from: node, limit: 16 << 20)
         let manifest = try JSONDecoder().decode(OutputManifest.self, from: Data(text))
         guard manifest.isSound, manifest.digest == digest.hash else { return nil }
-        return manifest.files.reduce(0) { $0 + $1.bytes }
+        return manifest.publicFiles.reduce(0) { $0 + $1.bytes }
     }
 }

@@ -71,10 +71,10 @@ final class Recomputations: Sendable {
         bench.pool.start(name.task.index, of: try shell.openApart(known)) { [self] outcome in
             let status: Status
             switch outcome {
-            case .finished(let entry, _, _):
+            case .finished(let entry, _):
                 bench.store.forget(entry.key)
                 status = .done(digest: "\(entry.digest)")
-            case .unreadable(let failures):
+            case .unreadable(let failures, _):
                 status = .failed(reason: failures.map(\.description).joined(separator: "; "))
             case .failed(let reason), .noRoom(let reason): status = .failed(reason: reason)
             case .stopped: status = .failed(reason: "the node is stopping")

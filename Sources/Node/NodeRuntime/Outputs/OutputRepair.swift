@@ -21,7 +21,7 @@ struct OutputRepair {
         let own = store.listed(outputs.hash)
         // A holder that does not answer is like one without a manifest: the tasks give another.
         let manifest = own ?? (try? shell.manifest(outputs, from: holders))
-        let damaged: [JobAssembler.File]
+        let damaged: [WrittenFile]
         do {
             damaged = try manifest.map { try store.damagedFiles(of: $0, pace: pace) } ?? []
             try store.checkIsThere()
@@ -49,7 +49,7 @@ struct OutputRepair {
         }
     }
 
-    private func replace(_ damaged: [JobAssembler.File], in manifest: OutputManifest?) throws {
+    private func replace(_ damaged: [WrittenFile], in manifest: OutputManifest?) throws {
         let work = store.workFolder()
         defer { shell.remove(work) }
         try FileManager.default.createDirectory(atPath: work, withIntermediateDirectories: true)
@@ -57,17 +57,19 @@ struct OutputRepair {
         if let manifest { try store.replace(copied, in: manifest, of: header.id, from: work) }
         guard manifest == nil || copied.count < damaged.count else { return }
         let made = try render(into: work + "/made")
-        guard made.digest == outputs.hash else {
+        // A whole provenance.json stays, because the new one does not say who made the tasks.
+        let wanted = damaged.filter { !copied.contains($0) }.map(\.name)
+        let fresh = made.files.filter { manifest == nil || wanted.contains($0.name) }
+        var repaired = manifest ?? OutputManifest(files: [])
+        repaired.files = repaired.files.filter { !wanted.contains($0.name) } + fresh
+        guard repaired.digest == outputs.hash else {
             throw RuntimeError("no other node gives a whole copy, and the job's tasks now give other files")
         }
-        // A whole provenance.json stays, because the new one does not say who made the tasks.
-        let kept = manifest?.files.filter { !damaged.contains($0) || copied.contains($0) } ?? []
-        let fresh = made.files.filter { file in !kept.contains { $0.name == file.name } }
-        try store.replace(fresh, in: OutputManifest(files: kept + fresh), of: header.id, from: work + "/made")
+        try store.replace(fresh, in: repaired, of: header.id, from: work + "/made")
     }
 
     /// Whether a holder gave the file whole. Why one did not does not matter: the tasks are next.
-    private func copy(_ file: JobAssembler.File, into work: String) -> Bool {
+    private func copy(_ file: WrittenFile, into work: String) -> Bool {
         holders.contains { node in
             unlink("\(work)/\(file.name)")
             return (try? shell.copy(file, from: node, to: "\(work)/\(file.name)")) != nil

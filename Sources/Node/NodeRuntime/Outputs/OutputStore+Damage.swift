@@ -14,9 +14,9 @@ extension OutputStore {
     /// - Parameter pace: called with the bytes of each piece that was read; what it throws ends the reading.
     /// - Throws: `RuntimeError` when a file cannot be read for the moment, which says nothing of its bytes.
     func damagedFiles(of manifest: OutputManifest, pace: (Int) throws -> Void = { _ in }) throws
-        -> [JobAssembler.File]
+        -> [WrittenFile]
     {
-        try manifest.files.filter { file in
+        try manifest.ownFiles.filter { file in
             guard let hash = ContentHash(hexadecimal: file.digest) else { return true }
             return try Self.describe(path(of: hash), as: file.name, pace: pace) != file
         }
@@ -24,9 +24,9 @@ extension OutputStore {
 
     /// Size and digest of a file; nil when it is missing, or its disk has lost some of it.
     static func describe(_ path: String, as name: String, pace: (Int) throws -> Void = { _ in }) throws
-        -> JobAssembler.File?
+        -> WrittenFile?
     {
-        func loss() throws -> JobAssembler.File? {
+        func loss() throws -> WrittenFile? {
             if [ENOENT, EIO, EBADMSG, EUCLEAN].contains(errno) { return nil }
             throw RuntimeError("cannot read \(path): \(String(cString: strerror(errno))); check the disk")
         }
@@ -44,11 +44,11 @@ extension OutputStore {
             bytes += count
             try pace(count)
         }
-        return JobAssembler.File(name: name, bytes: bytes, digest: "\(hasher.finish())")
+        return WrittenFile(name: name, bytes: bytes, digest: "\(hasher.finish())")
     }
 
     /// Nobody is given these files any more.
-    func setAside(_ files: [JobAssembler.File]) {
+    func setAside(_ files: [WrittenFile]) {
         for hash in files.compactMap({ ContentHash(hexadecimal: $0.digest) }) {
             // One that is missing is out of reach already.
             _ = rename(path(of: hash), asidePath(of: hash))
@@ -58,7 +58,7 @@ extension OutputStore {
     /// Puts files from `work` in the place of damaged ones, unless their job was deleted meanwhile.
     ///
     /// - Throws: `RuntimeError` when the disk is full or fails.
-    func replace(_ files: [JobAssembler.File], in manifest: OutputManifest, of job: JobID, from work: String)
+    func replace(_ files: [WrittenFile], in manifest: OutputManifest, of job: JobID, from work: String)
         throws
     {
         try alone {

@@ -84,7 +84,7 @@ extension OutputStore {
 
     /// Bytes of some outputs; nil when they are not here.
     func bytes(of outputs: ContentHash) -> Int? {
-        manifest(outputs).map { $0.files.reduce(0) { $0 + $1.bytes } }
+        manifest(outputs).map { $0.ownFiles.reduce(0) { $0 + $1.bytes } }
     }
 
     /// Runs `body` while nobody else publishes or removes outputs in this folder, which nodes may share.

@@ -3,29 +3,6 @@ import Cluster
 import Engine
 import Foundation
 
-/// A run's outputs as a manifest lists them: file names and digests (Jobs.md, Outputs).
-struct OutputManifest: Codable, Equatable {
-    var files: [JobAssembler.File]
-
-    /// Names the outputs: equal plans have equal names. `provenance.json` says who made what and when, so it
-    /// alone is left out.
-    var digest: ContentHash {
-        let lines = files.filter { $0.name != "provenance.json" }.sorted { $0.name < $1.name }.map {
-            "\($0.digest) \($0.bytes) \($0.name)\n"
-        }
-        return ContentHash(of: Array(lines.joined().utf8))
-    }
-
-    /// Whether every name is one that a job may write: text from other nodes never decides a path.
-    var isSound: Bool {
-        files.allSatisfy { file in
-            ContentHash(hexadecimal: file.digest) != nil && file.bytes >= 0 && !file.name.hasPrefix(".")
-                && (1...255).contains(file.name.utf8.count)
-                && file.name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
-        }
-    }
-}
-
 /// Finished outputs on this node's disk. Files are named by their digest and reached only through a manifest,
 /// which appears last and whole; so a writer that comes late spoils nothing (Jobs.md, Outputs).
 struct OutputStore {
@@ -92,10 +69,10 @@ struct OutputStore {
         return manifest
     }
 
-    /// The same, when all of the files are here.
+    /// The same, when all of its own files are here.
     func manifest(_ digest: ContentHash) -> OutputManifest? {
         guard let manifest = listed(digest) else { return nil }
-        let areHere = manifest.files.allSatisfy { file in
+        let areHere = manifest.ownFiles.allSatisfy { file in
             guard let hash = ContentHash(hexadecimal: file.digest) else { return false }
             var facts = stat()
             return stat(path(of: hash), &facts) == 0 && facts.st_size == off_t(file.bytes)
@@ -107,17 +84,17 @@ struct OutputStore {
     ///
     /// - Returns: the digest that names the outputs.
     /// - Throws: `RuntimeError` when the disk is full or fails; no manifest names the files then.
-    func publish(_ files: [JobAssembler.File], of job: JobID, from work: String) throws -> ContentHash {
-        let manifest = OutputManifest(files: files)
-        return try alone {
+    @discardableResult
+    func publish(_ manifest: OutputManifest, of job: JobID, from work: String) throws -> ContentHash {
+        try alone {
             try own(manifest.digest, by: job)
-            try publish(files, in: manifest, from: work)
+            try publish(manifest.ownFiles, in: manifest, from: work)
             return manifest.digest
         }
     }
 
     /// Takes over some files of a manifest, whose others are here, and publishes it. Only while `alone`.
-    func publish(_ files: [JobAssembler.File], in manifest: OutputManifest, from work: String) throws {
+    func publish(_ files: [WrittenFile], in manifest: OutputManifest, from work: String) throws {
         let former = self.files(of: manifest.digest)
         for file in files {
             guard let hash = ContentHash(hexadecimal: file.digest) else {
