@@ -66,7 +66,7 @@ import Wire
                     return result
                 })
         }
-        a.shell.perform(.assemble(job, .first, plan: plan.digest, missing: TaskSet()))
+        a.shell.perform(.assemble(job, .first, Assembly(plan: plan.digest)))
         let reason = try a.wait { if case .assemblyFailed(_, _, let reason) = $0 { reason } else { nil } }
         #expect(reason.contains("2 tasks"))
         for result in results[4...] { a.shell.perform(.pull(job, plan: plan.digest, result, from: [b.id])) }
@@ -79,8 +79,8 @@ import Wire
             }
             #expect(outcome == .held)
         }
-        a.shell.perform(.assemble(job, .first, plan: plan.digest, missing: TaskSet()))
-        let outputs = try a.wait { if case .assembled(_, _, let outputs) = $0 { outputs } else { nil } }
+        a.shell.perform(.assemble(job, .first, Assembly(plan: plan.digest)))
+        let outputs = try a.wait { if case .assembled(_, _, let outputs, _) = $0 { outputs } else { nil } }
 
         try copiesAndAgrees(b, from: a, plan, Array(results[..<4]), outputs)
     }
@@ -99,8 +99,8 @@ import Wire
                 if case .pulled(_, _, result, _, .held) = event { true } else { nil }
             }
         }
-        b.shell.perform(.assemble(job, .first, plan: plan.digest, missing: TaskSet()))
-        #expect(try b.wait { if case .assembled(_, _, let again) = $0 { again } else { nil } } == outputs)
+        b.shell.perform(.assemble(job, .first, Assembly(plan: plan.digest)))
+        #expect(try b.wait { if case .assembled(_, _, let again, _) = $0 { again } else { nil } } == outputs)
     }
 
     @Test func saysWhatCannotBeHad() throws {
@@ -160,12 +160,12 @@ import Wire
             id: job, title: "trial", request: Digest(1, 2, 3, 4), reign: Reign(term: term),
             state: RunState(run: .first, manifest: .cancelled, author: term))
         bench.shell.assembling.suspend()
-        bench.shell.perform(.assemble(job, .first, plan: plan.digest, missing: TaskSet()))
+        bench.shell.perform(.assemble(job, .first, Assembly(plan: plan.digest)))
         bench.shell.perform(.changed(cancelled))
         bench.shell.assembling.resume()
         // The next one fails at once, for nobody has its plan; then the first had its turn.
         let next = JobID(high: 1, low: 3)
-        bench.shell.perform(.assemble(next, .first, plan: Digest(7, 7, 7, 7), missing: TaskSet()))
+        bench.shell.perform(.assemble(next, .first, Assembly(plan: Digest(7, 7, 7, 7))))
         _ = try bench.wait { event in if case .assemblyFailed(next, _, _) = event { true } else { nil } }
         let manifests = bench.items.outputs.folder + "/manifests"
         #expect(try FileManager.default.contentsOfDirectory(atPath: manifests) == [])

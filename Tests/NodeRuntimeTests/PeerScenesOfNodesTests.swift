@@ -89,8 +89,10 @@ import Wire
         #expect(planned.tasks.map(\.key) == single.keys.map { Digest($0) })
         #expect(planned.inputHolders == [owner.id])
         for task in planned.all.tasks { #expect(try reader.render(task, of: planned, as: job) == nil) }
-        reader.shell.perform(.assemble(job, .first, plan: planned.digest, missing: TaskSet()))
-        let outputs = try reader.wait { if case .assembled(_, _, let outputs) = $0 { outputs } else { nil } }
+        reader.shell.perform(.assemble(job, .first, Assembly(plan: planned.digest)))
+        let outputs = try reader.wait {
+            if case .assembled(_, _, let outputs, _) = $0 { outputs } else { nil }
+        }
         let manifest = try #require(reader.items.outputs.manifest(outputs.hash))
         let runner = JobRunner(
             job: single, store: try BlobStore(folder: folder + "/single", limit: 1 << 30),

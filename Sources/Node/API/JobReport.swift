@@ -177,13 +177,15 @@ public struct OutputReport: Codable, Equatable, Sendable {
     public var size: Int?
     /// A multihash in hexadecimal (STAC's file extension).
     public var checksum: String?
+    /// The ids of the live nodes that store the file. Releases up to 0.5.0 name none.
+    public var holders: [String]?
 
     package init(href: String, type: String, size: Int?, checksum: String?) {
         (self.href, self.type, self.size, self.checksum) = (href, type, size, checksum)
     }
 
     enum CodingKeys: String, CodingKey {
-        case href, type
+        case href, type, holders
         case size = "file:size"
         case checksum = "file:checksum"
     }

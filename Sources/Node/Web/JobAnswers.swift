@@ -48,6 +48,7 @@ extension OutputReport {
         self.init(
             href: "/artifacts/\(job)/\(file.name)", type: Self.type(of: file.name), size: file.bytes,
             checksum: "a0e40220\(file.digest)")
+        holders = file.holders.map { "\($0)" }
     }
 
     /// The media type of an output by its name.

@@ -1,5 +1,6 @@
 import API
 import Cluster
+import Engine
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -38,7 +39,10 @@ extension WebServer {
         router.get("jobs/:id/warnings") { _, context in
             let job = try await self.job(context)
             let grid = try await self.reaching { try await self.node.plans.grid(of: job) }
-            return try Self.json(WarningsReport((grid?.warnings ?? []).map { WarningReport($0) }))
+            // The warnings of the plan are also given while the job runs, or its holders are away.
+            let summary = try? await self.node.files.summary(of: job)
+            let warnings = (grid?.warnings ?? []) + (summary?.resultWarnings ?? [])
+            return try Self.json(WarningsReport(warnings.map { WarningReport($0) }))
         }
         router.get("jobs/:id/fields") { _, context in
             let job = try await self.job(context)

@@ -17,6 +17,14 @@ extension WebServer {
             if request.search != nil { request.found = nil }
             return try Self.json(["inputs": request.withoutSecrets])
         }
+        router.get("jobs/:id/summary") { _, context in
+            let job = try await self.job(context)
+            guard job.outputs != nil else { throw Problem(.notFound, job.lackOfOutputs) }
+            guard let summary = try await self.reaching({ try await self.node.files.summary(of: job) }) else {
+                throw Problem(.notFound, "job \(job.id) has no summary, because an earlier release made it")
+            }
+            return try Self.json(summary)
+        }
         router.get("jobs/:id/land.png") { request, context in
             let job = try await self.job(context)
             guard let sides = Self.numbers(String(request.uri.queryParameters["bbox"] ?? ""), 4) else {

@@ -106,7 +106,10 @@ public struct WebServer: Sendable {
         addJobListRoutes(to: router)
         router.get("jobs/:id") { _, context in
             let job = try await self.job(context)
-            return try Self.json(await self.answers([job], copy: self.node.copies.standing(of: job))[0])
+            var report = await self.answers([job], copy: self.node.copies.standing(of: job))[0]
+            // Clients resume a job without holders, which makes the lost files again.
+            if await self.node.files.lacksPartition(of: job) { report.holders = [] }
+            return try Self.json(report)
         }
         router.get("jobs/:id/results") { _, context in try await self.results(context) }
         router.post("processes/mosaic/execution") { request, _ in try await self.execute(request) }

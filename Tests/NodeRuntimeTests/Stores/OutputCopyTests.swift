@@ -28,9 +28,10 @@ final class SomeOutputs {
             let words = (0...size / 8).map { UInt64($0) &* 0x9e37_79b9_7f4a_7c15 }
             let bytes = words.withUnsafeBytes { Array($0.prefix(size)) }
             try Data(bytes).write(to: URL(filePath: "\(work)/\(name)"))
-            return JobAssembler.File(name: name, bytes: size, digest: "\(ContentHash(of: bytes))")
+            return WrittenFile(name: name, bytes: size, digest: "\(ContentHash(of: bytes))")
         }
-        manifest = try #require(disk.manifest(disk.publish(files, of: JobID(high: 1, low: 1), from: work)))
+        manifest = try #require(
+            disk.manifest(disk.publish(OutputManifest(files: files), of: JobID(high: 1, low: 1), from: work)))
     }
 
     deinit {

@@ -114,6 +114,9 @@ struct CopyTracker {
         }
     }
 
+    /// Returns whether a job was looked at often enough for all nodes to have heard of its end.
+    func hasWaited(_ job: JobID) -> Bool { entries[job]?.pause == Self.longestPause }
+
     /// The copy is whole.
     mutating func succeeded(_ job: JobID) {
         rest = nil

@@ -1,3 +1,4 @@
+import Blobs
 import Cluster
 import Engine
 import Foundation
@@ -82,6 +83,8 @@ final class StoreCopies: Sendable {
         var standing: @Sendable (_ job: JobID, _ node: NodeID) async -> CopyStanding?
         /// Has this node's copy of a job's outputs checked and repaired.
         var suspect: @Sendable (JobID) -> Void = { _ in }
+        /// Gets manifests and files from other nodes.
+        var shell: JobShell
     }
 
     /// Looks for outputs to copy until `shutDown`.
@@ -108,33 +111,66 @@ final class StoreCopies: Sendable {
     /// - Returns: how many jobs there are.
     private func look(_ sight: Snapshot) async -> Int {
         let jobs = await sight.jobs()
+        let byID = Dictionary(uniqueKeysWithValues: jobs.map { ($0.id, $0) })
+        let partitions = Dictionary(grouping: jobs.filter { $0.sheet?.isPartition == true }) {
+            $0.sheet?.whole
+        }
+        // The files of a partition go to the folder of its job, when that has ended.
+        let whole = { @Sendable (job: JobHeader) in
+            job.sheet?.isPartition == true ? job.sheet.flatMap { byID[$0.whole] } : job
+        }
+        let place = { @Sendable (job: JobHeader) in whole(job).flatMap { self.place(of: job, in: $0) } }
         let (due, before) = book.withLock { book in
             let before = book.copied
             return (book.due(jobs, now: .now, place), before)
         }
         for job in due where !isClosing.isSet {
-            var told: [NodeID: CopyStanding] = [:]
-            for holder in job.outputHolders where holder != own {
-                // A node may have another store: its copies are not ours.
-                if let standing = await sight.standing(job.id, holder),
-                    standing.address == place(job)?.address
-                {
-                    told[holder] = standing
-                }
-            }
-            let turn = CopyTracker.turn(of: own, among: job.outputHolders, told: told)
-            if book.withLock({ $0.take(turn, job.id, now: .now) }) {
-                threads.add { self.copy(job, suspect: sight.suspect) }
+            guard let whole = whole(job), let address = place(job)?.address else { continue }
+            let (told, parts) = (await standings(of: job, at: address, sight), partitions[job.id] ?? [])
+            var turn = CopyTracker.turn(of: own, among: job.outputHolders, told: told)
+            if turn == .copy, await awaits(parts, of: job, at: address, sight) { turn = .wait }
+            if book.withLock({ [turn] in $0.take(turn, job.id, now: .now) }) {
+                threads.add { self.copy(job, of: whole, partitions: parts, sight) }
             }
         }
         if book.withLock({ $0.copied != before }) { keep() }
         return jobs.count
     }
 
-    private func place(_ job: JobHeader) -> (name: String, address: String)? {
-        job.state.manifest.outputs.map { outputs in
-            let folder = OutputCopy.folder(of: outputs, job.id)
-            return (folder.joined(separator: "/"), settings.address.address(of: folder))
+    /// Asks the other holders how their copy stands.
+    private func standings(of job: JobHeader, at address: String, _ sight: Snapshot) async -> [NodeID:
+        CopyStanding]
+    {
+        var told: [NodeID: CopyStanding] = [:]
+        for holder in job.outputHolders where holder != own {
+            // A node may have another store: its copies are not ours.
+            if let standing = await sight.standing(job.id, holder), standing.address == address {
+                told[holder] = standing
+            }
+        }
+        return told
+    }
+
+    /// Returns whether the holders of a partition may still upload it, so that `mosaic.json` has to wait.
+    private func awaits(_ partitions: [JobHeader], of job: JobHeader, at address: String, _ sight: Snapshot)
+        async -> Bool
+    {
+        for partition in partitions where standing(of: partition.id)?.state != .copied {
+            var told = await standings(of: partition, at: address, sight)
+            if partition.outputHolders.contains(own) { told[own] = standing(of: partition.id) }
+            if told.values.contains(where: { $0.state == .copied }) { continue }
+            if told.values.contains(where: { $0.reason == nil }) || !book.withLock({ $0.hasWaited(job.id) }) {
+                return true
+            }
+        }
+        return false
+    }
+
+    private func place(of job: JobHeader, in whole: JobHeader) -> (name: String, address: String)? {
+        whole.state.manifest.outputs.map { outputs in
+            let folder = OutputCopy.folder(of: outputs, whole.id)
+            let name = folder + (job.id == whole.id ? [] : ["\(job.id)"])
+            return (name.joined(separator: "/"), settings.address.address(of: folder))
         }
     }
 
@@ -148,21 +184,35 @@ final class StoreCopies: Sendable {
 
     // MARK: Copying
 
-    private func copy(_ job: JobHeader, suspect: (JobID) -> Void) {
-        guard !isClosing.isSet, let outputs = job.state.manifest.outputs else { return }
+    /// - Parameter whole: the job itself, or the job whose partition it is.
+    private func copy(_ job: JobHeader, of whole: JobHeader, partitions: [JobHeader], _ sight: Snapshot) {
+        guard !isClosing.isSet, let outputs = job.state.manifest.outputs,
+            let all = whole.state.manifest.outputs
+        else { return }
         let copy = OutputCopy(
-            store: store, folder: OutputCopy.folder(of: outputs, job.id), mark: "\(own)",
-            readsBack: settings.readsBack)
+            store: store, folder: OutputCopy.folder(of: all, whole.id), mark: "\(own)",
+            readsBack: settings.readsBack
+        ) { [self] in try download($0, from: partitions, sight.shell) }
         do {
             guard let manifest = disk.manifest(outputs.hash) else {
                 throw RuntimeError("the outputs of job \(job.id) are no longer on the disk of node \(name)")
             }
             if let file = try disk.damagedFiles(of: manifest).first {
-                suspect(job.id)
+                sight.suspect(job.id)
                 throw RuntimeError("\(file.name) of job \(job.id) is damaged on the disk of node \(name)")
             }
             try share?.open()
-            try copy.run(manifest, in: disk) { [isClosing] in !isClosing.isSet }
+            if job.id == whole.id {
+                try copy.run(manifest, in: disk) { [isClosing] in !isClosing.isSet }
+            } else {
+                let list =
+                    try disk.listed(all.hash)
+                    ?? sight.shell.manifest(all, from: whole.outputHolders.filter { $0 != own })
+                // A partition that was replaced has other files of the same names.
+                if list?.partitions?.values.contains("\(outputs.hash)") == true {
+                    try copy.run(partition: manifest, in: disk) { [isClosing] in !isClosing.isSet }
+                }
+            }
             share?.publish(copy.folder)
             book.withLock { $0.succeeded(job.id) }
             keep()
@@ -179,6 +229,25 @@ final class StoreCopies: Sendable {
             book.withLock { $0.jobFailed(job.id, "\(error)", now: .now) }
             logger.warning("\(error)")
         }
+    }
+
+    /// Copies a partition's file to a temporary one, and returns its path.
+    private func download(_ file: WrittenFile, from partitions: [JobHeader], _ shell: JobShell) throws
+        -> String
+    {
+        let path = disk.workFolder()
+        if let hash = ContentHash(hexadecimal: file.digest),
+            try OutputStore.describe(disk.path(of: hash), as: file.name) == file,
+            link(disk.path(of: hash), path) == 0
+        {
+            return path
+        }
+        for node in Set(partitions.flatMap(\.outputHolders)).sorted() where node != own {
+            // Most of these nodes hold other partitions.
+            if (try? shell.copy(file, from: node, to: path)) != nil { return path }
+            unlink(path)
+        }
+        throw RuntimeError("no node that answers has \(file.name); start its holders, or resume the job")
     }
 
     // MARK: Answers

@@ -77,6 +77,9 @@ extension ClusterNode.Setup {
             fingerprint: Digest(of: Array(fingerprint.utf8)), slots: limits.threads,
             memory: MemoryNeed.forWorkers(within: limits))
         engine.isGuest = isGuest
+        // The processes of `run` that work together write one output folder.
+        engine.supportsPartitions = owner == nil
+        if owner == nil { engine.freeBytes = RoomWatch.freeBytes(in: [data, outputs]) }
         if roots.roots.count <= EngineState.maxSceneRoots {
             engine.sceneRoots = roots.roots.map(SceneAbsentees.hash)
         }
@@ -85,16 +88,25 @@ extension ClusterNode.Setup {
 
     /// Watches the node's disks, and tells the protocol of their room.
     func room(_ store: BlobStore, _ engine: EngineState, _ loop: NodeLoop) -> RoomWatch {
-        RoomWatch(
+        let offered = Monitor(engine)
+        let offer = { @Sendable (change: (inout EngineState) -> Void) in
+            offered.withLock {
+                change(&$0)
+                loop.post(.job(.engineChanged($0)))
+            }
+        }
+        let watch = RoomWatch(
             store: store, logger: logger,
             isEnough: { [data, outputs] in
                 RoomWatch.isEnough(data) && RoomWatch.isEnough(outputs) && OutputStore.isThere(outputs)
             },
-            tell: { hasRoom in
-                var engine = engine
-                engine.hasRoom = hasRoom
-                loop.post(.job(.engineChanged(engine)))
-            })
+            tell: { hasRoom in offer { $0.hasRoom = hasRoom } })
+        if owner == nil {
+            watch.followFreeBytes(in: [data, outputs], from: engine.freeBytes) { bytes in
+                offer { $0.freeBytes = bytes }
+            }
+        }
+        return watch
     }
 
     /// What answers questions about the node and its jobs.
@@ -110,7 +122,10 @@ extension ClusterNode.Setup {
         let live = LiveJobs(contents: shell.contents, histories: histories) { loop.ask($0) }
         let pictures = MosaicPictures(
             contents: shell.contents, store: shell.parts.store, outputs: shell.parts.outputs,
-            scenes: shell.parts.scenes
+            scenes: shell.parts.scenes,
+            remote: RemotePixels(own: own, peers: shell.parts.peers) { job in
+                loop.lookNow { $0.jobs?.coordinators[job]?.holders } ?? nil
+            }
         ) { job in loop.lookNow { $0.jobs?.book[job] } ?? nil }
         let begin = MonotonicClock().now
         let survey = DiskSurvey(data: data, outputs: shell.parts.outputs, store: shell.parts.store)
@@ -248,6 +263,18 @@ extension NodeLoop {
         lookNow(within: .seconds(5)) { node in
             node.membership.table.rows.filter { $0.standing == .alive }.map(\.id)
         } ?? []
+    }
+
+    /// Release 0.5.0 asks a job's holders for all of its files. Returns the function that gets it those of
+    /// partitions.
+    func relay(through peers: any PeerFiles) -> @Sendable (Range<Int>, Digest, NodeID) -> [UInt8]? {
+        { [self] range, file, asker in
+            guard let view = lookNow({ $0.jobs?.view }) ?? nil, view[asker]?.supportsPartitions == false
+            else { return nil }
+            let others = view.others.map(\.id)
+            // The asker is told that the file is absent, and tries the other holder.
+            return others.isEmpty ? nil : try? peers.bytes(range, of: .output(file), from: others)
+        }
     }
 
     /// Members that are away and may come back; nil when the node does not tell in time.

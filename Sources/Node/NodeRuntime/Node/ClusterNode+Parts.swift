@@ -48,7 +48,8 @@ extension ClusterNode {
 
     /// The files of finished jobs.
     public var files: JobOutputs {
-        JobOutputs(id: id, shell: shell, outputs: outputs, scrubber: scrubber, questions: questions)
+        JobOutputs(
+            id: id, loop: loop, shell: shell, outputs: outputs, scrubber: scrubber, questions: questions)
     }
 
     /// Times and sizes of jobs.

@@ -192,7 +192,8 @@ public final class ClusterNode: Sendable {
         self.answers = answers
         items = LocalItems(
             journal: storage.journal.journal, store: storage.store, outputs: outputs, roots: roots,
-            answer: { try answers.answer($0) }, partFile: { answers.part?.path($0) })
+            answer: { try answers.answer($0) }, partFile: { answers.part?.path($0) },
+            relay: loop.relay(through: bulk))
         let sealing = SealingKeys(storage.persisted.keys, members: members)
         var options = Transport.Options(
             identity: storage.identity, start: startID, keys: sealing, listen: setup.listen)
@@ -241,7 +242,7 @@ public final class ClusterNode: Sendable {
             StoreCopies.Snapshot(
                 jobs: { [weak self] in await self?.headersWithOutputs() ?? [] },
                 standing: { [weak self] in await self?.copies.standing(of: $0, from: $1) },
-                suspect: { [scrubber] in _ = scrubber.status(of: $0) }))
+                suspect: { [scrubber] in _ = scrubber.status(of: $0) }, shell: shell))
         return port
     }
 

@@ -60,8 +60,8 @@ final class NodeAnswers: Sendable {
     /// The protocol asks something of this node, which may be news of a job.
     func note(_ action: JobAction) {
         histories.note(action)
-        if case .assemble(let job, _, _, let missing, let makers) = action {
-            live.assembles(job, missing: missing, makers: makers)
+        if case .assemble(let job, _, let assembly) = action {
+            live.assembles(job, missing: assembly.missing, makers: assembly.makers)
         }
     }
 

@@ -9,6 +9,20 @@ public struct CopyChecker: Sendable {
 
     /// What each holder found, when the last is done.
     public func check(_ job: JobView) async -> [CheckedCopy] {
+        var copies = await checkOwnFiles(of: job)
+        // The first check has reported it if the list of partitions is unreadable.
+        let partitions = (try? await node.files.partitions(of: job))?.compactMap(\.self) ?? []
+        for check in partitions.map({ partition in Task { await checkOwnFiles(of: partition) } }) {
+            copies += await check.value
+        }
+        // A node is called whole once, and only if all that it holds is.
+        let faulty = copies.filter { $0.state != .whole }
+        var named = Set(faulty.map(\.node))
+        let whole = copies.filter { named.insert($0.node).inserted }
+        return (faulty + whole).sorted { $0.node < $1.node }
+    }
+
+    private func checkOwnFiles(of job: JobView) async -> [CheckedCopy] {
         let (peers, named) = await node.look { node in
             (node.jobs?.view.peers ?? [], node.jobs?.book[job.id]?.outputHolders ?? [])
         }

@@ -44,7 +44,10 @@ public struct JobFacts: Sendable {
     /// Bytes of the jobs' outputs. What no holder says within a second is left out, and known the next time.
     public func sizes(of jobs: [JobView]) async -> [JobID: Int] {
         let known = shell.sizes
-        let sheets = await sheets.jobs(of: Set(jobs.map(\.id)))
+        // A job's manifest already lists the files of its partitions.
+        let sheets = await sheets.jobs(of: Set(jobs.map(\.id))).mapValues {
+            $0.filter { $0.header.sheet?.isPartition != true }
+        }
         let questions = known.questions(about: jobs + sheets.values.joined())
         if !questions.isEmpty {
             let timeout = Task { try await Task.sleep(for: .seconds(1)) }

@@ -29,7 +29,8 @@ public struct JobSheets: Sendable {
         let known = await loop.look { node in
             node.jobs.map { (all: $0.book.sheets(of: id, includingDeleted: true), view: $0.view) }
         }
-        guard let (all, view) = known else { return [] }
+        guard let (children, view) = known else { return [] }
+        let all = children.filter { $0.sheet?.isPartition == false }
         func best(_ jobs: [JobHeader]) -> JobView? {
             (jobs.filter { !$0.isDeleted }.bestSheet(in: view) ?? jobs.first).map {
                 JobView($0.seen(in: view))
@@ -57,7 +58,9 @@ public struct JobSheets: Sendable {
     /// Whether a job's own outputs are the overview of a mosaic in sheets.
     public func exist(for job: JobView) async -> Bool {
         guard job.header.reign.sheets == nil else { return true }
-        return await loop.look { [id = job.id] in $0.jobs?.book.sheets(of: id).isEmpty == false }
+        return await loop.look { [id = job.id] in
+            $0.jobs?.book.sheets(of: id).contains { $0.sheet?.isPartition == false } == true
+        }
     }
 
     /// How a job's plan is cut; nil for a mosaic in one piece, and for one that release 0.3.0 cut, whose

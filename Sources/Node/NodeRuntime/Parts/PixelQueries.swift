@@ -31,6 +31,7 @@ public struct PixelQueries: Sendable {
         let outputs = job.outputs
         let name = outputs.map { TileCache.Name(outputs: $0, index: index, tile: tile, colours: colours) }
         if let name, let found = node.answers.pictures.cache[name] { return found }
+        let job = try await sources(of: job, output: index).first ?? job
         let nodes = [node.id] + (outputs == nil ? [job.coordinator] : job.holders)
         let bytes = try await node.questions.ask(.tile(job.id, index: index, tile, colours), of: nodes)
         if let name, let bytes { node.answers.pictures.cache[name] = bytes }
@@ -42,6 +43,7 @@ public struct PixelQueries: Sendable {
     ///
     /// - Throws: a sentence when the pixels cannot be read.
     public func histogram(in box: MapBox, index: Int, of job: JobView) async throws -> ValueHistogram? {
+        let job = try await sources(of: job, output: index).first ?? job
         let nodes = [node.id] + (job.outputs == nil ? [job.coordinator] : job.holders)
         guard let bytes = try await node.questions.ask(.values(job.id, index: index, box), of: nodes) else {
             return nil
@@ -60,10 +62,20 @@ public struct PixelQueries: Sendable {
         if let sheet = try await sheet(longitude: longitude, latitude: latitude, of: job) {
             return try await point(longitude: longitude, latitude: latitude, of: sheet)
         }
-        let nodes = [node.id] + (job.outputs == nil ? [job.coordinator] : job.holders)
-        let question = PeerQuestion.point(job.id, longitude: longitude, latitude: latitude)
-        guard let bytes = try await node.questions.ask(question, of: nodes) else { return nil }
-        var answer = try JSONDecoder().decode(PointAnswer.self, from: Data(bytes))
+        let asked = try await sources(of: job).map { part in
+            let nodes = [node.id] + (part.outputs == nil ? [part.coordinator] : part.holders)
+            return Task {
+                try await node.questions.ask(
+                    .point(part.id, longitude: longitude, latitude: latitude), of: nodes)
+            }
+        }
+        var parts: [PointAnswer] = []
+        for question in asked {
+            guard let bytes = try await question.value else { return nil }
+            parts.append(try JSONDecoder().decode(PointAnswer.self, from: Data(bytes)))
+        }
+        guard var answer = parts.first else { return nil }
+        (answer.values, answer.doubt) = (parts.flatMap(\.values), parts.compactMap(\.doubt).first)
         // Who made it is the coordinator's to say; without it the rest of the answer stands.
         if let states = try? await node.monitor.taskStates(of: job),
             let task = answer.task, states.tasks.indices.contains(task), states.tasks[task].node >= 0
@@ -107,6 +119,21 @@ public struct PixelQueries: Sendable {
                 longitude: longitude, latitude: latitude, column: point.column, row: point.row,
                 select: known.engine.plan.rules.select.rawValue, mosaics: point.values, scenes: scenes,
                 doubt: doubt)
+        }
+    }
+
+    /// Returns the partitions that have the COG of an output, or of any output, or else the job itself.
+    private func sources(of job: JobView, output: Int? = nil) async throws -> [JobView] {
+        guard let partitions = try await node.files.partitions(of: job), let digest = job.header.reign.plan
+        else { return [job] }
+        let planned = try await node.questions.blocking {
+            try node.shell.contents.planToShow(
+                digest, of: job.id, from: job.planHolders.filter { $0 != node.id }
+            ).engine
+        }
+        let outputs = output.map { $0..<$0 + 1 } ?? planned.plan.outputs.indices
+        return zip(OutputPartition.all(of: planned), partitions).compactMap { partition, view in
+            outputs.contains { partition.hasRaster(ofOutput: $0, in: planned.plan) } ? view ?? job : nil
         }
     }
 

@@ -12,16 +12,20 @@ extension MosaicPictures {
         guard let header = header(job), let known = try known(header) else { return nil }
         let plan = known.engine.plan
         let shown = plan.outputs
-        let sources = shown.compactMap { pixels(of: header, plan, $0.name) }
-        guard sources.count == shown.count, plan.fields == nil else { return nil }
-        return try pool.run { [store, scenes] desk in
+        let sources = pixels(of: header, known.engine)
+        guard sources.count == shown.count || header.sheet?.isPartition == true && !sources.isEmpty,
+            plan.fields == nil
+        else { return nil }
+        return try pool.run { [self] desk in
             let (pixel, place) = try Self.pixel(longitude, latitude, plan.grid)
-            let values = try sources.enumerated().map { number, source in
+            let values = try shown.indices.map { number in
                 var value = Float.nan
-                switch source {
+                switch sources[number] {
                 case .cog(let path): try desk.cog(path, plan.grid).read(pixel, level: 0, into: &value)
-                case .blobs: try Self.blobs(of: number, known, store).read(pixel, level: 0, into: &value)
+                case .blobs: try blobs(of: number, known, job).read(pixel, level: 0, into: &value)
                 case .empty: break
+                // Another partition has this output, so no gap has to be explained here.
+                case nil: value = 0
                 }
                 return value
             }
@@ -34,7 +38,9 @@ extension MosaicPictures {
                 crs: "\(plan.grid.crs)", x: place.x, y: place.y,
                 task: plan.periods == nil ? plan.tasks.first { $0.window.contains(pixel) }?.number : nil,
                 isFinished: header.state.manifest.outputs != nil,
-                values: values.indices.map { Self.value(values[$0], verdicts.found[$0], plan, shown, $0) },
+                values: sources.keys.sorted().map {
+                    Self.value(values[$0], verdicts.found[$0], plan, shown, $0)
+                },
                 doubt: verdicts.doubt)
         }
     }

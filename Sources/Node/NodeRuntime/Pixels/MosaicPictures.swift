@@ -22,6 +22,7 @@ final class MosaicPictures: Sendable {
     let store: BlobStore
     private let outputs: OutputStore
     let scenes: SceneLocator
+    private let remote: RemotePixels
     let header: @Sendable (JobID) -> JobHeader?
     let pool: PixelPool
     /// Tiles of finished mosaics, and the tile without values.
@@ -30,10 +31,11 @@ final class MosaicPictures: Sendable {
     /// - Parameter header: looks a job up; may block.
     init(
         contents: JobContents, store: BlobStore, outputs: OutputStore, scenes: SceneLocator,
+        remote: RemotePixels,
         header: @escaping @Sendable (JobID) -> JobHeader?
     ) {
         (self.contents, self.store, self.outputs, self.scenes) = (contents, store, outputs, scenes)
-        self.header = header
+        (self.header, self.remote) = (header, remote)
         pool = PixelPool(threads: min(4, MachineSize.cores))
     }
 
@@ -78,13 +80,13 @@ final class MosaicPictures: Sendable {
         guard let header = header(job), let known = try known(header) else { return nil }
         let plan = known.engine.plan
         let shown = plan.outputs
-        guard shown.indices.contains(index), let pixels = pixels(of: header, plan, shown[index].name)
+        guard let pixels = pixels(of: header, known.engine)[index]
         else { return nil }
-        return try pool.run { [store] desk in
+        return try pool.run { [self] desk in
             let source: (any MosaicPixels)? =
                 switch pixels {
                 case .cog(let path): try desk.cog(path, plan.grid)
-                case .blobs: Self.blobs(of: index, known, store)
+                case .blobs: blobs(of: index, known, job)
                 case .empty: nil
                 }
             return try work(desk.painter, source, shown[index])
@@ -100,29 +102,40 @@ final class MosaicPictures: Sendable {
         return try contents.plan(digest, of: header.id)
     }
 
-    /// - Parameter name: of the output, without `.tif`.
-    func pixels(of header: JobHeader, _ plan: MosaicPlan, _ name: String) -> Pixels? {
+    /// Returns the pixels that this node has of a job or a partition, by the number of their output.
+    func pixels(of header: JobHeader, _ job: RenderPlan) -> [Int: Pixels] {
+        let shown = job.plan.outputs
         guard let digest = header.state.manifest.outputs else {
-            return header.term.node == scenes.own ? .blobs : nil
+            return header.term.node == scenes.own ? shown.indices.reduce(into: [:]) { $0[$1] = .blobs } : [:]
         }
-        guard let files = outputs.manifest(digest.hash)?.files else { return nil }
-        guard let file = files.first(where: { $0.name == "\(name).tif" }) else {
-            return plan.periods == nil ? nil : .empty
+        guard let manifest = outputs.manifest(digest.hash), manifest.partitions == nil else { return [:] }
+        let files = Dictionary(manifest.files.map { ($0.name, $0.digest) }) { first, _ in first }
+        let partition = header.sheet.flatMap {
+            $0.isPartition ? OutputPartition.all(of: job).dropFirst($0.number - 1).first : nil
         }
-        return ContentHash(hexadecimal: file.digest).map { .cog(path: outputs.path(of: $0)) }
+        return shown.indices.reduce(into: [:]) { pixels, number in
+            if let file = files["\(shown[number].name).tif"].flatMap({ ContentHash(hexadecimal: $0) }) {
+                pixels[number] = .cog(path: outputs.path(of: file))
+            } else if job.plan.periods != nil, partition?.hasRaster(ofOutput: number, in: job.plan) != false {
+                pixels[number] = .empty
+            }
+        }
     }
 
     /// The pixels of the output `number` in the blobs of its mosaic's tasks.
-    static func blobs(of number: Int, _ known: JobContents.Known, _ store: BlobStore) -> BlobPixels {
+    func blobs(of number: Int, _ known: JobContents.Known, _ job: JobID) -> BlobPixels {
         let origin = known.engine.plan.origin(ofOutput: number)
         let (mosaic, tasks) = known.engine.plan.mosaic(origin.mosaic)
-        return BlobPixels(plan: mosaic, index: origin.index) { place(tasks[$0], known, store) }
+        let locate = known.plan.partitions.isEmpty ? nil : remote.locator(for: job)
+        return BlobPixels(plan: mosaic, index: origin.index) { [store] in
+            Self.place(tasks[$0], known, store) ?? locate?(TaskID(tasks[$0]), known.engine.keys[tasks[$0]])
+        }
     }
 
     private static func place(
         _ task: Int, _ known: JobContents.Known, _ store: BlobStore
     ) -> BlobPixels.Place? {
-        store.find(known.engine.keys[task], verify: false).map {
+        store.find(known.engine.keys[task], verify: false).flatMap {
             BlobPixels.Place(path: $0.path, offset: BlobStore.Entry.headBytes, length: $0.length)
         }
     }

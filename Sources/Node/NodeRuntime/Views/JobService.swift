@@ -88,4 +88,6 @@ public struct JobOutput: Sendable {
     public let digest: String
     /// On this node's disk; nil: other nodes have it.
     public let path: String?
+    /// The live nodes that store it.
+    public var holders: [NodeID] = []
 }

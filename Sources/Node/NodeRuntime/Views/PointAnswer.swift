@@ -36,9 +36,9 @@ public struct PointAnswer: Codable, Sendable {
     /// The task that makes the pixel; nil where there are several.
     public let task: Int?
     public let isFinished: Bool
-    public let values: [Value]
+    public var values: [Value]
     /// Why scene and reason are not known; nil when they are.
-    public let doubt: String?
+    public var doubt: String?
     /// The node that made the task, when it is known.
     public var node: String?
 

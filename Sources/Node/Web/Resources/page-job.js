@@ -8,6 +8,7 @@ import { JobLog } from './job-log.js';
 import { JobMap } from './job-map.js';
 import { part } from './job-parts.js';
 import { JobProgress, JobShares } from './job-progress.js';
+import { showSummary } from './job-summary.js';
 import { JobTables } from './job-tables.js';
 import { recipe } from './recipe.js';
 import { scenesOf } from './job-scenes.js';
@@ -54,6 +55,7 @@ class JobPage {
 
   #arrange(main) {
     this.warnings = h('div', { class: 'stack', hidden: true });
+    this.summary = h('details', { class: 'panel', id: 'job-summary', hidden: true });
     this.doubt = h('p', { class: 'small soft', role: 'status' });
     this.coordinator = h('p', { class: 'small soft' });
     this.size = h('p', { class: 'small soft part' });
@@ -70,7 +72,7 @@ class JobPage {
     this.history = h('div', { class: 'place' });
     this.told = h('section', { class: 'panel told' }, h('h2', {}, 'What happened'), this.log.element);
     this.recipe = h('section', { class: 'panel', hidden: true });
-    const side = [this.mosaic, this.recipe, this.scenes, this.work, this.history, this.told];
+    const side = [this.mosaic, this.summary, this.recipe, this.scenes, this.work, this.history, this.told];
     const middle = [this.map.element, this.tables.element, this.doubt, part('time', this.about)];
     this.body = h(
       'div',
@@ -150,8 +152,10 @@ class JobPage {
     this.mosaic.hidden = !this.map.index && !this.map.hasTables;
     if (now.state !== this.#state) {
       if (this.#state === 'running') this.#lookBack();
+      if (this.#state === 'running') this.#warn();
       this.#state = now.state;
       this.work.open = isLive;
+      showSummary(this.summary, hasMosaic(now) ? this.job : null);
       this.#offer();
       fill(this.history, !isLive && part('history', this.about));
     }
@@ -174,7 +178,7 @@ class JobPage {
     );
   }
 
-  /** What planning noticed; older nodes tell nothing of it. */
+  /** Shows the warnings about the plan and the results. Older nodes have none. */
   async #warn() {
     const { warnings } = await ask(`/jobs/${this.job}/warnings`).catch(() => ({ warnings: [] }));
     const lines = warnings.map(({ text }) => h('p', { class: 'small' }, sentence(text)));

@@ -1,0 +1,57 @@
+import Blobs
+import Cluster
+import Raster
+import Synchronization
+import Wire
+
+/// Reads the parts of other nodes' task results that the map of a running job shows.
+final class RemotePixels: Sendable {
+    private struct Piece: Hashable {
+        let key: ContentHash
+        let range: Range<Int>
+    }
+
+    /// The map asks for the same pieces each time that a task ends.
+    private static let cacheBytes = 64 << 20
+
+    private let own: NodeID
+    private let peers: any PeerFiles
+    private let holders: @Sendable (JobID) -> Holders?
+    private let cache = Mutex((pieces: [Piece: [UInt8]](), bytes: 0))
+
+    /// - Parameter holders: looks up who holds the results of a job that this node coordinates; may block.
+    init(own: NodeID, peers: any PeerFiles, holders: @escaping @Sendable (JobID) -> Holders?) {
+        (self.own, self.peers, self.holders) = (own, peers, holders)
+    }
+
+    /// Returns a function that finds the result of one of the job's tasks.
+    func locator(for job: JobID) -> (TaskID, ContentHash) -> BlobPixels.Place? {
+        let holders = holders(job)
+        return { [self] task, key in
+            guard let holders, holders.held.contains(task) else { return nil }
+            let nodes = holders.holders(of: task).filter { $0 != own }
+            // A result that cannot be reached will be computed again, and is shown as not made yet.
+            guard !nodes.isEmpty, let head = try? BlobHead(read(0..<BlobHead.byteCount, key, nodes)) else {
+                return nil
+            }
+            return BlobPixels.Place(length: head.length) { [self] offset, target in
+                let start = BlobHead.byteCount + offset
+                target.copyBytes(from: try read(start..<start + target.count, key, nodes))
+            }
+        }
+    }
+
+    private func read(_ range: Range<Int>, _ key: ContentHash, _ nodes: [NodeID]) throws -> [UInt8] {
+        let piece = Piece(key: key, range: range)
+        if let bytes = cache.withLock({ $0.pieces[piece] }) { return bytes }
+        let bytes = try peers.bytes(range, of: .result(key: Digest(key)), from: nodes)
+        guard bytes.count == range.count else { throw BulkFailure.absent(nodes[0]) }
+        cache.withLock { cache in
+            if cache.pieces.updateValue(bytes, forKey: piece) == nil { cache.bytes += bytes.count }
+            while cache.bytes > Self.cacheBytes, let old = cache.pieces.popFirst() {
+                cache.bytes -= old.value.count
+            }
+        }
+        return bytes
+    }
+}

@@ -1,0 +1,40 @@
+// @ts-check
+// Shows the counters of a finished job, which `arbutus run` prints at its end.
+import { ask } from './api.js';
+import { amount, fill, h } from './dom.js';
+import { count } from './job-words.js';
+
+/**
+ * @typedef {object} Summary
+ * @property {number} tasks
+ * @property {number} tasksReused
+ * @property {number} tasksFailed
+ * @property {number} bytesRead
+ * @property {number} bytesWritten
+ * @property {number} [assumedNodata]
+ * @property {string[]} failures
+ */
+
+/**
+ * Fills a panel with the summary. The panel stays hidden for jobs of older releases, which have none.
+ * @param {HTMLDetailsElement} panel
+ * @param {string | null} job The job's id, or null while it has no files.
+ */
+export async function showSummary(panel, job) {
+  /** @type {Summary | null} */
+  const summary = job ? await ask(`/jobs/${job}/summary`).catch(() => null) : null;
+  panel.hidden = !summary;
+  if (!summary) return;
+  const lines = [
+    `${count(summary.tasks, 'task')}, ${summary.tasksReused} reused, ${summary.tasksFailed} failed`,
+    `${amount(summary.bytesRead, 'B')} read, ${amount(summary.bytesWritten, 'B')} written`,
+    ...(summary.assumedNodata ? [`${count(summary.assumedNodata, 'sample')} assumed to be nodata`] : []),
+    ...summary.failures.slice(0, 10),
+  ];
+  panel.open = Boolean(summary.assumedNodata);
+  fill(
+    panel,
+    h('summary', {}, 'Summary'),
+    lines.map((line) => h('p', { class: 'small' }, line)),
+  );
+}
