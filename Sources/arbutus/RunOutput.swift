@@ -29,7 +29,7 @@ struct RunOutput {
     }
 
     func finish(_ summary: JobSummary) throws {
-        try warn((summary.emptyOutputs ?? []).map { JobWarning(.scene, $0) })
+        try warn(summary.resultWarnings)
         guard !jsonLines else { return try RunEvent(event: "summary", values: summary).print() }
         try Terminal.print(json ? JSONText.of(summary) : SummaryPrinter.text(summary))
     }

@@ -4,6 +4,11 @@ public import Foundation
 // What users ask of the cluster, one call each.
 
 extension ClusterClient {
+    /// Returns a job's warnings. Older nodes have none, so a failure does not stop the caller.
+    public func warnings(of job: String) async -> [WarningReport] {
+        (try? await value(WarningsReport.self, Call("/jobs/\(job)/warnings")))?.warnings ?? []
+    }
+
     /// Hands in a job, again under the same id as long as busy nodes do not confirm it.
     ///
     /// - Parameters:

@@ -103,6 +103,11 @@ public final class ClusterClient: Sendable {
         current.withLock { if nodes[$0] == node { $0 = ($0 + 1) % nodes.count } }
     }
 
+    /// Returns a client with the same token that asks only one node.
+    func client(of node: NodeURL) -> ClusterClient {
+        ClusterClient([node], token: token, timeouts: timeouts, version: version)
+    }
+
     // MARK: Asking
 
     /// Asks one node after the other until one answers.

@@ -1,5 +1,6 @@
 import API
 import Foundation
+import Synchronization
 
 /// Copies the outputs of a job into a folder. A file appears under its name when it is whole and matches its
 /// checksum; what was interrupted is continued by the next fetch, also from another node.
@@ -30,6 +31,8 @@ public struct JobFetch: Sendable {
 
     /// The STAC item, in which the checksums of the others stand.
     static let item = "mosaic.json"
+    /// The number of files that are downloaded at a time.
+    public static let parallelFiles = 4
 
     private let client: ClusterClient
     private let job: String
@@ -39,6 +42,8 @@ public struct JobFetch: Sendable {
 
     /// Whether the file of a name is fetched.
     public var isWanted: @Sendable (String) -> Bool = { _ in true }
+    /// Several fetches can share this; by default each one asks for the members.
+    public var holders: FileHolders?
 
     /// - Parameters:
     ///   - job: its whole id.
@@ -52,7 +57,7 @@ public struct JobFetch: Sendable {
     /// - Parameter report: called as bytes arrive.
     /// - Throws: `ClientError`: no outputs yet, nobody answers, a file that does not match its checksum, a
     ///   disk that is full; `CancellationError`.
-    public func run(_ report: @Sendable (Progress) -> Void) async throws -> [File] {
+    public func run(_ report: @escaping @Sendable (Progress) -> Void) async throws -> [File] {
         var offered = try await client.value([String: OutputReport].self, .anywhere("/jobs/\(job)/results"))
             .filter { isWanted($0.key) }
         for name in offered.keys where !Self.isSound(name) {
@@ -63,13 +68,17 @@ public struct JobFetch: Sendable {
         var progress = Progress()
         (progress.filesTotal, progress.bytesTotal) = (offered.count, offered.values.sum(\.size))
         var files: [File] = []
+        let tally = Tally(progress, report)
+        let holders = if let holders { holders } else { await FileHolders(askedOf: client) }
         if let output = offered.removeValue(forKey: Self.item) {
-            let file = try await copy(Self.item, output, &progress, report)
+            let file = try await copy(Self.item, output, from: nil, tally)
             try vouch(for: &offered, by: file)
             files.append(file)
         }
-        for (name, output) in offered.sorted(by: { $0.key < $1.key }) {
-            files.append(try await copy(name, output, &progress, report))
+        // Large files come first, so that the last download is short.
+        let ordered = offered.sorted { ($1.value.size ?? 0, $0.key) < ($0.value.size ?? 0, $1.key) }
+        files += try await ordered.concurrentMap(limit: Self.parallelFiles) {
+            try await copy($0.key, $0.value, from: holders, tally)
         }
         return files.sorted { $0.name < $1.name }
     }
@@ -137,25 +146,42 @@ public struct JobFetch: Sendable {
         }
     }
 
-    private func copy(
-        _ name: String, _ output: OutputReport, _ progress: inout Progress,
-        _ report: @Sendable (Progress) -> Void
-    ) async throws -> File {
-        progress.file = name
-        report(progress)
-        let before = progress.bytesDone
-        var now = progress
-        let transfer = FileTransfer(client, output, to: "\(folder)/\(name)")
-        let (bytes, wasHere) = try await transfer.run(
-            makingRoom: { makeRoom(name) },
-            progress: { done in
-                now.bytesDone = before + done
-                report(now)
-            })
-        progress.bytesDone = before + bytes
-        progress.filesDone += 1
-        report(progress)
-        return File(name: name, path: "\(folder)/\(name)", bytes: bytes, wasHere: wasHere)
+    /// Downloads a file from a holder, or else through the client's nodes, continuing what has arrived.
+    private func copy(_ name: String, _ output: OutputReport, from holders: FileHolders?, _ tally: Tally)
+        async throws -> File
+    {
+        let path = "\(folder)/\(name)"
+        let holder = holders?.choose(for: output)
+        do {
+            let (bytes, wasHere) = try await FileTransfer(holder?.client ?? client, output, to: path).run(
+                makingRoom: { makeRoom(name) }, progress: { tally.set($0, of: name) })
+            tally.set(bytes, of: name, isDone: true)
+            return File(name: name, path: path, bytes: bytes, wasHere: wasHere)
+        } catch let error as ClientError {
+            guard let holder, holder.client !== client else { throw error }
+            holders?.exclude(holder.node)
+            return try await copy(name, output, from: holders, tally)
+        }
+    }
+
+    /// Adds up the progress of simultaneous downloads.
+    private final class Tally: Sendable {
+        private let state: Mutex<(progress: Progress, bytes: [String: Int])>
+        private let report: @Sendable (Progress) -> Void
+
+        init(_ progress: Progress, _ report: @escaping @Sendable (Progress) -> Void) {
+            state = Mutex((progress, [:]))
+            self.report = report
+        }
+
+        func set(_ bytes: Int, of name: String, isDone: Bool = false) {
+            state.withLock { state in
+                state.progress.bytesDone += bytes - (state.bytes.updateValue(bytes, forKey: name) ?? 0)
+                state.progress.filesDone += isDone ? 1 : 0
+                state.progress.file = name
+                report(state.progress)
+            }
+        }
     }
 }
 

@@ -36,12 +36,12 @@ public struct JobWatch: Sendable {
         report(.stands(last))
         var events = ServerSentEvents()
         var heard = ContinuousClock.now
-        var hasWarned = false
-        await warn(of: last, &hasWarned, report)
+        var warned = Warned()
+        await warn(of: last, &warned, report)
         while last.ending == nil {
             do {
-                try await follow(&last, &events, &hasWarned, report)
-                await warn(of: last, &hasWarned, report)
+                try await follow(&last, &events, &warned, report)
+                await warn(of: last, &warned, report)
                 heard = .now
                 if last.ending == nil { try await Task.sleep(for: .seconds(period)) }
             } catch let error as ClientError {
@@ -56,12 +56,22 @@ public struct JobWatch: Sendable {
         return last
     }
 
-    /// Tells the warnings when the job has its plan. Older nodes have none, and the watch goes on without.
-    private func warn(of last: JobReport, _ hasWarned: inout Bool, _ report: (News) -> Void) async {
-        guard !hasWarned, ["running", "assembling", "ended"].contains(last.phase) else { return }
-        hasWarned = true
-        let answer = try? await client.value(WarningsReport.self, ClusterClient.Call("/jobs/\(job)/warnings"))
-        for warning in answer?.warnings ?? [] { report(.warning(warning)) }
+    /// The warnings that were reported, and whether the job had ended when they were asked for.
+    private struct Warned {
+        var texts: Set<String> = []
+        var hadEnded: Bool?
+    }
+
+    /// Reports the warnings when the job has its plan, and further ones at its end.
+    private func warn(of last: JobReport, _ warned: inout Warned, _ report: (News) -> Void) async {
+        let hasEnded = last.ending != nil
+        guard warned.hadEnded != hasEnded, ["running", "assembling", "ended"].contains(last.phase) else {
+            return
+        }
+        warned.hadEnded = hasEnded
+        for warning in await client.warnings(of: job) where warned.texts.insert(warning.text).inserted {
+            report(.warning(warning))
+        }
     }
 
     /// A node that has just started knows no jobs for a moment.
@@ -74,7 +84,7 @@ public struct JobWatch: Sendable {
 
     /// Reads one stream until it ends, or looks once where there is none.
     private func follow(
-        _ last: inout JobReport, _ events: inout ServerSentEvents, _ hasWarned: inout Bool,
+        _ last: inout JobReport, _ events: inout ServerSentEvents, _ warned: inout Warned,
         _ report: (News) -> Void
     ) async throws {
         var call = ClusterClient.Call("/jobs/\(job)/events")
@@ -101,7 +111,7 @@ public struct JobWatch: Sendable {
                 client.skip(answer.node)
                 return report(.silence("\(answer.node) does not answer"))
             }
-            await warn(of: last, &hasWarned, report)
+            await warn(of: last, &warned, report)
             // The stream says how the job goes on; how it ended, and who has the mosaic, the job itself says.
             if last.state != "running" || ContinuousClock.now - looked > .seconds(5 * period) {
                 try await look(&last, report)

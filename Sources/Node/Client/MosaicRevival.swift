@@ -8,6 +8,8 @@ public struct MosaicRevival: Sendable {
     private let job: String
     /// A node that has just started, and is asked here, meets the others within so many seconds.
     var timeout = 10.0
+    /// The cluster notices the death of a node within this many seconds.
+    var detectionTimeout = 30.0
     /// Seconds between two looks.
     var period = 1.0
 
@@ -28,9 +30,27 @@ public struct MosaicRevival: Sendable {
             now = try await look()
         }
         guard now.lacksHolders else { return now }
-        tell("arbutus: assembling the mosaic of job \(job) again from its tasks")
+        tell("arbutus: computing the lost files of job \(job) again")
         _ = try await client.resume(job)
         return try await JobWatch(client, job: job).run { _ in }
+    }
+
+    /// Runs a download, and repeats it if its files had to be computed again. That happens when their
+    /// holders die during the download, or died so recently that the cluster had not noticed.
+    public func retrying<Files>(
+        saying tell: @Sendable (String) -> Void, _ download: () async throws -> Files
+    ) async throws -> Files {
+        do {
+            return try await download()
+        } catch ClientError.refused(let status, let detail) where [502, 503].contains(status) {
+            tell("arbutus: \(detail); waiting before a retry")
+            let end = ContinuousClock.now + .seconds(detectionTimeout)
+            while ContinuousClock.now < end, try await !look().lacksHolders {
+                try await Task.sleep(for: .seconds(period))
+            }
+            _ = try await run(saying: tell)
+            return try await download()
+        }
     }
 
     /// The job as the first node sees it that can reach its mosaic: one may be cut off, or behind.

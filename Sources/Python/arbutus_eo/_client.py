@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import http.client
 import json
 import os
 import ssl
@@ -54,6 +55,8 @@ class Client:
         # A token that was sent encrypted stays so.
         scheme = "https:" if self.nodes[0].startswith("https:") else "http"
         self._versions: dict[str, str] = {}
+        self._urls: dict[str, str] = {}
+        self._unreachable: set[str] = set()
         for member in self.ask("/members")["members"]:
             facts = member.get("facts") or {}
             if "version" in facts:
@@ -61,6 +64,8 @@ class Client:
             page = str(facts.get("pages") or "").rstrip("/")
             if page.startswith(scheme) and page not in self.nodes:
                 self.nodes.append(page)
+            if member.get("isSelf") or page.startswith(scheme):
+                self._urls[member["node"]] = self.nodes[0] if member.get("isSelf") else page
 
     def __repr__(self) -> str:
         return f"<Client {', '.join(self.nodes)}>"
@@ -68,6 +73,19 @@ class Client:
     def ask(self, path: str, body: object = None, method: str | None = None) -> Any:
         """Asks a route of the HTTP API and returns the JSON of its answer."""
         return json.loads(self.read(path, body, method))
+
+    def _holder(self, holders: list[str]) -> str | None:
+        """Returns the URL of the first of these nodes that answers this program directly."""
+        for url in filter(None, map(self._urls.get, holders)):
+            if url in self._unreachable:
+                continue
+            try:
+                self._open(urllib.request.Request(f"{url}/healthz"), timeout=3).close()
+            except OSError:
+                self._unreachable.add(url)
+            else:
+                return url
+        return None
 
     def read(self, path: str, body: object = None, method: str | None = None) -> bytes:
         """The same for bytes. A node that fails moves to the end of the list, and the next one is asked."""
@@ -192,6 +210,11 @@ class Job:
         """State, times and progress, with the fields of `/jobs/ID`."""
         return dict(self.client.ask(f"/jobs/{self.id}"))
 
+    @property
+    def summary(self) -> dict[str, Any]:
+        """The counters, statistics and warnings of the finished job, as `arbutus run --json` prints them."""
+        return dict(self.client.ask(f"/jobs/{self.id}/summary"))
+
     def wait(self, progress: bool = True) -> Mosaic:
         """Waits for the job to end and returns its mosaic.
 
@@ -259,6 +282,7 @@ class _JobMosaic(Mosaic):
 
     def __init__(self, job: Job) -> None:
         self.job, self._folder = job, f"/artifacts/{job.id}/"
+        self._files = job.client.ask(f"/jobs/{job.id}/results")
         self.item = json.loads(self._read("mosaic.json"))
         if job.client.ask(f"/jobs/{job.id}/sheets")["sheets"]:
             self._join_sheets()
@@ -277,13 +301,22 @@ class _JobMosaic(Mosaic):
     def _place(self) -> str:  # type: ignore[override]
         return self.job.client.nodes[0] + self._folder.rstrip("/")
 
+    def _holder(self, name: str) -> str | None:
+        return self.job.client._holder(self._files.get(name, {}).get("holders", []))
+
     def _path(self, name: str) -> str:
-        return f"{self._place}/{name}"
+        return f"{self._holder(name) or self.job.client.nodes[0]}{self._folder}{name}"
 
     _lasting_path = _path
 
     def _read(self, name: str) -> bytes:
-        return self.job.client.read(self._folder + urllib.parse.quote(name))
+        client, path = self.job.client, self._folder + urllib.parse.quote(name)
+        if holder := self._holder(name):
+            request = urllib.request.Request(holder + path, headers=client.headers)
+            # If the holder fails, any other node passes the file on.
+            with suppress(OSError, http.client.HTTPException), client._open(request, timeout=30) as answer:
+                return bytes(answer.read())
+        return client.read(path)
 
     def _small(self, name: str, side: int) -> bytes:
         return self.job.client.read(f"{self._folder}{urllib.parse.quote(name)}?side={side}")

@@ -13,9 +13,9 @@ struct FetchCommand: ParsableCommand {
         usage: "arbutus fetch <id> --out <dir> [<options>]",
         discussion: """
             Files appear under their final names only when complete and verified. Run the same command again \
-            to resume after an interruption. If no reachable node has the mosaic, it is assembled again from \
-            its tasks first. Prints the paths of the files. Exit codes: 0 success, 1 failure, 3 the mosaic \
-            is partial.
+            to resume after an interruption. If no reachable node has some of the files, they are \
+            computed again first. Prints the paths of the files. Exit codes: 0 success, 1 failure, 3 the \
+            mosaic is partial.
             """)
 
     @OptionGroup var job: JobArgument
@@ -33,7 +33,7 @@ struct FetchCommand: ParsableCommand {
 
     mutating func run() throws {
         guard !out.isEmpty else { throw RequestError("fetch needs an output folder: --out DIR") }
-        let (text, folder, area) = (job.id, out, try area.area())
+        let (text, folder, area, isQuiet) = (job.id, out, try area.area(), json)
         let printer = FetchPrinter(.fitting(json: json))
         defer { printer.finish() }
         let former = FormerOutputs(in: folder)
@@ -41,7 +41,12 @@ struct FetchCommand: ParsableCommand {
         let (job, files, empty, faulty) = try cluster.run(stopping: printer.finish) {
             client -> (JobReport, [JobFetch.File], [String], [SheetReport]) in
             let id = try await client.jobID(from: text)
-            let job = try await MosaicRevival(client, job: id).run(saying: Terminal.say)
+            let revival = MosaicRevival(client, job: id)
+            let job = try await revival.run(saying: Terminal.say)
+            for warning in await client.warnings(of: id) {
+                Terminal.say(WatchPrinter.line(.warning(warning)))
+            }
+            if !isQuiet, let summary = await client.summaryText(of: job) { Terminal.say(summary) }
             var fetch = JobFetch(client, job: id, into: folder)
             fetch.makeRoom = { name in
                 guard let new = former.setAside(name) else { return }
@@ -58,7 +63,9 @@ struct FetchCommand: ParsableCommand {
             guard area == nil else {
                 throw RequestError("the mosaic is one file; fetch it without --bbox and --corners")
             }
-            let files = try await fetch.run { printer.report($0) }
+            let files = try await revival.retrying(saying: Terminal.say) {
+                try await fetch.run { printer.report($0) }
+            }
             // An earlier mosaic in sheets must not pass for this one.
             for file in files where file.name.hasSuffix(".tif") {
                 former.remove(file.name.dropLast(3) + "vrt")

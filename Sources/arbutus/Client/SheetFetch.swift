@@ -22,28 +22,36 @@ struct SheetFetch {
 
     /// - Returns: the VRTs, the files of the sheets and those of the overview; and the sheets with gaps.
     /// - Throws: `ClientError`; `RequestError` when no sheet lies in the area; `RasterError`.
-    func run(_ report: @Sendable (JobFetch.Progress) -> Void) async throws -> (
+    func run(_ report: @escaping @Sendable (JobFetch.Progress) -> Void) async throws -> (
         files: [JobFetch.File], faulty: [SheetReport]
     ) {
         let wanted = try await chosen()
-        var files: [JobFetch.File] = []
-        for (number, sheet) in wanted.enumerated() where sheet.hasFiles {
+        let holders = await FileHolders(askedOf: client)
+        let numbered = wanted.enumerated().filter(\.element.hasFiles)
+        let files = try await numbered.concurrentMap(limit: JobFetch.parallelFiles) {
+            [client, folder] number, sheet in
             let place = "sheets/\(sheet.column)-\(sheet.row)"
-            _ = try await MosaicRevival(client, job: sheet.jobID).run(saying: Terminal.say)
-            let fetch = JobFetch(client, job: sheet.jobID, into: "\(folder)/\(place)")
-            files += try await fetch.run { progress in
-                var progress = progress
-                progress.file = "sheet \(number + 1) of \(wanted.count), \(progress.file)"
-                report(progress)
+            let revival = MosaicRevival(client, job: sheet.jobID)
+            _ = try await revival.run(saying: Terminal.say)
+            var fetch = JobFetch(client, job: sheet.jobID, into: "\(folder)/\(place)")
+            fetch.holders = holders
+            return try await revival.retrying(saying: Terminal.say) {
+                try await fetch.run { progress in
+                    var progress = progress
+                    progress.file = "sheet \(number + 1) of \(wanted.count), \(progress.file)"
+                    report(progress)
+                }
             }
-        }
+        }.flatMap(\.self)
         let joined = try joined(files)
         return (joined + files + (try await item(report)), wanted.filter { $0.state != "complete" })
     }
 
     /// The item of the joined mosaic, with the small files that it names. Older nodes have none, nor has a
     /// mosaic whose plan was lost.
-    private func item(_ report: @Sendable (JobFetch.Progress) -> Void) async throws -> [JobFetch.File] {
+    private func item(_ report: @escaping @Sendable (JobFetch.Progress) -> Void) async throws -> [JobFetch
+        .File]
+    {
         let item: Data
         do {
             item = try await client.data(.anywhere("/artifacts/\(job)/sheets.json")).0

@@ -44,8 +44,7 @@ struct SubmitCommand: RequestCommand {
                     "arbutus: the job is stored on one node only so far (\(client.node))")
             }
             guard follows else { return nil }
-            printer.use(await NodeNames(askedOf: client))
-            return try await JobWatch(client, job: id).run { printer.report($0) }
+            return try await printer.follow(id, on: client)
         }
         printer.finish()
         if let ending { try WatchPrinter.end(ending) }

@@ -25,8 +25,7 @@ struct WatchCommand: ParsableCommand {
         defer { printer.finish() }
         let last = try cluster.run(stopping: printer.finish) { client in
             let id = try await client.jobID(from: text)
-            printer.use(await NodeNames(askedOf: client))
-            return try await JobWatch(client, job: id).run { printer.report($0) }
+            return try await printer.follow(id, on: client)
         }
         printer.finish()
         if json { try Terminal.print(try JSONText.of(last)) }
@@ -51,8 +50,16 @@ final class WatchPrinter: Sendable {
 
     init(_ style: ProgressPrinter.Style) { self.style = style }
 
-    /// Calls the nodes by these names from now on.
-    func use(_ names: NodeNames) { state.withLock { $0.names = names } }
+    /// Shows a job until it ends, and then its summary.
+    func follow(_ job: String, on client: ClusterClient) async throws -> JobReport {
+        let names = await NodeNames(askedOf: client)
+        state.withLock { $0.names = names }
+        let last = try await JobWatch(client, job: job).run { report($0) }
+        finish()
+        if case .silent = style { return last }
+        if let summary = await client.summaryText(of: last) { Terminal.say(summary) }
+        return last
+    }
 
     /// Takes a piece of news from any thread.
     func report(_ news: JobWatch.News) {

@@ -110,10 +110,10 @@ final class SharedJob: JobOwner {
 
     func taskEnded(_ number: Int, _ outcome: TaskPool.Outcome) {
         switch outcome {
-        case .finished(_, let seconds, let bytesRead) where seconds > 0:
+        case .finished(let entry, let seconds) where seconds > 0:
             note {
                 $0.tasks.insert(number)
-                $0.bytesRead += bytesRead
+                $0.bytesRead += entry.counters.bytesRead
             }
         // All processes have this one disk: none would make room.
         case .noRoom(let reason): fail(RuntimeError(reason))

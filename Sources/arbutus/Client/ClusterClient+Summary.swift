@@ -1,0 +1,19 @@
+import API
+import Client
+import Engine
+
+extension ClusterClient {
+    /// Returns the table that `run` prints at its end, or nil if the job has no summary.
+    func summaryText(of job: JobReport) async -> String? {
+        guard job.ending == .done || job.ending == .partial else { return nil }
+        do {
+            var summary = try await value(JobSummary.self, Call("/jobs/\(job.jobID)/summary"))
+            summary.files = []
+            return SummaryPrinter.text(summary)
+        } catch let error as ClientError where error.isNotFound {
+            return nil
+        } catch {
+            return "arbutus: warning: cannot get the summary of the job: " + Terminal.sentence("\(error)")
+        }
+    }
+}
