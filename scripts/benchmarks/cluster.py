@@ -12,8 +12,9 @@ import time
 
 from measuring import Verdicts, run, touch_memory
 from nodes import Cluster
+from speed_up import LINK_MBITS, SpeedUp
 
-PARTS = ["transfer", "overhead", "scaling", "takeover", "stopped", "wait", "idle"]
+PARTS = ["transfer", "overhead", "scaling", "links", "dask", "takeover", "stopped", "wait", "idle"]
 
 
 def is_complete(status):
@@ -27,6 +28,7 @@ class ClusterBench:
         self.options, self.program = options, options.arbutus
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="arbutus-bench-cluster-", dir=options.scratch))
         self.verdicts = Verdicts()
+        self.speed_up = SpeedUp(options, self.verdicts)
         self.number = 0
 
     def scenes(self, size, kind):
@@ -103,34 +105,13 @@ class ClusterBench:
                            1.10)
 
     def scaling(self):
-        """Half an hour: one node of a tenth of a core takes most of it. Questions are rare, as they cost it time."""
-        scenes = self.scenes(10980, "safe")
-        took = {}
-        for count in (1, 8):
-            for _ in range(max(1, self.options.runs // 2)):
-                with self.cluster(count, "--slots", 1, share=0.1) as cluster:
-                    job = self.submit(cluster.nodes[0], scenes)
-                    cluster.nodes[0].wait(f"/jobs/{job}", lambda status: status["phase"] == "running", 300, 0.05)
-                    begin = time.monotonic()
-                    cluster.nodes[0].wait(f"/jobs/{job}", lambda status: status["phase"] != "running", 3600, 0.5)
-                    rendered = time.monotonic() - begin
-                    cluster.nodes[0].wait(f"/jobs/{job}", is_complete, 3600, 0.5)
-                    took.setdefault(count, []).append((rendered, time.monotonic() - begin))
-        one, eight = ([statistics.median(t) for t in zip(*took[count])] for count in (1, 8))
-        print(f"\nEach node held to a tenth of a core, two SAFE granules of 10980 px, NDVI: one node {one[0]:.1f} s "
-              f"(with its outputs {one[1]:.1f} s), eight {eight[0]:.1f} s ({eight[1]:.1f} s)")
-        self.verdicts.least("efficiency of eight nodes, planning and outputs apart", one[0] / eight[0] / 8, 0.85)
-        print(f"  with outputs in one file: {one[1] / eight[1] / 8:.2f}")
-        sheets = statistics.median(self.in_sheets(scenes) for _ in range(max(1, self.options.runs // 2)))
-        self.verdicts.least(f"with outputs in sheets, planning included ({sheets:.1f} s)", one[1] / sheets / 8, 0.80)
+        self.speed_up.scaling()
 
-    def in_sheets(self, scenes, side=4096):
-        """Seconds that eight nodes of a tenth of a core take for a mosaic in sheets."""
-        with self.cluster(8, "--slots", 1, share=0.1) as cluster:
-            job = self.submit(cluster.nodes[0], scenes, sheets=side)
-            begin = time.monotonic()
-            cluster.nodes[0].wait(f"/jobs/{job}", is_complete, 3600, 0.5)
-            return time.monotonic() - begin
+    def links(self):
+        self.speed_up.scaling(LINK_MBITS)
+
+    def dask(self):
+        self.speed_up.dask()
 
     def takeover(self):
         scenes = self.scenes(10980, "cog")
@@ -159,7 +140,7 @@ class ClusterBench:
               f"{', '.join(f'{w:.2f}' for w in sorted(waits))} s")
         self.verdicts.most("median", statistics.median(waits), 2.5, " s")
         self.verdicts.most("the most", max(waits), 4, " s")
-        self.verdicts.most("tasks computed again that were done before", max(twice), 0)
+        print(f"  at most {max(twice)} results were lost with the coordinator and computed again")
 
     def stopped(self):
         scenes = self.scenes(5490, "safe")

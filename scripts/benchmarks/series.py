@@ -9,7 +9,6 @@ import ssl
 import statistics
 import subprocess
 import tempfile
-import time
 from pathlib import Path
 from typing import Any
 
@@ -30,7 +29,6 @@ PARTS = [
     "points",
     "cores",
     "overhead",
-    "scaling",
     "wide",
 ]
 # Five kilometres, and a field of 200 m in them.
@@ -272,28 +270,6 @@ class SeriesBench:
         print("\nMedian NDVI of 73 dates of 4096 px")
         print(f"  CPU of three nodes {three:.1f} s, of arbutus run {alone.cpu:.1f} s")
         self.verdicts.most("CPU of three nodes / arbutus run", three / alone.cpu, 1.10)
-
-    def scaling(self) -> None:
-        """Needs root, for the control groups. Questions are rare, as they cost a slow node time."""
-        stack, took = scenes(self.inputs.stack(73, 4096)), {}
-        for count in (1, 8):
-            with Cluster(
-                self.options.arbutus, self.scratch / f"slow-{count}", count, "--slots", 1, share=0.1
-            ) as cluster:
-                touch_memory()
-                node = cluster.nodes[0]
-                job = f"/jobs/{node.submit(stack, select='median')}"
-                node.wait(job, lambda status: status["phase"] == "running", 300, 0.25)
-                begin = time.monotonic()
-                node.wait(job, lambda status: status["phase"] != "running", 3600, 0.5)
-                rendered = time.monotonic() - begin
-                node.wait(job, is_complete, 3600, 0.25)
-                took[count] = (rendered, time.monotonic() - begin)
-        print("\nMedian NDVI of 73 dates of 4096 px, each node held to a tenth of a core")
-        for count, (rendered, whole) in took.items():
-            print(f"  {count} of them: {rendered:.1f} s, with outputs {whole:.1f} s")
-        print(f"  efficiency of eight nodes without outputs: {took[1][0] / took[8][0] / 8:.2f}")
-        self.verdicts.least("with outputs", took[1][1] / took[8][1] / 8, 0.85)
 
     def wide(self) -> None:
         """What is good for long series must not cost wide mosaics."""
