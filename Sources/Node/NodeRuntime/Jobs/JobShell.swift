@@ -81,6 +81,7 @@ final class JobShell: Sendable {
     /// The results of tables are so small that the round trip limits their rate, unless many are under way.
     let resultTransfers = TransferQueue(atOnce: 16)
     let copies = CopiesUnderWay()
+    private let unsavedResults = UnsavedResults()
     let sizes: OutputSizes
     /// Caches the lists of partitions of the jobs that were shown lately, by the digest of their outputs.
     let partitionLists = Mutex<[Digest: [String]]>([:])
@@ -111,9 +112,15 @@ final class JobShell: Sendable {
         case .persist(let header, let source, let age):
             note(header)
             let finished = header.isLive ? nil : Date().timeIntervalSince1970 - age.seconds
-            disk(of: header.id).async { self.persist(header, from: source, finished: finished) }
+            disk(of: header.id).async {
+                self.persistResults(of: header.id)
+                self.persist(header, from: source, finished: finished)
+            }
         case .persistResults(let job, let plan, let results):
-            disk(of: job).async { self.persist(results, plan, job) }
+            guard unsavedResults.add(results, of: job, plan: plan) else { return }
+            disk(of: job).asyncAfter(deadline: .now() + UnsavedResults.maxSeconds) { [weak self] in
+                self?.persistResults(of: job)
+            }
         case .plan(let job, let run, let fingerprint):
             let number = state.withLock { state in
                 state[job, default: Work()].planning += 1
@@ -157,6 +164,7 @@ final class JobShell: Sendable {
         pool.shutDown()
         transfers.shutDown()
         resultTransfers.shutDown()
+        for job in unsavedResults.jobs { persistResults(of: job) }
         contentTransfers.shutDown()
         planning.shutDown()
         assembling.sync {}
@@ -206,11 +214,13 @@ final class JobShell: Sendable {
         }
     }
 
-    private func persist(_ results: [TaskResult], _ plan: Digest, _ job: JobID) {
+    private func persistResults(of job: JobID) {
         do {
-            try parts.journal.addResults(
-                results.map { Journal.Result(task: $0.task.index, digest: $0.digest.bytes) },
-                plan: plan.bytes, of: job.bytes)
+            for (plan, results) in unsavedResults.take(job) where !isDeleted(job) {
+                try parts.journal.addResults(
+                    results.map { Journal.Result(task: $0.task.index, digest: $0.digest.bytes) },
+                    plan: plan.bytes, of: job.bytes)
+            }
         } catch {
             if !parts.room.explains(error) { log("cannot store results of job \(job): \(error)") }
         }
