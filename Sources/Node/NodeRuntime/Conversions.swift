@@ -37,8 +37,7 @@ extension JobPlan {
     /// The plan as the protocol sees it.
     ///
     /// - Parameter digest: of the content's bytes.
-    init(_ content: JobContent, digest: Digest) {
-        let job = content.job
+    init(_ content: JobContent, _ job: RenderPlan, digest: Digest) {
         let tasks = zip(job.keys, TaskEstimate.all(of: job)).map { key, estimate in
             PlannedTask(
                 key: Digest(key), cost: estimate.cost, inputBytes: estimate.inputBytes,

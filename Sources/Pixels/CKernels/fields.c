@@ -120,6 +120,11 @@ size_t arb_field_gather(const double *shares, size_t columns, size_t rows, const
     size_t count = 0;
     double valid = 0;
     for (size_t row = 0; row < rows; row++) {
+        // The rows of a field lie a page or more apart, where the processor does not prefetch by itself.
+        for (size_t column = 0; row + 3 < rows && column < columns; column += 16) {
+            __builtin_prefetch(values + (row + 3) * stride + column);
+            __builtin_prefetch(reason + (row + 3) * stride + column);
+        }
         for (size_t column = 0; column < columns; column++) {
             double share = shares[row * (columns + 1) + column];
             if (share == 0) continue;

@@ -46,8 +46,9 @@ public final class OpenJob: Sendable {
         (self.job, self.runTag, local) = (job, runTag, nil)
         self.sources = RememberedAccesses(sources ?? job.sources)
         openTasks = OpenTasks(job.plan)
+        // A node may render only a few tasks of a job, so it reuses the memory of blocks sooner than `run`.
         let cache = BlockCache(
-            limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache, spillFolder: resources.spillFolder
+            limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache / 8, spillFolder: resources.spillFolder
         ) { [openTasks] in
             openTasks.read($0, in: $1)
         }

@@ -36,11 +36,14 @@ public struct TaskEstimate: Hashable, Sendable {
         let bytesPerPixel = plan.fields?.listsPixels == false ? 0.25 : 5
         let zones = plan.zonePlans
         let shared = plan.sharesSteps ? SharedScenes(plan) : nil
+        // All periods of a place have the same fields.
+        var sharesRead: [TaskPlace: Double] = [:]
         return plan.tasks.map { task in
             let plan = zones[task.zone ?? 0]
             let own = shared?.share(of: task) ?? 1
             let area = plan.grid.bounds(of: task.window)
-            let part = plan.fields == nil ? 1 : plan.shareRead(of: task)
+            let part = plan.fields == nil ? 1 : sharesRead[TaskPlace(task)] ?? plan.shareRead(of: task)
+            sharesRead[TaskPlace(task)] = part
             let whole = (area.right - area.left) * (area.top - area.bottom)
             var (input, cost) = (0.0, isCube ? Cost.cubeTask : Cost.task)
             for number in task.scenes {
@@ -98,23 +101,26 @@ public struct TaskEstimate: Hashable, Sendable {
     }
 }
 
+/// The pixels of a task, which the tasks of other periods share.
+struct TaskPlace: Hashable {
+    let zone: Int?
+    let window: PixelWindow
+
+    init(_ task: MosaicTask) { (zone, window) = (task.zone, task.window) }
+}
+
 /// Where periods share steps, the tasks of a place read each scene once, and each pays an equal part.
 private struct SharedScenes {
-    private struct Place: Hashable {
-        let zone: Int?
-        let window: PixelWindow
-    }
-
-    private let scenesPerTask: [Place: Double]
+    private let scenesPerTask: [TaskPlace: Double]
 
     init(_ plan: MosaicPlan) {
-        scenesPerTask = Dictionary(grouping: plan.tasks) { Place(zone: $0.zone, window: $0.window) }
+        scenesPerTask = Dictionary(grouping: plan.tasks) { TaskPlace($0) }
             .mapValues { Double(Set($0.flatMap(\.scenes)).count) / Double($0.count) }
     }
 
     /// The part of the cost of its scenes that a task pays.
     func share(of task: MosaicTask) -> Double {
-        scenesPerTask[Place(zone: task.zone, window: task.window), default: 0] / Double(task.scenes.count)
+        scenesPerTask[TaskPlace(task), default: 0] / Double(task.scenes.count)
     }
 }
 

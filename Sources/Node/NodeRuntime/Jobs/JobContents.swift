@@ -16,7 +16,8 @@ final class JobContents: Sendable {
         let engine: RenderPlan
 
         init(_ content: JobContent, _ digest: Digest) {
-            (self.content, plan, engine) = (content, JobPlan(content, digest: digest), content.job)
+            (self.content, engine) = (content, content.job)
+            plan = JobPlan(content, engine, digest: digest)
         }
     }
 

@@ -26,16 +26,23 @@ struct FieldRecords {
     /// Bytes of all tasks that are read at once, about.
     private static let readAhead = 32 << 20
 
-    /// - Parameter others: how many such are read side by side.
-    init(_ part: RenderedPart, index: Int, beside others: Int = 1) {
+    /// - Parameters:
+    ///   - others: how many such are read side by side.
+    ///   - fields: caches the fields of each place for the records of further periods.
+    init(_ part: RenderedPart, index: Int, beside others: Int = 1, fields: inout [TaskPlace: [Int]]) {
         let plan = part.job.plan
         (blobs, rules) = (part.blobs, plan.rules.areas)
         usual = max(1 << 12, min(1 << 18, Self.readAhead / max(1, plan.tasks.count * others)))
         tasks = plan.tasks.map { task in
             let zone = task.zone.flatMap { plan.zones?[$0] }
-            let own = (zone?.fields ?? plan.fields)?.fields(in: task.window) ?? []
+            let own =
+                fields[TaskPlace(task)]
+                ?? ((zone?.fields ?? plan.fields)?.fields(in: task.window) ?? []).reversed().map {
+                    zone?.rows[$0] ?? $0
+                }
+            fields[TaskPlace(task)] = own
             return TaskRecords(
-                fields: own.reversed().map { zone?.rows[$0] ?? $0 }, window: task.window,
+                fields: own, window: task.window,
                 rest: part.blobs.blob(task.number).fields[index])
         }
         waiting = tasks.enumerated().compactMap { task, own in own.fields.last.map { ($0, task) } }

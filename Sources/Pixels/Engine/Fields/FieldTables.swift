@@ -84,6 +84,7 @@ final class FieldTables: Sendable {
         let names = fields.names.map(TableCell.text)
         let kept = names.indices.map { TableCell.values(of: fields.kept, in: $0) }
         var counts = [Double](repeating: 0, count: Reason.allCases.count)
+        var fieldsByPlace: [TaskPlace: [Int]] = [:]
         for mosaic in mosaics.withLock({ $0[index.name, default: []] }) {
             let plan = mosaic.part.job.plan
             let (days, scenes, zones) = (plan.days(ofMosaic: 0), plan.ownScenes(ofMosaic: 0), plan.zonePlans)
@@ -92,7 +93,7 @@ final class FieldTables: Sendable {
             let finders = zip(zones, outlines).map { zone, outlines in
                 { (field: Int) in zone.scenes(among: scenes, in: outlines.window(of: field)) }
             }
-            var records = FieldRecords(mosaic.part, index: mosaic.index)
+            var records = FieldRecords(mosaic.part, index: mosaic.index, fields: &fieldsByPlace)
             var last: (scenes: [Int], cells: [UInt8])?
             for (field, place) in plan.fieldPlaces(ofMosaic: 0).enumerated() {
                 let touching = place.map { finders[$0]($1) } ?? []
@@ -127,13 +128,16 @@ final class FieldTables: Sendable {
     private func writePixels(to table: inout TableText) throws -> ReasonCounts {
         let mosaics = mosaics.withLock { $0 }
         let count = plan.indices.count * plan.mosaicCount
+        var fieldsByPlace: [TaskPlace: [Int]] = [:]
         // As the rasters are called, and in their order.
         let columns = (0..<plan.mosaicCount).flatMap { period in
             plan.indices.compactMap { index in
                 mosaics[index.name].map { own in
                     PixelTable.Column(
                         name: plan.periods.map { index.during($0[period]).name } ?? index.name,
-                        records: FieldRecords(own[period].part, index: own[period].index, beside: count))
+                        records: FieldRecords(
+                            own[period].part, index: own[period].index, beside: count, fields: &fieldsByPlace)
+                    )
                 }
             }
         }
