@@ -11,4 +11,8 @@ public struct DataCosts: Equatable, Sendable {
     var assemble = 1.0
 
     public init() {}
+
+    /// Returns the share of such a core that a node spends on gossip, heartbeats and open links during a job.
+    /// It was measured with eight nodes, and is assumed not to grow beyond that.
+    func upkeep(nodes: Int) -> Double { 0.0015 * Double(min(nodes, 8) - 1) }
 }

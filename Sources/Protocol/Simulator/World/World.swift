@@ -74,7 +74,9 @@ final class World {
         let machine = Machine(index: index, identity: identity, keys: keys, node: node)
         machine.clockOffset = Int64(generator.below(1_000_000_000_000))
         machine.isGuest = checks.options.hosts.map { index >= $0 } ?? false
-        machine.secondsPerCost = 1 / checks.options.speed(of: index)
+        let (options, speed) = (checks.options, checks.options.speed(of: index))
+        let upkeep = (options.dataCosts?.upkeep(nodes: options.nodes) ?? 0) / Double(options.cores)
+        machine.secondsPerCost = 1 / max(speed / 2, speed - upkeep)
         machines.append(machine)
         bulk.ports.append(BulkTraffic.Port())
         if network.ports.count < machines.count { network.ports.append(VirtualNetwork.Port()) }
