@@ -282,7 +282,7 @@ class _JobMosaic(Mosaic):
 
     def __init__(self, job: Job) -> None:
         self.job, self._folder = job, f"/artifacts/{job.id}/"
-        self._files = job.client.ask(f"/jobs/{job.id}/results")
+        self._results = job.client.ask(f"/jobs/{job.id}/results")
         self.item = json.loads(self._read("mosaic.json"))
         if job.client.ask(f"/jobs/{job.id}/sheets")["sheets"]:
             self._join_sheets()
@@ -302,7 +302,7 @@ class _JobMosaic(Mosaic):
         return self.job.client.nodes[0] + self._folder.rstrip("/")
 
     def _holder(self, name: str) -> str | None:
-        return self.job.client._holder(self._files.get(name, {}).get("holders", []))
+        return self.job.client._holder(self._results.get(name, {}).get("holders", []))
 
     def _path(self, name: str) -> str:
         return f"{self._holder(name) or self.job.client.nodes[0]}{self._folder}{name}"
