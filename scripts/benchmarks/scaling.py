@@ -155,7 +155,7 @@ def arguments(description: str) -> argparse.ArgumentParser:
 def prepare(options: argparse.Namespace) -> tuple[Path, dict[str, Any]]:
     """The folder of scenes and the request."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    if not options.quick and max(options.nodes) * options.share > 0.7 * os.cpu_count():
+    if not options.quick and max(options.nodes) * options.share > 0.7 * (os.cpu_count() or 1):
         sys.exit("this machine cannot give every node its share; choose a smaller --share")
     options.data = options.data.resolve()
     load = WORKLOADS[options.workload]

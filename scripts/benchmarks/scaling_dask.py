@@ -23,7 +23,7 @@ import tempfile
 import time
 import warnings
 from pathlib import Path
-from typing import Any, Callable
+from typing import Any, Callable, cast
 
 import imagecodecs
 import numpy as np
@@ -69,14 +69,19 @@ def by_odc(client: Any, items: list[Path], is_deep: bool, out: str) -> None:
 
     _, columns, rows = layout(items)
     grid = GeoBox((rows, columns), rasterio.Affine(10, 0, LEFT, 0, -10, TOP), CRS)
-    scenes = [pystac.Item.from_file(str(path)).make_asset_hrefs_absolute() for path in items]
+    scenes: list[Any] = [pystac.Item.from_file(str(path)).make_asset_hrefs_absolute() for path in items]
     edge, bands = (EDGE, ["red", "nir", "scl"]) if is_deep else (2 * EDGE, ["red", "nir"])
     cube = odc.stac.load(scenes, bands=bands, geobox=grid, chunks={"x": edge, "y": edge})
     red, nir = cube.red.astype("float32"), cube.nir.astype("float32")
     ndvi = (nir - red) / (nir + red)
     ndvi = ndvi.where(~cube.scl.isin(HIDDEN)).median("time") if is_deep else ndvi.squeeze("time", drop=True)
     ndvi.attrs = {"nodata": float("nan")}
-    rules = {"compression": "deflate", "level": 1, "predictor": 3, "overview_resampling": "average"}
+    rules: dict[str, Any] = {
+        "compression": "deflate",
+        "level": 1,
+        "predictor": 3,
+        "overview_resampling": "average",
+    }
     save_cog_with_dask(ndvi.odc.assign_crs(CRS), out, blocksize=BLOCK, stats=False, **rules).compute()
 
 
@@ -119,13 +124,13 @@ def median_of(scenes: list[tuple[str, int]], size: int, window: Window) -> Pixel
         values.sort(axis=1)
         count, at = (values == values).sum(1), np.arange(len(values))
         median[row] = (values[at, (count - 1) // 2] + values[at, count // 2]) * np.float32(0.5)
-    return median
+    return np.asarray(median)
 
 
 def halved(values: Pixels) -> Pixels:
     def sums(a: Pixels) -> Pixels:
         rows = a[::2] + a[1::2]
-        return rows[:, ::2] + rows[:, 1::2]
+        return np.asarray(rows[:, ::2] + rows[:, 1::2])
 
     values = np.pad(values, [(0, n % 2) for n in values.shape], "edge")
     valid = values == values
@@ -145,7 +150,7 @@ def encode(values: Pixels, x: int, y: int, levels: range) -> tuple[dict[Any, Any
                 planes = block.view("uint8").reshape(BLOCK, BLOCK, 4)[..., ::-1].transpose(0, 2, 1)
                 deltas = np.diff(planes.reshape(BLOCK, -1), prepend=np.uint8(0))
                 place = (level, ((y >> level) + top) // BLOCK, ((x >> level) + left) // BLOCK)
-                blocks[place] = imagecodecs.deflate_encode(deltas, level=1)
+                blocks[place] = imagecodecs.deflate_encode(cast(bytes, deltas), level=1)
         values = halved(values)
     return blocks, values
 
@@ -293,7 +298,7 @@ def are_equal(one: Path, other: Path) -> bool:
 
 
 def main() -> int:
-    from rio_cogeo import cog_validate
+    from rio_cogeo.cogeo import cog_validate
 
     parser = scaling.arguments(__doc__)
     parser.add_argument("--way", choices=["odc", "tuned"], default="tuned")
