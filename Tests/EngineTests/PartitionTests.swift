@@ -32,7 +32,8 @@ import Testing
     }
 
     private func remote(_ store: BlobStore, _ job: RenderPlan) -> RemoteResults {
-        RemoteResults { task, range, buffer in
+        let source = { @Sendable (task: Int) in task % 3 }
+        return RemoteResults(source: source) { task, range, buffer in
             guard let entry = store.find(job.keys[task], verify: false) else {
                 throw MissingBlobs(tasks: [task])
             }

@@ -15,6 +15,9 @@ final class ResultSources: Sendable {
         self.peers = peers
     }
 
+    /// Returns the position of the first node that holds a task's result.
+    func source(of task: TaskID) -> Int { holders.firstIndex { $0.tasks.contains(task) } ?? 0 }
+
     /// - Throws: `MissingBlobs` if no holder sends the range.
     func read(_ range: Range<Int>, of task: TaskID, key: ContentHash, into buffer: inout [UInt8]) throws {
         for (node, tasks) in holders

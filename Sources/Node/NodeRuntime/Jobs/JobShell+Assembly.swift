@@ -63,7 +63,10 @@ extension JobShell {
                 job: job, store: parts.store, limits: parts.limits, into: work, bypassingCache: true
             ) { signal.isSet }
             TaskHold.wait(in: "partition")
-            let remote = RemoteResults { try sources.read($1, of: TaskID($0), key: job.keys[$0], into: &$2) }
+            let remote = RemoteResults(
+                memory: MemoryNeed.forWorkers(within: parts.limits) / 4 / parts.limits.threads,
+                source: { sources.source(of: TaskID($0)) },
+                read: { try sources.read($1, of: TaskID($0), key: job.keys[$0], into: &$2) })
             let manifest = OutputManifest(
                 files: try assembler.assemble(
                     partitions[order.number - 1], givenUp: order.missing.tasks.map(\.index), remote: remote))

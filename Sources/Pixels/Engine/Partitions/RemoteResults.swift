@@ -11,24 +11,48 @@ public final class RemoteResults: Sendable {
     public typealias Read =
         @Sendable (_ task: Int, _ range: Range<Int>, _ buffer: inout [UInt8]) throws -> Void
 
-    /// Together, these limits keep a link busy while a peer is slow to answer.
-    fileprivate static let maxRequests = 16
-    fileprivate static let maxBytesAhead = 16 << 20
+    /// This many requests to one node keep a link busy while that node is slow to answer.
+    private static let requestsPerSource = 8
+    fileprivate static let maxPartsAhead = 512
+
+    /// A file has long runs of blocks from one node, whose link both holders share. They can only fill their
+    /// own links if they read ahead into the run of the next node.
+    fileprivate let maxBytesAhead: Int
+    private let source: @Sendable (_ task: Int) -> Int
 
     private let read: Read
     /// Buffers are reused, because the page faults of a new one cost more than decrypting its bytes.
     private let spare = Mutex<[[UInt8]]>([])
-    private let threads = WorkThreads<@Sendable () -> Void>("results", count: maxRequests) { next in
-        while let request = next() { request() }
+    private let queues = Mutex<[Int: WorkThreads<@Sendable () -> Void>]>([:])
+    private static let maxQueues = 8
+
+    /// - Parameters:
+    ///   - memory: the bytes that each file may use for reading ahead.
+    ///   - source: returns a number for the node that holds a task's result.
+    public init(
+        memory: Int = 0, source: @escaping @Sendable (_ task: Int) -> Int = { _ in 0 }, read: @escaping Read
+    ) {
+        (self.read, self.source) = (read, source)
+        maxBytesAhead = min(max(memory, 16 << 20), 128 << 20)
     }
 
-    public init(read: @escaping Read) { self.read = read }
+    deinit { for queue in queues.withLock({ Array($0.values) }) { queue.close() } }
 
-    deinit { threads.close() }
+    private func queue(for task: Int) -> WorkThreads<@Sendable () -> Void> {
+        let number = source(task) % Self.maxQueues
+        return queues.withLock { queues in
+            if let known = queues[number] { return known }
+            let queue = WorkThreads<@Sendable () -> Void>("results", count: Self.requestsPerSource) { next in
+                while let request = next() { request() }
+            }
+            queues[number] = queue
+            return queue
+        }
+    }
 
     fileprivate func request(_ task: Int, _ range: Range<Int>) -> Awaited<[UInt8]> {
         let answer = Awaited<[UInt8]>()
-        threads.add { [weak self, read] in
+        queue(for: task).add { [weak self, read] in
             var buffer = self?.spare.withLock { $0.popLast() } ?? []
             buffer.removeAll(keepingCapacity: true)
             if buffer.capacity < range.count { buffer.reserveCapacity(range.count + range.count / 4) }
@@ -38,7 +62,7 @@ public final class RemoteResults: Sendable {
     }
 
     fileprivate func recycle(_ buffer: [UInt8]) {
-        spare.withLock { if buffer.capacity > 0, $0.count < Self.maxRequests { $0.append(buffer) } }
+        spare.withLock { if buffer.capacity > 0, $0.count < maxBytesAhead >> 20 { $0.append(buffer) } }
     }
 
     /// Reads the heads and directories of results. Results that cannot be read are left out, so that all of
@@ -77,8 +101,8 @@ final class RemoteParts {
     func next(_ part: Blob.Part, of task: Int) throws -> [UInt8] {
         precondition(parts[delivered] == (task, part), "\(part) of task \(task) is read out of order")
         results.recycle(exchange(&lastBytes, with: []))
-        while delivered + answers.count < parts.count, bytesAhead < RemoteResults.maxBytesAhead,
-            answers.count < 4 * RemoteResults.maxRequests
+        while delivered + answers.count < parts.count, bytesAhead < results.maxBytesAhead,
+            answers.count < RemoteResults.maxPartsAhead
         {
             let (task, part) = parts[delivered + answers.count]
             let start = BlobHead.byteCount + part.offset
