@@ -26,9 +26,9 @@ struct Workbench {
     var executions: [Key: Execution] = [:]
     var computing = 0
     /// Steps of planning, transfers and assembly that wait for a core. They go before tasks.
-    var chores: [(seconds: Double, done: (World) -> Void)] = []
+    var chores: [(seconds: Double, done: () -> Void)] = []
     /// Assemblies run one at a time, and the first of these is running.
-    var assemblies: [(World) -> Void] = []
+    var assemblies: [() -> Void] = []
     var waiting: [Key] = []
     /// Outputs on their way from another node; the node may ask for them again meanwhile.
     var copying: Set<Digest> = []

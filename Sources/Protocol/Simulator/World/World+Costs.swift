@@ -8,7 +8,7 @@ extension World {
     /// Occupies a core of a machine. `done` is not called if the process ends first.
     func spend(_ seconds: Double, on machine: Machine, _ done: @escaping (World) -> Void) {
         guard checks.options.dataCosts != nil, seconds > 0 else { return done(self) }
-        machine.bench.chores.append((seconds, done))
+        machine.bench.chores.append((seconds, { [unowned self] in done(self) }))
         compute(machine)
     }
 

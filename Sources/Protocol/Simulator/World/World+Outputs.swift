@@ -95,19 +95,19 @@ extension World {
             (left, cameAll) = (left - 1, cameAll && came)
             guard left == 0, machine.isRunning, machine.generation == generation else { return }
             _ = machine.bench.assemblies.removeFirst()
-            machine.bench.assemblies.first?(world)
+            machine.bench.assemblies.first?()
             done(world, cameAll)
         }
         // Without links to model, nobody asks how long the disk takes.
         let bytes = bulk.capacity == nil ? 0 : parts.reduce(0) { $0 + $1.bytes }
         let span = Span.milliseconds(200) + .seconds(Double(bytes) / VirtualDisk.bytesPerSecond)
-        machine.bench.assemblies.append { world in
+        machine.bench.assemblies.append { [unowned world = self] in
             world.work(machine, after: span) { world, _ in arrived(world, true) }
             for part in parts {
                 world.transfer(
                     part.bytes, from: part.source, to: machine, uses: [\.assemble, \.store], arrived)
             }
         }
-        if machine.bench.assemblies.count == 1 { machine.bench.assemblies[0](self) }
+        if machine.bench.assemblies.count == 1 { machine.bench.assemblies[0]() }
     }
 }

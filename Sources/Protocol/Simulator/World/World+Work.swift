@@ -58,7 +58,7 @@ extension World {
             machine.bench.computing += 1
             work(machine, after: .seconds(chore.seconds * machine.secondsPerCost)) { world, machine in
                 machine.bench.computing -= 1
-                chore.done(world)
+                chore.done()
                 world.compute(machine)
             }
         }
