@@ -47,6 +47,12 @@ import Testing
                 == UnsafeMutableRawPointer(plane).assumingMemoryBound(to: UInt16.self))
         let none = pool.plane(UInt8.self, count: 0)
         pool.give(none, count: 0)
-        #expect(pool.held == 464)
+        #expect(pool.held == 448 + 64, "400 bytes are rounded up to their size class")
+    }
+
+    @Test func planesOfSimilarSizesShareABuffer() {
+        let pool = BufferPool(limit: 4 << 20)
+        for side in 490...512 { pool.give(pool.plane(Float.self, count: side * side), count: side * side) }
+        #expect(pool.held == 512 * 512 * 4)
     }
 }
