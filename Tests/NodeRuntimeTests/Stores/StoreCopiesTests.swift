@@ -65,8 +65,13 @@ import Testing
         try await eventually("they see each other") { await group.nodes[0].members().count == 1 }
         let job = try await finishedJob(group)
         let nodes = group.nodes.sorted { $0.id < $1.id }
-        try await eventually("the copy waits") { await nodes[1].copies.standing(of: job)?.reason != nil }
-        let waiting = try #require(await nodes[1].copies.standing(of: job))
+        // The holders take turns at trying, so a second look may find one of them copying.
+        var seen: CopyStanding?
+        try await eventually("the copy waits") {
+            seen = await nodes[1].copies.standing(of: job)
+            return seen?.reason != nil
+        }
+        let waiting = try #require(seen)
         #expect(waiting.state == .waiting)
         #expect(waiting.reason?.contains("cannot copy to file://\(place)") == true)
         #expect(nodes.contains { waiting.reason?.contains("node \($0.id) ") == true })
