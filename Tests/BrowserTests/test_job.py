@@ -21,11 +21,11 @@ from nodes import Node, estimate, granules, shoot
 
 
 def press(page, *keys):
-    """Keys, as slowly as the map follows."""
+    """Presses keys one by one. Leaflet ignores an arrow key while the map is still moving."""
     for key in keys:
         page.keyboard.press(key)
         if key.startswith("Arrow"):
-            page.wait_for_timeout(350)
+            expect(page.locator(".leaflet-pan-anim")).to_have_count(0)
 
 
 def sides(page):
