@@ -26,7 +26,14 @@ public struct MosaicPlan: Codable, Hashable, Sendable {
     public var jobWarnings: [JobWarning]?
 
     /// False for the plan of a result whose scenes are not at hand.
-    public var hasScenes: Bool { scenes.contains { !$0.bands.isEmpty } }
+    public var hasScenes: Bool { scenes.contains { !$0.outline.bands.isEmpty } }
+
+    /// The plan with the `outline` of each scene.
+    public var outline: MosaicPlan {
+        var plan = self
+        plan.scenes = scenes.map(\.outline)
+        return plan
+    }
 
     /// Side of a block in pixels: the unit of compression, of statistics and of rendering.
     public static let blockEdge = 512

@@ -68,30 +68,39 @@ public struct Overpass: Hashable {
     private static func satellite(in name: String) -> (constellation: Constellation, satellite: Character?)? {
         var found: (constellation: Constellation, satellite: Character?)?
         let upper = name.uppercased()
-        for token in upper.split(whereSeparator: { !$0.isLetter && !$0.isNumber }) {
+        // Letters and digits of other scripts belong to words, but name no satellite.
+        let letters: [Unicode.Scalar] =
+            upper.utf8.allSatisfy { $0 < 128 }
+            ? upper.utf8.map { Unicode.Scalar($0) }
+            : upper.map {
+                $0.asciiValue.map { Unicode.Scalar($0) } ?? ($0.isLetter || $0.isNumber ? "X" : " ")
+            }
+        func isDigit(_ mark: Unicode.Scalar) -> Bool { mark >= "0" && mark <= "9" }
+        func isLetter(_ mark: Unicode.Scalar) -> Bool { mark >= "A" && mark <= "Z" }
+        for token in letters.split(whereSeparator: { !isLetter($0) && !isDigit($0) })
+        where isLetter(token[token.startIndex]) {
             let marks = Array(token.prefix(9))
-            switch marks.first {
-            case "S" where marks.count == 3 && marks[1] == "2" && "ABCD".contains(marks[2]):
-                return (.sentinel2, marks[2])
-            case "L" where token == "L30" && upper.hasPrefix("HLS"): return (.landsat, nil)
+            switch marks[0] {
+            case "S" where marks.count == 3 && marks[1] == "2" && "ABCD".unicodeScalars.contains(marks[2]):
+                return (.sentinel2, Character(marks[2]))
+            case "L" where marks == ["L", "3", "0"] && upper.hasPrefix("HLS"): return (.landsat, nil)
             case "L"
-            where marks.count >= 4 && "COTEM".contains(marks[1]) && marks[2...3].allSatisfy(\.isNumber):
+            where marks.count >= 4 && "COTEM".unicodeScalars.contains(marks[1])
+                && marks[2...3].allSatisfy(isDigit):
                 let digit = marks[2] == "0" ? marks[3] : marks[2]
-                if "456789".contains(digit), marks.count == 4 || token.count == 21 {
-                    return (.landsat, digit)
-                }
-            case "L" where token.hasPrefix("LANDSAT"):
-                return (.landsat, marks.last.flatMap { $0.isNumber ? $0 : nil })
-            case "S" where token == "S2" || token.hasPrefix("SENTINEL2"): found = found ?? (.sentinel2, nil)
+                if digit >= "4", marks.count == 4 || token.count == 21 { return (.landsat, Character(digit)) }
+            case "L" where marks.starts(with: "LANDSAT".unicodeScalars):
+                return (.landsat, marks.last.flatMap { isDigit($0) ? Character($0) : nil })
+            case "S" where marks == ["S", "2"] || marks.starts(with: "SENTINEL2".unicodeScalars):
+                found = found ?? (.sentinel2, nil)
             case "T"
-            where marks.count == 6 && marks[1...2].allSatisfy(\.isNumber)
-                && marks[3...5].allSatisfy(\.isLetter):
+            where marks.count == 6 && marks[1...2].allSatisfy(isDigit) && marks[3...5].allSatisfy(isLetter):
                 found = found ?? (.sentinel2, nil)
             default: break
             }
         }
-        return found
-            ?? (upper.contains("SENTINEL-2") || upper.contains("SENTINEL_2") ? (.sentinel2, nil) : nil)
+        let isSentinel2 = upper.containsBytes(of: "SENTINEL-2") || upper.containsBytes(of: "SENTINEL_2")
+        return found ?? (isSentinel2 ? (.sentinel2, nil) : nil)
     }
 }
 
@@ -156,7 +165,7 @@ public struct Overpasses: Sendable {
         var laid: Set<Int> = []
         return scenes.indices.flatMap { number -> [Int] in
             guard laid.insert(numbers[number]).inserted, let own = members[numbers[number]] else { return [] }
-            return own.count == 1 ? own : own.sorted { key($0) < key($1) }
+            return own.count == 1 ? own : own.map { ($0, key($0)) }.sorted { $0.1 < $1.1 }.map(\.0)
         }
     }
 }

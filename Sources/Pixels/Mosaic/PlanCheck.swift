@@ -2,9 +2,11 @@ extension MosaicPlan {
     /// Checks that a planner can have made the plan: for plans that came from elsewhere. Tasks and indices
     /// are made again and compared, so that nothing after this meets a value that no planner gives.
     ///
-    /// - Parameter request: the one that the plan is said to answer.
+    /// - Parameters:
+    ///   - request: the one that the plan is said to answer.
+    ///   - inAnyOrder: accepts another order of tasks, which cannot be derived from an `outline`.
     /// - Throws: `RequestError` or `PlanError` with the first value that cannot be.
-    public func check(answering request: MosaicRequest) throws {
+    public func check(answering request: MosaicRequest, inAnyOrder: Bool = false) throws {
         guard
             Set(rules.models?.filter { $1.signature.isValid }.keys.sorted() ?? [])
                 == Set(request.models?.keys.sorted() ?? []),
@@ -42,10 +44,7 @@ extension MosaicPlan {
             guard edges.allSatisfy(\.isFinite), !extent.isEmpty,
                 reach < 1e15 * min(grid.pixelWidth, grid.pixelHeight)
             else { throw PlanError("scene \(scene.id) has an invalid extent") }
-            for band in scene.bands.values.sorted(by: { $0.number < $1.number }) {
-                try Self.check(band, of: "scene \(scene.id)")
-            }
-            if let band = scene.classification { try Self.check(band, of: "scene \(scene.id)") }
+            try Self.checkBands(of: scene)
         }
         guard rules.maskBuffer.isFinite, (0...512).contains(rules.maskBuffer) else {
             throw PlanError("the plan has an invalid mask buffer of \(rules.maskBuffer) pixels")
@@ -64,29 +63,56 @@ extension MosaicPlan {
             grid: grid, scenes: scenes, extents: extents, indices: indices, rules: rules, taskEdge: taskEdge,
             periods: periods, fields: fields, zones: zones,
             isByPeriod: self.periods?.first?.taskNumbers == nil)
-        guard remade.tasks == tasks, remade.periods == self.periods else {
+        guard inAnyOrder ? hasTasks(of: remade) : remade.tasks == tasks && remade.periods == self.periods
+        else {
             throw PlanError("the plan's tasks do not match its grid and scenes")
         }
         // A sheet may have no scene in a period that an expression names.
         try checkCost()
     }
 
-    private static func check(_ band: Band, of owner: String) throws {
-        try check(band.grid, "a band of \(owner)")
+    /// Returns whether each mosaic has the tasks that it has in another plan, in whatever order.
+    private func hasTasks(of other: MosaicPlan) -> Bool {
+        func unnumbered(_ plan: MosaicPlan, _ mosaic: Int) -> Set<MosaicTask> {
+            Set(
+                plan.tasks(ofMosaic: mosaic).map { number in
+                    var task = plan.tasks[number]
+                    task.number = 0
+                    return task
+                })
+        }
+        var expected = other.periods
+        guard expected?.count == periods?.count else { return false }
+        for (number, period) in (periods ?? []).enumerated() {
+            expected?[number].taskNumbers = period.taskNumbers
+        }
+        let all = Array(other.tasks.indices)
+        return expected == periods && tasks.map(\.number) == all
+            && (0..<mosaicCount).flatMap(tasks(ofMosaic:)).sorted() == all
+            && (0..<mosaicCount).allSatisfy { unnumbered(self, $0) == unnumbered(other, $0) }
+    }
+
+    /// - Throws: `PlanError` if no planner gives a scene such bands.
+    public static func checkBands(of scene: Scene) throws {
+        for band in scene.allBands { try check(band, of: "scene \(scene.id)") }
+    }
+
+    private static func check(_ band: Band, of owner: @autoclosure () -> String) throws {
+        try check(band.grid, "a band of \(owner())")
         guard band.number >= 1, band.radiometry.scale.isFinite, band.radiometry.offset.isFinite,
             band.files.allSatisfy({ !$0.address.isEmpty && !$0.address.utf8.contains(0) }),
             band.halvings == nil, band.chunks?.isValid ?? true, band.coding?.isValid ?? true,
             band.gaps?.values.count ?? 0 <= 4 * BandFacts.maxNodata,
             (band.parts ?? []).allSatisfy({ $0.parts == nil && $0.grid.crs == band.grid.crs })
-        else { throw PlanError("\(owner) has an invalid band") }
-        for part in band.parts ?? [] { try check(part, of: owner) }
+        else { throw PlanError("\(owner()) has an invalid band") }
+        for part in band.parts ?? [] { try check(part, of: owner()) }
     }
 
-    private static func check(_ grid: Grid, _ what: String) throws {
+    private static func check(_ grid: Grid, _ what: @autoclosure () -> String) throws {
         let sizes = [grid.pixelWidth, grid.pixelHeight]
         guard sizes.allSatisfy({ $0.isFinite && $0 > 0 }), grid.originX.isFinite, grid.originY.isFinite,
             (1...Planner.largestSide).contains(grid.columns), (1...Planner.largestSide).contains(grid.rows),
             abs(grid.originX) < 1e15 * grid.pixelWidth, abs(grid.originY) < 1e15 * grid.pixelHeight
-        else { throw PlanError("\(what) has an invalid size or position") }
+        else { throw PlanError("\(what()) has an invalid size or position") }
     }
 }

@@ -189,10 +189,10 @@ public struct Scene: Codable, Hashable, Sendable {
     /// Processing baseline as a number: 5.09.
     public var baseline: Double?
     /// Bands by common name (`red`, `nir`, …; see `BandName`), or by the word that the request has for them.
-    public var bands: [String: Band]
+    @Deferred public var bands: [String: Band]
     /// The Sentinel-2 scene classification (SCL), uint8 classes 0 to 11, or the quality flags that other
     /// sensors have in its place.
-    public var classification: Band?
+    @Deferred public var classification: Band?
     /// What the reader of this scene should know; shown by `plan`.
     public var warnings: [String]
     /// Why the radiometry is another than names and metadata say; nil where it is theirs.
@@ -215,13 +215,32 @@ public struct Scene: Codable, Hashable, Sendable {
         self.tile = tile
         self.datatake = datatake
         self.baseline = baseline
-        self.bands = bands
-        self.classification = classification
+        (_bands, _classification) = (Deferred(wrappedValue: bands), Deferred(wrappedValue: classification))
         self.warnings = warnings
     }
 }
 
 extension Scene {
+    /// Makes the present bands and mask a template, and takes the real ones from `decode` on first use.
+    public mutating func deferBands(to decode: @escaping @Sendable () -> Scene) {
+        _bands.postpone { decode()._bands }
+        _classification.postpone { decode()._classification }
+    }
+
+    /// Whether using its bands costs no decoding.
+    public var isDecoded: Bool { _bands.isDecoded || _classification.isDecoded }
+
+    /// The scene as far as it is known without decoding. The bands of a deferred scene have their types,
+    /// chunks and servers, but not their files or positions.
+    public var outline: Scene {
+        var scene = self
+        (scene._bands, scene._classification) = (_bands.template, _classification.template)
+        return scene
+    }
+
+    /// Its bands and its mask, in no order.
+    public var allBands: [Band] { Array(bands.values) + [classification].compactMap(\.self) }
+
     /// The offset and scale of its bands, each pair once, with the reason for it; in the order of the
     /// offsets.
     ///

@@ -12,6 +12,8 @@ public struct SourceFile: Codable, Hashable, Sendable {
     public var version: String?
     /// Tells whether a web server's file begins as it did, however the server dates it. No part of keys.
     public var beginning: String?
+    /// Is true for a GeoTIFF on a disk whose blocks can be read without GDAL. It is not part of keys.
+    public var hasRawBlocks: Bool?
 
     /// - Parameter address: a signature in it is left out.
     public init(address: String, size: Int? = nil, version: String? = nil) {

@@ -36,7 +36,7 @@ enum URLSignature {
 
     /// An address without its signature. Others stay as they are, whatever their query says.
     static func removed(from address: String) -> String {
-        guard let scheme = address.firstRange(of: "://"),
+        guard address.containsBytes(of: "?"), let scheme = address.firstRange(of: "://"),
             let mark = address[scheme.upperBound...].firstIndex(where: { "?#".contains($0) }),
             address[mark] == "?"
         else { return address }

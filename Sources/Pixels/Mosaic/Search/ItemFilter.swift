@@ -2,7 +2,7 @@
 /// comparisons).
 public struct ItemFilter: Sendable {
     /// What a property has, or the text says.
-    public enum Value: Hashable, Sendable {
+    public enum Value: Codable, Hashable, Sendable {
         case text(String)
         case number(Double)
         case truth(Bool)
