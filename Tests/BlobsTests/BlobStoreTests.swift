@@ -101,7 +101,8 @@ import Testing
         defer { unlinkTree(folder) }
         let store = try BlobStore(folder: folder, limit: 1000)
         let blob = (0..<100).map(UInt8.init)
-        let counters = TaskCounters(bytesRead: 1 << 40, assumedNodata: 7, runTag: .max)
+        var counters = TaskCounters(bytesRead: 1 << 39, assumedNodata: 7, runTag: TaskCounters.maxRunTag)
+        (counters.cpuMilliseconds, counters.waitMilliseconds, counters.sourceTag) = (63, 100 << 20, 255)
         func give(_ ends: [Int], _ take: (UnsafeRawBufferPointer) throws -> Void) throws {
             try BlobHead(digest: ContentHash(of: blob), length: 100, counters: counters).bytes
                 .withUnsafeBytes(take)

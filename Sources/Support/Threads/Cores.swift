@@ -52,9 +52,9 @@ public final class Cores: Sendable {
         let steps = Monitor(Steps(end: count))
         while case let begun = steps.withLock({ $0.next }), begun < count, goesOn(begun) {
             guard let own = Self.take(steps, isLent: false) else { break }
-            lend(upTo: count - own - 1) { [self] in
+            lend(upTo: count - own - 1) { [self, meter = TaskMeter.current] in
                 while !isOverbooked(), let number = Self.take(steps, isLent: true) {
-                    step(number)
+                    if let meter { meter.measuring { step(number) } } else { step(number) }
                     steps.change { $0.running -= 1 }
                 }
             }
