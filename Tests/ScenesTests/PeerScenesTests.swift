@@ -14,9 +14,12 @@ struct DiskSource: PeerFileSource {
             version: 1)
     }
 
-    func read(node: String, path: String, version: UInt64, offset: Int, count: Int) throws -> [UInt8] {
+    func read(
+        node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
+    ) throws -> Int {
+        let count = target.count
         let bytes = try VirtualFile.read(path, limit: 16 << 20)
-        return Array(bytes[min(offset, bytes.count)..<min(offset + count, bytes.count)])
+        return Array(bytes[min(offset, bytes.count)..<min(offset + count, bytes.count)]).copyBytes(to: target)
     }
 
     func list(node: String, path: String) throws -> [String] { try VirtualFile.list(path) }

@@ -17,20 +17,26 @@ public final class Dataset {
 
     /// Opens a raster for reading.
     ///
+    /// - Parameter mayHaveSideCars: false spares dozens of system calls, if a listing has shown that there
+    ///   are none.
     /// - Throws: `RasterError` with GDAL's own reason when the file is missing or no raster.
-    public init(opening access: SourceAccess) throws {
+    public init(opening access: SourceAccess, mayHaveSideCars: Bool = true) throws {
+        let endings = mayHaveSideCars ? SceneFence.besideRasters : []
         let path = access.path
-        try access.fence.check(path, beside: SceneFence.besideRasters)
+        try access.fence.check(path, beside: endings)
         if !path.hasPrefix("/vsi") { try VirtualFile.refuseSpecial(path) }
-        ReadWatch.noteSideCars(of: path, endings: SceneFence.besideRasters)
+        if mayHaveSideCars { ReadWatch.noteSideCars(of: path, endings: endings) }
+        let siblings = mayHaveSideCars ? nil : [String(cString: CPLGetFilename(path))]
         handle = try access.use {
-            try ServerFile.persisting(with: path) { try Self.open(path, access) }
+            try ServerFile.persisting(with: path) { try Self.open(path, access, siblings) }
         }
         (self.access, self.path) = (access, path)
         try access.use { try access.fence.check(self) }
     }
 
-    private static func open(_ path: String, _ access: SourceAccess) throws -> GDALDatasetH {
+    private static func open(_ path: String, _ access: SourceAccess, _ siblings: [String]?) throws
+        -> GDALDatasetH
+    {
         let address = access.address
         let flags = UInt32(GDAL_OF_RASTER) | UInt32(GDAL_OF_READONLY) | UInt32(GDAL_OF_VERBOSE_ERROR)
         HDF5Messages.silence(for: path)
@@ -40,7 +46,10 @@ public final class Dataset {
         }
         let opened = withSideCars(of: path) {
             GDALRuntime.capturing { () -> GDALDatasetH? in
-                let open = { GDALOpenEx(path, flags, nil, nil, nil) }
+                let open = { () -> GDALDatasetH? in
+                    guard let siblings else { return GDALOpenEx(path, flags, nil, nil, nil) }
+                    return StringList.withConstant(siblings) { GDALOpenEx(path, flags, nil, nil, $0) }
+                }
                 // Stored plans read NetCDF here, whose axes xarray writes without attributes.
                 let options =
                     CubeAddress.isNamed(path) ? ["GDAL_NETCDF_IGNORE_XY_AXIS_NAME_CHECKS": "YES"] : [:]
@@ -113,7 +122,7 @@ public final class Dataset {
     }
 
     private static func isJpeg2000(_ path: String) -> Bool {
-        path.prefix { $0 != "?" }.lowercased().hasSuffix(".jp2")
+        CubeAddress.name(path).hasSuffix(".jp2")
     }
 
     /// Columns × rows.

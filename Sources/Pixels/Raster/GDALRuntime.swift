@@ -100,7 +100,7 @@ private final class Complaints {
         guard !words.isEmpty else { return }
         all.append(
             Complaint(
-                words: PeerFileSystem.named(words), failure: ReadFailure(number: number, words: words),
+                words: PeerAddress.named(words), failure: ReadFailure(number: number, words: words),
                 isCarried: ReadFailure.carried(by: number) != nil))
     }
 }

@@ -80,8 +80,9 @@ extension Dataset {
         try access.use {
             let isTiff = driver == "GTiff" && !PeerAddress.isArchived(path)
             let directory = isTiff ? GDALRuntime.capturing { TiffEntries(opening: path) }.value : nil
-            let info = try description(directory)
-            TiffLayout.remember(self, as: info.file, directory)
+            var info = try description(directory)
+            let isRaw = TiffLayout.remember(self, as: info.file, directory)
+            if isRaw, PeerAddress.isOnDisk(path) { info.file.hasRawBlocks = true }
             return info
         }
     }

@@ -4,7 +4,7 @@ extension String {
     /// The text without what may open something: of URLs in it the user, the password and the query, where
     /// signatures stand.
     public var withoutSecrets: String {
-        guard contains("://") else { return self }
+        guard containsBytes(of: "://") else { return self }
         return replacing(
             compiled(/([A-Za-z][A-Za-z0-9+.\-]*:\/\/)(?:[^\/\s@?#]*@)?([^\s?#'"]*)(?:[?#][^\s'"]*)?/)
         ) {
@@ -15,6 +15,7 @@ extension String {
     /// Text from a file or a user, fit for one line of a message: control characters shown as `?`, at most
     /// 300 characters, without secrets.
     public var onOneLine: String {
+        if utf8.count <= 300, utf8.allSatisfy({ (32..<127).contains($0) }) { return withoutSecrets }
         let shown = String(
             String.UnicodeScalarView(
                 withoutSecrets.unicodeScalars.prefix(301).map { $0.isPrintable ? $0 : "?" }))

@@ -110,15 +110,15 @@ extension SourceFile {
             return (try? Cube.at(SourceAccess(address), planned: self)) != nil
         }
         guard let here = VirtualFile.status(address), isStill(here) else { return false }
-        guard version?.contains(Self.mark) == true else { return true }
+        guard version?.containsBytes(of: "+") == true else { return true }
         let found = Result { try Dataset(opening: address).sourceFile() }
-        return if case .success(self) = found { true } else { false }
+        return if case .success(let file) = found { file.version == version } else { false }
     }
 
     /// Whether a file of this size and time can be the one that was planned.
     func isStill(_ status: VirtualFile.Status) -> Bool {
-        guard let own = version?.split(separator: Self.mark).first else { return false }
-        return status.size == size && own == String(status.modified)
+        guard let own = version?.utf8.split(separator: UInt8(ascii: "+")).first else { return false }
+        return status.size == size && own.elementsEqual(String(status.modified).utf8)
     }
 
     /// Whether the file at an access has another size or date by now. In doubt it is the same.

@@ -78,7 +78,7 @@ public enum VirtualFile {
         defer { GDALFileClose(file) }
         var bytes: [UInt8] = []
         while bytes.count <= limit {
-            let size = min(1 << 20, limit + 1 - bytes.count)
+            let size = min(bytes.isEmpty ? 1 << 15 : 1 << 20, limit + 1 - bytes.count)
             let read = piece(of: file, bytes: size)
             bytes += read
             if read.count < size {

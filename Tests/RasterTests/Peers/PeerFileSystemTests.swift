@@ -1,5 +1,6 @@
 import CGDAL
 import Foundation
+import Mosaic
 import Synchronization
 import Testing
 
@@ -28,14 +29,17 @@ final class FolderSource: PeerFileSource {
             version: 1)
     }
 
-    func read(node: String, path: String, version: UInt64, offset: Int, count: Int) throws -> [UInt8] {
+    func read(
+        node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
+    ) throws -> Int {
+        let count = target.count
         let failure = questions.withLock {
             $0.reads.append((offset, count))
             return $0.failure
         }
         if let failure { throw failure }
         let bytes = try VirtualFile.read(root + path, limit: 64 << 20)
-        return Array(bytes[min(offset, bytes.count)..<min(offset + count, bytes.count)])
+        return Array(bytes[min(offset, bytes.count)..<min(offset + count, bytes.count)]).copyBytes(to: target)
     }
 
     func list(node: String, path: String) throws -> [String] { try VirtualFile.list(root + path) }
@@ -49,7 +53,7 @@ final class FolderSource: PeerFileSource {
 
     init() {
         source = FolderSource(root: "/vsimem/peer-\(node)")
-        PeerFileSystem.use(source, onlyFor: node, cacheBytes: 8 << 20)
+        PeerFileSystem.use(source, onlyFor: node)
         VSIMkdir(folder, 0o755)
         VSIMkdir(folder + "/data", 0o755)
     }
@@ -111,10 +115,10 @@ final class FolderSource: PeerFileSource {
         _ = try pixels(address("w.tif"), 300, 300, 16, 16)
         #expect(source.reads.count == reads)
         let blocks = source.reads.flatMap { read in
-            stride(from: read.offset, to: read.offset + read.count, by: PeerBlockCache.blockSize).map { $0 }
+            stride(from: read.offset, to: read.offset + read.count, by: Download.chunk).map { $0 }
         }
         #expect(Set(blocks).count == blocks.count, "a block was fetched twice: \(source.reads)")
-        #expect(source.reads.allSatisfy { $0.offset % PeerBlockCache.blockSize == 0 })
+        #expect(source.reads.allSatisfy { $0.offset % Download.chunk == 0 })
     }
 
     @Test func manyThreadsFetchABlockOnce() throws {
@@ -132,9 +136,32 @@ final class FolderSource: PeerFileSource {
         }
         #expect(mismatches.withLock { $0 } == 0)
         let blocks = source.reads.flatMap { read in
-            stride(from: read.offset, to: read.offset + read.count, by: PeerBlockCache.blockSize).map { $0 }
+            stride(from: read.offset, to: read.offset + read.count, by: Download.chunk).map { $0 }
         }
         #expect(Set(blocks).count == blocks.count)
+    }
+
+    @Test func anOwnerThatSendsTooLittleIsNotBelieved() throws {
+        try write("s.tif", driver: "GTiff", options: [])
+        let size = try #require(VirtualFile.status(folder + "/data/s.tif")).size
+        let status = PeerFileStatus(size: size + 997, modified: 0, isFolder: false, version: 1)
+        let failure = #expect(throws: RasterError.self) {
+            try PeerFetch(source: source, node: node, path: "/data/s.tif", status: status).range(
+                size - 3..<status.size)
+        }
+        #expect(failure?.description.contains("sent 3 of 1000 bytes") == true)
+    }
+
+    @Test(arguments: [
+        ["PREDICTOR=2", "TILED=YES"], ["BLOCKYSIZE=32"], ["TILED=YES", "BLOCKXSIZE=64", "BIGTIFF=YES"],
+    ])
+    func aLayoutIsTheSameWithoutGDAL(options: [String]) throws {
+        try write("l.tif", driver: "GTiff", options: options + ["COMPRESS=DEFLATE"])
+        let dataset = try Dataset(opening: address("l.tif"))
+        let file = SourceFile(address: address("l.tif"), version: "1")
+        #expect(TiffLayout.remember(dataset, as: file))
+        let direct = TiffEntries(opening: address("l.tif")).flatMap { TiffLayout($0) }
+        #expect(String(describing: direct) == String(describing: TiffLayout.known(file)))
     }
 
     @Test func foldersAreListedAndNothingIsNothing() throws {
@@ -165,59 +192,5 @@ final class FolderSource: PeerFileSource {
         )
         PeerFileSystem.use(nil, onlyFor: node)
         #expect(VirtualFile.status(address("f.tif")) == nil)
-    }
-}
-
-@Suite struct PeerBlockCacheTests {
-    private let file = PeerBlockCache.File(node: "n", path: "/p", version: 1)
-    private let content = (0..<(3 * PeerBlockCache.blockSize + 5)).map {
-        UInt8(truncatingIfNeeded: $0 &* 31 >> 4)
-    }
-
-    private func read(_ cache: PeerBlockCache, _ offset: Int, _ count: Int, asked: inout [Range<Int>]) throws
-        -> [UInt8]
-    {
-        var output = [UInt8](repeating: 0, count: count)
-        var questions: [Range<Int>] = []
-        let copied = try output.withUnsafeMutableBytes { output in
-            try cache.read(file, size: content.count, offset: offset, into: output) { start, count in
-                questions.append(start..<(start + count))
-                return Array(content[start..<(start + count)])
-            }
-        }
-        asked += questions
-        return Array(output.prefix(copied))
-    }
-
-    @Test func missingBlocksAreAskedForInOneQuestion() throws {
-        let (cache, size) = (PeerBlockCache(limit: 8 << 20), PeerBlockCache.blockSize)
-        var asked: [Range<Int>] = []
-        #expect(try read(cache, size + 10, 20, asked: &asked) == Array(content[(size + 10)..<(size + 30)]))
-        #expect(asked == [size..<(2 * size)])
-        #expect(try read(cache, 0, content.count + 100, asked: &asked) == content)
-        #expect(asked == [size..<(2 * size), 0..<size, (2 * size)..<content.count])
-        #expect(cache.byteCount == content.count)
-        #expect(try read(cache, content.count, 10, asked: &asked) == [])
-    }
-
-    @Test func theCacheKeepsToItsBound() throws {
-        let (cache, size) = (PeerBlockCache(limit: 2 * PeerBlockCache.blockSize), PeerBlockCache.blockSize)
-        var asked: [Range<Int>] = []
-        for offset in [0, size, 2 * size] { _ = try read(cache, offset, 1, asked: &asked) }
-        #expect(cache.byteCount <= 2 * size)
-        #expect(try read(cache, 2 * size, 1, asked: &asked) == [content[2 * size]])
-        #expect(asked.count == 3)
-    }
-
-    @Test func anOwnerThatSendsTooLittleIsNotBelieved() throws {
-        let cache = PeerBlockCache(limit: 8 << 20)
-        var byte: UInt8 = 0
-        let failure = #expect(throws: RasterError.self) {
-            try withUnsafeMutableBytes(of: &byte) { output in
-                try cache.read(file, size: 1000, offset: 0, into: output) { _, _ in [1, 2, 3] }
-            }
-        }
-        #expect(failure?.description.contains("sent 3 of 1000 bytes") == true)
-        #expect(cache.byteCount == 0)
     }
 }

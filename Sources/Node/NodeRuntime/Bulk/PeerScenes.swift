@@ -1,4 +1,5 @@
 public import Cluster
+import Foundation
 import Raster
 import Synchronization
 import Transport
@@ -16,7 +17,7 @@ final class PeerScenes: PeerFileSource {
 
     private struct Known {
         let status: PeerFileStatus?
-        let until: ContinuousClock.Instant
+        let asked: ContinuousClock.Instant
     }
 
     /// Why an owner's file could not be read, lately.
@@ -37,6 +38,8 @@ final class PeerScenes: PeerFileSource {
 
     /// What was told of a file is believed for so long.
     private static let memory = Duration.seconds(5)
+    /// Tasks believe it longer, because each of their reads names the version and fails if that has changed.
+    private static let memoryOfTasks = Duration.seconds(120)
     /// An owner that could not be reached is not asked again for so long: a task has many blocks, and each
     /// would wait for it anew.
     private static let rest = Duration.seconds(2)
@@ -59,34 +62,52 @@ final class PeerScenes: PeerFileSource {
         }
     }
 
+    /// Makes sure that a new job does not take the files for what they were in an earlier one.
+    func forgetStatuses() { state.withLock { $0.known = [:] } }
+
     // MARK: GDAL's questions
 
     func status(node: String, path: String) throws -> PeerFileStatus? {
         let place = Place(node: try owner(node), path: path)
         let now = ContinuousClock.now
-        if let known = state.withLock({ $0.known[place] }), known.until > now { return known.status }
+        if let known = state.withLock({ $0.known[place] }),
+            now - known.asked
+                < (known.status?.isFolder == false && ReadWatch.current == nil
+                    ? Self.memoryOfTasks : Self.memory)
+        {
+            return known.status
+        }
         let status = try ask(.sceneStatus(path: path), place) { reply in
             if case .status(let status) = reply { PeerFileStatus(status) } else { nil }
         }
         state.withLock { state in
             if state.known.count >= Self.maxKnown {
-                state.known = state.known.filter { $0.value.until > now }
+                state.known = state.known.filter { now - $0.value.asked < Self.memory }
             }
             if state.known.count >= Self.maxKnown { state.known = [:] }
-            state.known[place] = Known(status: status, until: now + Self.memory)
+            state.known[place] = Known(status: status, asked: now)
         }
         return status
     }
 
-    func read(node: String, path: String, version: UInt64, offset: Int, count: Int) throws -> [UInt8] {
+    func read(
+        node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
+    ) throws -> Int {
+        let count = target.count
         let place = Place(node: try owner(node), path: path)
         guard place.node != own else {
-            return try roots.read(path, version: version, offset: offset, count: count)
+            return try roots.read(path, version: version, offset: offset, count: count).copyBytes(to: target)
         }
         return try reaching(place, version: version) {
-            try peers.bytes(
-                .sceneRange(path: path, version: version, offset: offset, count: count), from: place.node,
-                limit: count)
+            var filled = 0
+            try peers.copy(
+                .sceneRange(path: path, version: version, offset: offset, count: count), from: [place.node],
+                limit: count
+            ) {
+                UnsafeMutableRawBufferPointer(rebasing: target[filled...]).copyMemory(from: $0)
+                filled += $0.count
+            }
+            return filled
         }
     }
 

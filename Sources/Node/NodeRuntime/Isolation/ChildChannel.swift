@@ -1,3 +1,4 @@
+import Engine
 import Foundation
 import Mosaic
 import Raster
@@ -52,7 +53,7 @@ final class ChildChannel: Sendable {
     struct Ended: Error {}
 
     /// Bytes of a message at most: more than the largest plan.
-    private static let maxBytes = 96 << 20
+    private static let maxBytes = JobContent.byteLimit + (32 << 20)
 
     private let socket: Int32
 

@@ -17,7 +17,7 @@ public enum TaskChild {
                 case .render(let work) = order
             else { throw ChildChannel.Ended() }
             let files = ParentFiles(channel)
-            let source = PeerFileSystem.begin(files, cacheBytes: work.cacheBytes)
+            let source = PeerFileSystem.begin(files)
             defer { PeerFileSystem.end(source) }
             try channel.send(report(work, content, channel, files))
         } catch is ChildChannel.Ended {
@@ -68,12 +68,14 @@ private final class ParentFiles: PeerFileSource, SourceOpener, Sendable {
         return status?.known
     }
 
-    func read(node: String, path: String, version: UInt64, offset: Int, count: Int) throws -> [UInt8] {
+    func read(
+        node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
+    ) throws -> Int {
         let question = ChildChannel.Report.read(
-            node: node, path: path, version: version, offset: offset, count: count)
+            node: node, path: path, version: version, offset: offset, count: target.count)
         let (order, bytes) = try ask(question)
         guard case .bytes = order else { throw mixedUp }
-        return bytes
+        return bytes.copyBytes(to: target)
     }
 
     func list(node: String, path: String) throws -> [String] {

@@ -79,8 +79,11 @@ struct TaskIsolation: Sendable {
                 try answer(channel) { (.names(try files.list(node: node, path: path)), []) }
             case .read(let node, let path, let version, let offset, let count):
                 try answer(channel) {
-                    let bytes = try files.read(
-                        node: node, path: path, version: version, offset: offset, count: count)
+                    let bytes = try [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+                        filled = try files.read(
+                            node: node, path: path, version: version, offset: offset,
+                            into: .init(start: buffer.baseAddress, count: count))
+                    }
                     return (.bytes, bytes)
                 }
             case .access(let file, let former):

@@ -189,7 +189,7 @@ package final class VectorFile {
                     let place = CPLGetErrorHandlerUserData()
                 else { return }
                 Unmanaged<Heard>.fromOpaque(place).takeUnretainedValue().lines.append(
-                    PeerFileSystem.named(String(cString: message)))
+                    PeerAddress.named(String(cString: message)))
             }, Unmanaged.passUnretained(heard).toOpaque())
         let value = withExtendedLifetime(heard, body)
         CPLPopErrorHandler()

@@ -1,18 +1,26 @@
+import Mosaic
+
 /// Tells cubes by their addresses.
 public enum CubeAddress {
     private static let endings = [".nc", ".nc4", ".cdf"]
 
     /// Whether an address says that it is a Zarr store, or lies in one.
     public static func isZarr(_ address: String) -> Bool {
-        let name = address.prefix { $0 != "?" }.lowercased()
+        let name = name(address)
         return address.hasPrefix("ZARR:") || name.hasSuffix(".zarr")
-            || name.contains(".zarr/") && !name.reversed().prefix { $0 != "/" }.contains(".")
+            || name.containsBytes(of: ".zarr/") && !name.reversed().prefix { $0 != "/" }.contains(".")
     }
 
     /// Whether an address says that it is NetCDF or Zarr. Those of members do.
     public static func isNamed(_ address: String) -> Bool {
         address.hasPrefix("NETCDF:")
-            || endings.contains(where: address.prefix { $0 != "?" }.lowercased().hasSuffix) || isZarr(address)
+            || endings.contains(where: name(address).hasSuffix) || isZarr(address)
+    }
+
+    /// Returns an address without its query, and with its ASCII letters in lower case.
+    static func name(_ address: String) -> String {
+        let bytes = Array(address.utf8).prefix { $0 != UInt8(ascii: "?") }
+        return String(decoding: bytes.map { (65...90).contains($0) ? $0 + 32 : $0 }, as: UTF8.self)
     }
 
 }

@@ -26,10 +26,12 @@ public protocol PeerFileSource: Sendable {
     /// What is at the path; nil if there is nothing, or nothing that may be read.
     func status(node: String, path: String) throws -> PeerFileStatus?
 
-    /// The bytes from `offset`: `count`, or as many as the file has.
+    /// Fills a buffer with the bytes from `offset`, and returns how many the file had for it.
     ///
     /// - Throws: also when the file is not of that version any more.
-    func read(node: String, path: String, version: UInt64, offset: Int, count: Int) throws -> [UInt8]
+    func read(
+        node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
+    ) throws -> Int
 
     /// The names in a folder, without `.` and `..`.
     func list(node: String, path: String) throws -> [String]

@@ -10,26 +10,19 @@ import Synchronization
 /// The GDAL file system `/vsipeer/<node>/<path>`, read-only: `/vsipeer/5f1c…/data/sentinel/B04.jp2` is
 /// `/data/sentinel/B04.jp2` on that node.
 public enum PeerFileSystem {
-    /// How the paths begin.
-    public static let prefix = "/vsipeer/"
-
-    /// What answers at the moment.
-    struct Service: Sendable {
-        let source: any PeerFileSource
-        let cache: PeerBlockCache
-    }
+    private static let prefix = PeerAddress.prefix
 
     private struct Services {
         var last: UInt64 = 0
         /// Those that know all nodes, by their number; the newest answers.
-        var forAll: [(number: UInt64, service: Service)] = []
-        var forOne: [String: Service] = [:]
+        var forAll: [(number: UInt64, service: any PeerFileSource)] = []
+        var forOne: [String: any PeerFileSource] = [:]
     }
 
     private static let services = Mutex(Services())
 
     /// `5f1c…@3` asks the source with that number, `5f1c…` the newest.
-    private static func service(for node: String) -> Service? {
+    private static func service(for node: String) -> (any PeerFileSource)? {
         services.withLock { services in
             if let one = services.forOne[node] { return one }
             guard let mark = node.lastIndex(of: "@") else { return services.forAll.last?.service }
@@ -40,16 +33,14 @@ public enum PeerFileSystem {
 
     /// Lets GDAL read peers' files from a source that knows all nodes, until `end`.
     ///
-    /// - Parameter cacheBytes: what the cache of fetched blocks may hold.
     /// - Returns: the source's number: several nodes of one process each read through their own, by paths
     ///   such as `/vsipeer/5f1c…@3/data/B04.jp2`.
-    public static func begin(_ source: any PeerFileSource, cacheBytes: Int = 256 << 20) -> UInt64 {
+    public static func begin(_ source: any PeerFileSource) -> UInt64 {
         GDALRuntime.start()
         _ = installed
-        let service = Service(source: source, cache: PeerBlockCache(limit: cacheBytes))
         return services.withLock { services in
             services.last += 1
-            services.forAll.append((services.last, service))
+            services.forAll.append((services.last, source))
             return services.last
         }
     }
@@ -61,16 +52,13 @@ public enum PeerFileSystem {
 
     /// Lets GDAL read the files of one node from this source; nil ends it.
     ///
-    /// - Parameters:
-    ///   - node: the only node that the source knows.
-    ///   - cacheBytes: what the cache of fetched blocks may hold.
+    /// - Parameter node: the only node that the source knows.
     public static func use(
-        _ source: (any PeerFileSource)?, onlyFor node: String, cacheBytes: Int = 256 << 20
+        _ source: (any PeerFileSource)?, onlyFor node: String
     ) {
         GDALRuntime.start()
         _ = installed
-        let fresh = source.map { Service(source: $0, cache: PeerBlockCache(limit: cacheBytes)) }
-        services.withLock { $0.forOne[node] = fresh }
+        services.withLock { $0.forOne[node] = source }
     }
 
     /// The path under which GDAL finds a peer's file.
@@ -89,9 +77,6 @@ public enum PeerFileSystem {
         while path.count > 1, path.hasSuffix("/") { path = path.dropLast() }
         return (String(rest[..<slash]), String(path))
     }
-
-    /// The node in a path's first part, without the number of the source that is to be asked.
-    static func node(_ name: some StringProtocol) -> String { String(name.prefix { $0 != "@" }) }
 
     private static let installed: Void = PluginFile.install(prefix) { callbacks in
         callbacks.stat = { _, name, buffer, _ in PeerFileSystem.stat(name, buffer) }
@@ -116,7 +101,7 @@ public enum PeerFileSystem {
         guard let (node, path) = parts(name), let service = service(for: node) else { return nil }
         do {
             var names: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?
-            for entry in try service.source.list(node: Self.node(node), path: path) {
+            for entry in try service.list(node: PeerAddress.node(node), path: path) {
                 names = CSLAddString(names, entry)
             }
             return names
@@ -137,29 +122,31 @@ public enum PeerFileSystem {
             return nil
         }
         guard let status = found(name), !status.isFolder else { return nil }
-        let file = PeerBlockCache.File(node: Self.node(node), path: path, version: status.version)
-        return PluginFile(size: status.size) { offset, target in
-            try service.cache.read(file, size: status.size, offset: offset, into: target) { start, count in
-                try service.source.read(
-                    node: file.node, path: file.path, version: file.version, offset: start, count: count)
-            }
-        }.handle
+        let peer = PeerFetch(source: service, node: PeerAddress.node(node), path: path, status: status)
+        return ServerFileSystem.reader(
+            of: RemoteFile(address(node: node, path: path), from: peer), peer.facts
+        ).handle
+    }
+
+    /// Returns the present version of a peer's file. Returns nil for other paths, and after a failure, which
+    /// the reader of the file will meet and report.
+    static func file(at address: String) -> RemoteFile? {
+        guard address.hasPrefix(prefix), let (node, path) = parts(String(address.dropFirst(prefix.count))),
+            let source = service(for: node),
+            let status = try? source.status(node: PeerAddress.node(node), path: path)
+        else { return nil }
+        return RemoteFile(
+            address, from: PeerFetch(source: source, node: PeerAddress.node(node), path: path, status: status)
+        )
     }
 
     private static func found(_ name: UnsafePointer<CChar>?) -> PeerFileStatus? {
         guard let (node, path) = parts(name), let service = service(for: node) else { return nil }
         do {
-            return try service.source.status(node: Self.node(node), path: path)
+            return try service.status(node: PeerAddress.node(node), path: path)
         } catch {
             PluginFile.say(error)
             return nil
         }
-    }
-
-    /// GDAL's words with the addresses that files have on their own node: it names peers' files by the paths
-    /// at which it reads them.
-    static func named(_ words: String) -> String {
-        guard words.contains(prefix) else { return ServerPath.plain(words) }
-        return words.replacing(/\/vsipeer\/[^\/\s]+\//, with: "/")
     }
 }

@@ -26,7 +26,7 @@ final class BandReader: BlockSource {
     let blockHeight: Int
     /// Whether `blockWidth` × `blockHeight` is the file's own block.
     private let isNatural: Bool
-    private let isAtServer: Bool
+    private let isRemote: Bool
     /// Whether the file itself has a value for no data.
     private let namesNodata: Bool
 
@@ -37,7 +37,7 @@ final class BandReader: BlockSource {
         self.companions = companions
         self.dataset = dataset
         self.band = band
-        isAtServer = ServerRange.isAtServer(dataset.path)
+        isRemote = ServerRange.isRemote(dataset.path)
         handle = try Self.handle(of: band, in: dataset)
         namesNodata = Dataset.nodata(of: handle) != nil
         let size = dataset.size
@@ -96,7 +96,7 @@ final class BandReader: BlockSource {
                 ?? decodeByGDAL(window, column: column, row: row, into: block.bytes)
         }
         let read =
-            isAtServer
+            isRemote
             ? try ServerReads.shared.reading(part(column: column, row: row), decode)
             : try decode()
         if hasFloats { return (try floats(block, window, from: pool), read) }
@@ -107,10 +107,10 @@ final class BandReader: BlockSource {
         return (block, read)
     }
 
-    func isNear(column: Int, row: Int) -> Bool { !isAtServer }
+    func isNear(column: Int, row: Int) -> Bool { !isRemote }
 
     func part(column: Int, row: Int) -> ServerRange? {
-        guard isAtServer, isNatural else { return nil }
+        guard isRemote, isNatural else { return nil }
         let bytes =
             dataset.driver == "GTiff"
             ? RawBlocks.bytes(column: column, row: row, of: handle) : tiles?.bytes(column: column, row: row)
@@ -357,7 +357,7 @@ final class BandReader: BlockSource {
             knowsParts = true
         case "VRT" where !knowsParts:
             for part in dataset.parts where try VirtualFile.isTiff(part) {
-                let name = PeerFileSystem.named(part)
+                let name = PeerAddress.named(part)
                 guard try TiffBlockIndex(reading: part, called: name).isWhole else {
                     throw damaged(name.onOneLine, "for \(dataset.shownAddress)")
                 }

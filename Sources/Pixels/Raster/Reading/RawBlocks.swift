@@ -16,6 +16,15 @@ final class RawBlocks {
         let sampleBytes: Int
         let hasPredictor: Bool
 
+        /// Reads the format of a file that planning has found to be of that kind.
+        init?(_ directory: TiffEntries, _ index: TiffBlockIndex) {
+            (width, height) = (index.width, index.height)
+            (sampleBytes, hasPredictor) = (
+                (directory.side(.bitsPerSample) ?? 0) / 8, directory.side(.predictor) == 2
+            )
+            guard sampleBytes > 0, width * height <= 1 << 24 else { return nil }
+        }
+
         /// nil when the band is not of that kind.
         init?(_ dataset: Dataset, band: GDALRasterBandH) {
             let (handle, type) = (dataset.handle, GDALGetRasterDataType(band))

@@ -1,5 +1,6 @@
 import CKernels
 public import Mosaic
+import Threads
 
 /// One worker's way to the scenes: its own GDAL handles and buffers over the node's shared cache of decoded
 /// blocks.
@@ -171,7 +172,9 @@ public final class SourceReader {
         let reader = try reader(of: band)
         guard reader.isSlow else { return }
         for whole in blocks(of: reader, in: window) {
-            try cache.decodeAhead(key(of: whole, reader)) { try decode(whole, reader) }
+            try cache.decodeAhead(key(of: whole, reader)) {
+                try TaskMeter.reading(from: reader.access.origin) { try decode(whole, reader) }
+            }
         }
     }
 
@@ -191,7 +194,7 @@ public final class SourceReader {
         guard !window.isEmpty else { return true }
         guard band.chunks == nil else { return false }
         let reader = try reader(of: band)
-        guard ServerRange.isAtServer(reader.access.path) else { return true }
+        guard ServerRange.isRemote(reader.access.path) else { return true }
         return reader.access.use {
             blocks(of: reader, in: window).allSatisfy { block in
                 let (column, row) = (block.x / block.width, block.y / block.height)
@@ -236,7 +239,7 @@ public final class SourceReader {
         let sampleBytes = reader.hasFloats ? 4 : band.sample.bytes
         for whole in blocks(of: reader, in: window) {
             let key = key(of: whole, reader)
-            let block = try cache.block(key) { try decode(whole, reader) }
+            let block = try cached(key, whole, reader)
             usedBlocks.insert(key)
             let part = window.intersection(whole)
             let start = ((part.y - whole.y) * block.width + part.x - whole.x) * sampleBytes
@@ -265,8 +268,11 @@ public final class SourceReader {
             else { throw access.change }
             let bytes = try cube.forEachBlock(
                 of: band, in: window, cache, tools, jobWindow: { try jobWindow(of: $0, in: grid) },
-                attempt: {
-                    try givenUp.contains(address) ? $0() : ServerFile.persisting(with: access.ofFile.path, $0)
+                attempt: { read in
+                    try TaskMeter.reading(from: access.origin) {
+                        try givenUp.contains(address)
+                            ? read() : ServerFile.persisting(with: access.ofFile.path, read)
+                    }
                 }, body)
             reads.bytes += bytes
         }
@@ -306,6 +312,21 @@ public final class SourceReader {
         BlockKey(
             address: reader.band.file.address, band: reader.band.number, column: block.x / block.width,
             row: block.y / block.height, halvings: reader.band.halvings)
+    }
+
+    /// Returns a block. Waiting for another thread that downloads it counts as waiting for its source.
+    private func cached(_ key: BlockKey, _ window: PixelWindow, _ reader: any BlockSource) throws
+        -> DecodedBlock
+    {
+        var start: ContinuousClock.Instant? = .now
+        let block = try cache.block(key) {
+            start = nil
+            return try TaskMeter.reading(from: reader.access.origin) { try decode(window, reader) }
+        }
+        if let waited = start?.duration(to: .now), waited > .milliseconds(20), !reader.access.origin.isEmpty {
+            TaskMeter.waited(waited / .seconds(1), for: reader.access.origin)
+        }
+        return block
     }
 
     private func decode(_ block: PixelWindow, _ reader: any BlockSource) throws -> DecodedBlock {
@@ -349,7 +370,11 @@ public final class SourceReader {
         if let access = open[key]?.reader.access ?? datasets[key.address]?.access, access.isEnding {
             _ = try renew(access, of: band.file)
         }
-        let reader = try open[key]?.reader ?? openedByLayout(band) ?? opened(band)
+        let reader =
+            try open[key]?.reader
+            ?? TaskMeter.reading(from: open[key]?.reader.access.origin ?? "") {
+                try openedByLayout(band) ?? opened(band)
+            }
         open[key]?.lastUse = uses
         reads.files[band.file] = reader.access
         return reader
@@ -357,7 +382,7 @@ public final class SourceReader {
 
     /// nil where GDAL has to open the file.
     private func openedByLayout(_ band: Band) throws -> (any BlockSource)? {
-        guard datasets[band.file.address] == nil, let layout = TiffLayout.known(band.file),
+        guard datasets[band.file.address] == nil, let layout = try TiffLayout.of(band.file, from: sources),
             TiffBandReader.suits(band, layout)
         else { return nil }
         return try TiffBandReader(band, layout, by: sources.access(to: band.file)).map(keep)

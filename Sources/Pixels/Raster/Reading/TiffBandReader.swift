@@ -61,7 +61,7 @@ final class TiffBandReader: BlockSource {
     }
 
     func isNear(column: Int, row: Int) -> Bool {
-        !ServerRange.isAtServer(access.path)
+        !ServerRange.isRemote(access.path)
             || layout.index.bytes(column: column, row: row, band: band.number).upperBound
                 <= layout.beginning.count
     }

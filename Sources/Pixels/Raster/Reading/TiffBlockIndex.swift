@@ -6,8 +6,8 @@ import Mosaic
 /// out, which is nodata: a damaged directory would become a hole that nobody notices.
 struct TiffBlockIndex: Sendable {
     /// Columns × rows of a block.
-    private let width: Int
-    private let height: Int
+    let width: Int
+    let height: Int
     private let across: Int
     /// Blocks of one band, when bands have blocks of their own; 0 when they share them.
     private let bandBlocks: Int

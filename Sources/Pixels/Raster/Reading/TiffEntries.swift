@@ -3,10 +3,13 @@ struct TiffEntries {
     enum Tag: Int {
         case imageWidth = 256
         case imageLength = 257
+        case bitsPerSample = 258
         case stripOffsets = 273
+        case samplesPerPixel = 277
         case rowsPerStrip = 278
         case stripByteCounts = 279
         case planarConfiguration = 284
+        case predictor = 317
         case tileWidth = 322
         case tileLength = 323
         case tileOffsets = 324

@@ -40,15 +40,59 @@ struct TiffLayout: Sendable {
         beginning = isSmall ? directory.file.piece(at: 0, bytes: ServerProbe.length) : []
     }
 
+    /// Reads the directory of a file that `hasRawBlocks`.
+    init?(_ directory: TiffEntries) {
+        guard let columns = directory.side(.imageWidth), let rows = directory.side(.imageLength),
+            let index = TiffBlockIndex(directory), let format = RawBlocks.Format(directory, index)
+        else { return nil }
+        (self.columns, self.rows, self.index, self.format) = (columns, rows, index, format)
+        (bandCount, beginning) = (directory.side(.samplesPerPixel) ?? 1, [])
+        let blocks = ((columns - 1) / format.width + 1) * ((rows - 1) / format.height + 1)
+        guard blocks <= Self.maxBlocks, index.has(blocks * bandCount, of: format.width, by: format.height)
+        else { return nil }
+    }
+
     private var bytes: Int { 512 + 16 * index.count + beginning.count }
 
     /// The layout of a file in its planned state, if this process has seen it.
-    static func known(_ file: SourceFile) -> TiffLayout? { cache.withLock { $0.layouts[file] } }
+    static func known(_ file: SourceFile) -> TiffLayout? { cache.withLock { $0.layouts[key(file)] } }
+
+    /// Returns the known layout, or reads it where the plan says that GDAL is not needed. For a file of
+    /// another node, that takes one request instead of dozens. After nil, GDAL opens the file and reports any
+    /// error.
+    static func of(_ file: SourceFile, from sources: any SourceOpener) throws -> TiffLayout? {
+        if let layout = known(file) { return layout }
+        guard file.hasRawBlocks == true else { return nil }
+        let access = try sources.access(to: file)
+        let layout = access.use {
+            GDALRuntime.capturing {
+                file.hasChanged(at: access)
+                    ? nil : TiffEntries(opening: access.path).flatMap { TiffLayout($0) }
+            }.value
+        }
+        store(layout, of: file)
+        return layout
+    }
+
+    private static func key(_ file: SourceFile) -> SourceFile {
+        var key = file
+        key.hasRawBlocks = nil
+        return key
+    }
 
     /// Takes down the layout of an open file. Without a version nothing would tell that it has changed.
-    static func remember(_ dataset: Dataset, as file: SourceFile, _ directory: TiffEntries? = nil) {
-        guard file.version != nil else { return }
+    ///
+    /// - Returns: whether the file has one.
+    @discardableResult
+    static func remember(_ dataset: Dataset, as file: SourceFile, _ directory: TiffEntries? = nil) -> Bool {
+        guard file.version != nil else { return false }
         let layout = dataset.access.use { GDALRuntime.capturing { TiffLayout(dataset, directory) }.value }
+        store(layout, of: file)
+        return layout != nil
+    }
+
+    private static func store(_ layout: TiffLayout?, of file: SourceFile) {
+        let file = key(file)
         cache.withLock { cache in
             if cache.bytes > maxBytes { cache = ([:], 0) }
             cache.bytes += (layout?.bytes ?? 0) - (cache.layouts[file]?.bytes ?? 0)

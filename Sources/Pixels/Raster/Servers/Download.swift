@@ -2,7 +2,7 @@ import Blobs
 import Foundation
 import Threads
 
-/// What this process has of one file at a server. Nothing that is here or on its way is asked for again.
+/// What this process has of one remote file. Nothing that is here or on its way is asked for again.
 final class Download: Sendable {
     static let chunk = DownloadFolder.chunk
     /// Bytes of one request, at most.
@@ -50,6 +50,7 @@ final class Download: Sendable {
     ///
     /// - Parameter count: bytes that are fetched along.
     func facts(_ file: RemoteFile, fetching count: Int = chunk) throws(RasterError) -> RemoteFile.Facts {
+        if let peer = file.peer { return peer.facts }
         let found = state.wait { state -> Result<RemoteFile.Facts?, RasterError>? in
             if let facts = state.facts { return .success(facts) }
             guard !state.isOpening else { return nil }
@@ -99,6 +100,13 @@ final class Download: Sendable {
     // MARK: Fetching
 
     private func ask(_ file: RemoteFile, _ bytes: Range<Int>) throws(RasterError) -> RemoteFile.Answer {
+        if let peer = file.peer { return try peer.range(bytes) }
+        let answer = try askServer(file, bytes)
+        Downloads.count(answer.data.count)
+        return answer
+    }
+
+    private func askServer(_ file: RemoteFile, _ bytes: Range<Int>) throws(RasterError) -> RemoteFile.Answer {
         guard var web = WebFetch(file) else { return try BucketFetch(file).range(bytes, known: known) }
         web.location = state.withLock { $0.location }
         let answer = try web.range(bytes)

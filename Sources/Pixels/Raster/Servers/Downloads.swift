@@ -1,11 +1,12 @@
 import Blobs
 import Synchronization
 
-/// The files that this process reads at servers (Servers.md).
+/// The files that this process reads at servers and on other nodes (Servers.md).
 public enum Downloads {
     private struct State {
         var files: [String: Download] = [:]
         var folder: DownloadFolder?
+        var bytes = 0
     }
 
     private static let state = Mutex(State())
@@ -15,11 +16,24 @@ public enum Downloads {
     /// Keeps what is fetched from now on in a store. Without one, only the latest pieces stay, in memory.
     public static func keep(in store: String) { state.withLock { $0.folder = DownloadFolder(store: store) } }
 
+    /// The bytes of files that servers have sent to this process.
+    public static var bytesReceived: Int { state.withLock { $0.bytes } }
+
+    static func count(_ bytes: Int) { state.withLock { $0.bytes += bytes } }
+
+    /// Returns what identifies the present state of a server's file, or nil if nothing does. A failure is
+    /// left to whoever opens the file.
+    public static func version(of access: SourceAccess) -> String? {
+        guard ServerPath.isServed(access.path) else { return nil }
+        return access.use { try? facts(access.path).version }
+    }
+
     static func of(_ file: RemoteFile) -> Download {
         state.withLock { state in
             if let known = state.files[file.key] { return known }
             if state.files.count >= maxFiles { state.files = [:] }
-            let fresh = Download(in: state.folder)
+            // Asking a peer again costs less than writing its bytes to the disk.
+            let fresh = Download(in: file.peer == nil ? state.folder : nil)
             state.files[file.key] = fresh
             return fresh
         }

@@ -14,10 +14,12 @@ struct ReadStep: Sendable {
 final class PrefetchPlanner {
     private let observer: SceneObserver
     private let clip: ClipMask?
+    private let sources: any SourceOpener
 
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     init(_ context: RenderContext) throws {
         let plan = context.plan
+        sources = context.sources
         observer = SceneObserver(plan: plan, cache: context.cache, sources: context.sources)
         clip = try plan.rules.clip.map { try ClipMask(geoJSON: $0, grid: plan.grid) }
     }
@@ -40,7 +42,7 @@ final class PrefetchPlanner {
             depth: plan.stopsEarly ? depth : .max)
     }
 
-    /// The files at servers that a step is likely to read.
+    /// The remote files that a step is likely to read.
     func files(of step: ReadStep) -> [SourceFile] {
         let plan = observer.plan
         let names = Set(step.choices.flatMap { observer.choices.all[$0].reads }).sorted()
@@ -49,7 +51,7 @@ final class PrefetchPlanner {
             let bands =
                 [plan.rules.mask == .none ? nil : scene.classification] + names.map { scene.bands[$0] }
             return bands.compactMap { $0?.chunks == nil ? $0?.file : nil }.filter {
-                ServerRange.isAtServer($0.address)
+                ServerRange.isAtServer($0.address) || sources.isOnPeer($0)
             }
         }
     }

@@ -57,7 +57,12 @@ public final class ReadAhead: Sendable {
                 guard state.withLock({ $0.opened.insert(file.address).inserted }) else { continue }
                 requests.add { [self] in
                     // Who reads the file meets the same trouble, and says so.
-                    if !isOver { _ = Result { try sources.open(planned: file) } }
+                    guard !isOver else { return }
+                    _ = Result {
+                        if try TiffLayout.of(file, from: sources) == nil {
+                            _ = try sources.open(planned: file)
+                        }
+                    }
                 }
             }
         }
@@ -77,15 +82,21 @@ public final class ReadAhead: Sendable {
         }
     }
 
-    /// nil when no file of the plans lies at a server.
+    /// This many requests hide the round trips to other nodes.
+    private static let peerRequests = 4
+
+    /// nil when no file of the plans is remote.
     ///
     /// - Parameters:
     ///   - contexts: of plans over the same tasks.
+    ///   - readsPeers: whether files come from other nodes.
     ///   - isStored: whether a task is done already.
-    public init?(_ contexts: [RenderContext], isStored: @escaping @Sendable (Int) -> Bool = { _ in false }) {
-        guard let threads = ServerReads.shared.connections(for: contexts.flatMap(\.plan.files)) else {
-            return nil
-        }
+    public init?(
+        _ contexts: [RenderContext], readsPeers: Bool = false,
+        isStored: @escaping @Sendable (Int) -> Bool = { _ in false }
+    ) {
+        let connections = ServerReads.shared.connections(for: contexts.flatMap(\.plan.outline.files))
+        guard let threads = connections ?? (readsPeers ? Self.peerRequests : nil) else { return nil }
         let errand = Errand(
             WorkThreads("fetch", count: threads) { next in while let request = next() { request() } })
         self.errand = errand

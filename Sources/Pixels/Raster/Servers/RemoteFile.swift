@@ -1,7 +1,7 @@
 import Foundation
 import Mosaic
 
-/// A file at a server, with what opens it.
+/// A file at a server or on another node, with what opens it.
 struct RemoteFile: Sendable {
     /// What an answer says of the whole file.
     struct Facts: Sendable {
@@ -36,6 +36,14 @@ struct RemoteFile: Sendable {
     let access: SourceAccess?
     /// The path without a signature.
     let key: String
+    /// Is set for a file of another node.
+    private(set) var peer: PeerFetch?
+
+    /// Each version of a peer's file is a download of its own, so that their bytes are never mixed.
+    init(_ path: String, from peer: PeerFetch) {
+        (self.path, access, self.peer) = (path, nil, peer)
+        key = "\(path) \(peer.status.version) \(peer.status.size)"
+    }
 
     init(_ path: String, _ access: SourceAccess? = SourceAccess.current) {
         (self.path, self.access) = (path, access)

@@ -56,7 +56,12 @@ enum ServerFileSystem {
 
     private static func open(_ path: String) -> PluginFile? {
         guard let facts = facts(path), !facts.isFolder else { return nil }
-        let (file, chunk) = (RemoteFile(path), Download.chunk)
+        return reader(of: RemoteFile(path), facts)
+    }
+
+    /// Returns a file for GDAL that reads through `Downloads`.
+    static func reader(of file: RemoteFile, _ facts: RemoteFile.Facts) -> PluginFile {
+        let chunk = Download.chunk
         var (last, ahead) = (0..<chunk, chunk)
         /// A reader that goes on where it stopped gets ever more at once.
         func reach(_ missing: Range<Int>) -> Range<Int> {

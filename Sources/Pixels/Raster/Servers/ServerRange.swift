@@ -1,6 +1,6 @@
 import Mosaic
 
-/// Bytes of a file at a server: a block of a band, as a rule.
+/// Bytes of a file at a server or on another node: a block of a band, as a rule.
 public struct ServerRange: Hashable, Sendable {
     /// How the file is read.
     let access: SourceAccess
@@ -12,7 +12,10 @@ public struct ServerRange: Hashable, Sendable {
     static let gap = 4096
 
     /// nil where GDAL streams the file.
-    var file: RemoteFile? { ServerPath.isServed(access.path) ? RemoteFile(access.path, access) : nil }
+    var file: RemoteFile? {
+        ServerPath.isServed(access.path)
+            ? RemoteFile(access.path, access) : PeerFileSystem.file(at: access.path)
+    }
 
     /// How many bytes it has.
     public var count: Int { bytes.count }
@@ -21,6 +24,9 @@ public struct ServerRange: Hashable, Sendable {
     public static func isAtServer(_ path: String) -> Bool {
         path.hasPrefix("/vsi") && fileSystems.contains { path.hasPrefix($0) }
     }
+
+    /// Whether a server or another node is asked for parts of the file.
+    static func isRemote(_ path: String) -> Bool { isAtServer(path) || path.hasPrefix(PeerAddress.prefix) }
 
     private static let fileSystems = [
         "/vsicurl", "/vsis3/", "/vsigs/", "/vsiaz/", "/vsiadls/", "/vsioss/", "/vsiswift/", ServerPath.kept,

@@ -8,7 +8,7 @@ extension ReadWatch {
     /// metadata that it could not read.
     static func heard(_ kind: CPLErr, _ words: UnsafePointer<CChar>?) {
         guard let watch = current, let file = watch.file, let words else { return }
-        let text = PeerFileSystem.named(String(cString: words))
+        let text = PeerAddress.named(String(cString: words))
         let failure = ReadFailure(warning: text)
         guard kind.rawValue >= CE_Failure.rawValue || failure != nil else { return }
         let reason =

@@ -85,7 +85,7 @@ public final class ReadWatch: Sendable {
 
     func add(_ fault: Fault) { state.withLock { $0.faults.append(fault) } }
 
-    func noteBlindness() { state.withLock { $0.isBlind = true } }
+    package func noteBlindness() { state.withLock { $0.isBlind = true } }
 
     /// Where the list of faults ends now.
     static var mark: Int { current?.state.withLock { $0.faults.count } ?? 0 }

@@ -17,6 +17,12 @@ extension SourceOpener {
     /// The way to a file now.
     public func access(to file: SourceFile) throws -> SourceAccess { try access(to: file, insteadOf: nil) }
 
+    /// Whether a file is read from another node. If there is no way to it, its reader says why.
+    public func isOnPeer(_ file: SourceFile) -> Bool {
+        guard PeerAddress.isOnDisk(file.address), case .peer = try? access(to: file).way else { return false }
+        return true
+    }
+
     /// Opens a raster, once more when its server refuses an access that can be made anew.
     ///
     /// - Throws: `RasterError` when it cannot be opened.

@@ -1,0 +1,12 @@
+extension SourceAccess {
+    /// The id of the node, the host or the bucket that sends the bytes. It is empty for a local disk.
+    public var origin: String {
+        if case .peer(let disk) = way { return disk.node }
+        return Self.server(of: address)
+    }
+
+    /// Returns the host or the bucket of a URL, and an empty string for a path on a disk.
+    public static func server(of address: String) -> String {
+        PeerAddress.isOnDisk(address) ? "" : ServerPath.host(of: ServerFile.whole(address))
+    }
+}
