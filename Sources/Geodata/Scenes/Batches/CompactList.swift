@@ -1,0 +1,122 @@
+import Foundation
+
+/// A value of which long lists have many that differ in only a few fields.
+package protocol CompactElement: Codable, Equatable, Sendable {
+    /// Passes each of these fields to the coder. All other fields are stored in a template, so a field that
+    /// is not passed costs time and space, but is not lost.
+    mutating func moveVaryingFields(_ coder: inout FieldCoder)
+}
+
+/// A list that is stored as a few templates and one row of bytes for each element. It is coded many times
+/// faster than the JSON of its elements, and each element can be decoded alone.
+package struct CompactList<Element: CompactElement>: Codable, Sendable {
+    private var templates: [Element] = []
+    private var templateNumbers: [Int] = []
+    private var offsets: [Int] = []
+    private var rows = Data()
+
+    package init(_ elements: [Element]) {
+        var coder = FieldCoder()
+        // The search is limited to the templates that were used last, so that it takes linear time.
+        var recent: [Int] = []
+        for var element in elements {
+            offsets.append(coder.written.count)
+            element.moveVaryingFields(&coder)
+            let number =
+                recent.lastIndex { templates[$0] == element }.map { recent.remove(at: $0) } ?? templates.count
+            if number == templates.count { templates.append(element) }
+            recent.append(number)
+            if recent.count > 32 { recent.removeFirst() }
+            templateNumbers.append(number)
+        }
+        rows = Data(coder.written)
+    }
+
+    package var count: Int { min(offsets.count, templateNumbers.count) }
+
+    /// Decodes all elements. Returns nil if the list is damaged.
+    package func elements() -> [Element]? {
+        let all = (0..<count).compactMap { element($0) }
+        return all.count == count ? all : nil
+    }
+
+    /// Decodes an element, or only its first fields with another `move`. Returns nil if its row is damaged.
+    package func element(
+        _ index: Int, by move: (inout Element, inout FieldCoder) -> Void = { $0.moveVaryingFields(&$1) }
+    ) -> Element? {
+        guard templates.indices.contains(templateNumbers[index]), (0...rows.count).contains(offsets[index])
+        else { return nil }
+        return rows.withUnsafeBytes { bytes in
+            var (element, coder) = (
+                templates[templateNumbers[index]], FieldCoder(unread: bytes[offsets[index]...])
+            )
+            move(&element, &coder)
+            return coder.isDamaged ? nil : element
+        }
+    }
+}
+
+/// Moves fields from a value into a row and leaves blanks, or moves them back. One function of the value
+/// serves both directions, so they cannot disagree.
+package struct FieldCoder {
+    /// Is nil while writing.
+    fileprivate var unread: Slice<UnsafeRawBufferPointer>?
+    fileprivate var written: [UInt8] = []
+    fileprivate var isDamaged = false
+
+    mutating func move(_ number: inout Int) {
+        var (bits, shift) = (UInt(bitPattern: exchange(&number, with: 1)), 0)
+        guard unread != nil else {
+            repeat {
+                written.append(UInt8(bits & 127) | (bits > 127 ? 128 : 0))
+                bits >>= 7
+            } while bits > 0
+            return
+        }
+        bits = 0
+        while let byte = take(1)?.first {
+            bits |= UInt(byte & 127) << shift
+            shift += 7
+            if byte < 128 { break }
+        }
+        number = Int(bitPattern: bits)
+    }
+
+    mutating func move(_ number: inout Double) {
+        // Round numbers end in zero bytes, which take no room once they come first.
+        var bits = Int(truncatingIfNeeded: number.bitPattern.byteSwapped)
+        move(&bits)
+        number = unread == nil ? 0 : Double(bitPattern: UInt64(truncatingIfNeeded: bits).byteSwapped)
+    }
+
+    /// - Parameter blank: returns what the template keeps of the text.
+    mutating func move(_ text: inout String, leaving blank: (String) -> String = { _ in "" }) {
+        var count = text.utf8.count
+        move(&count)
+        if unread == nil {
+            text.withUTF8 { written.append(contentsOf: $0) }
+            text = blank(text)
+        } else if let bytes = take(count) {
+            text = String(decoding: bytes, as: UTF8.self)
+        }
+    }
+
+    // The template says whether an optional field is there.
+
+    mutating func move(_ number: inout Int?) { if number != nil { move(&number!) } }
+
+    mutating func move(_ number: inout Double?) { if number != nil { move(&number!) } }
+
+    mutating func move(_ text: inout String?) { if text != nil { move(&text!) } }
+
+    mutating func move(_ texts: inout [String]) { for index in texts.indices { move(&texts[index]) } }
+
+    private mutating func take(_ count: Int) -> UnsafeRawBufferPointer? {
+        guard let rest = unread, (0...rest.count).contains(count) else {
+            isDamaged = true
+            return nil
+        }
+        unread = rest.dropFirst(count)
+        return UnsafeRawBufferPointer(rebasing: rest.prefix(count))
+    }
+}
