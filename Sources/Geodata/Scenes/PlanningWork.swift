@@ -3,9 +3,9 @@ import Synchronization
 import Threads
 
 /// How far the planning of a job is.
-public struct PlanningProgress: Hashable, Sendable, CustomStringConvertible {
+public struct PlanningProgress: Codable, Hashable, Sendable, CustomStringConvertible {
     /// What is counted, in the order in which it happens.
-    public enum Step: Sendable { case finding, opening, checking }
+    public enum Step: Codable, Sendable { case finding, opening, checking }
 
     public let step: Step
     public let done: Int
@@ -22,8 +22,11 @@ public struct PlanningProgress: Hashable, Sendable, CustomStringConvertible {
 
 /// How scenes are planned: side by side, and with whose knowledge.
 public struct PlanningWork: Sendable {
-    private let threads: Int
-    private let progress: @Sendable (PlanningProgress) throws -> Void
+    let threads: Int
+    let progress: @Sendable (PlanningProgress) throws -> Void
+    /// Is nil if this process plans alone.
+    public var helpers: (any PlanningPeers)?
+    public var cache: DescriptionCache?
 
     /// - Parameters:
     ///   - threads: for scenes on disks. Those at servers get as many as their host takes requests.

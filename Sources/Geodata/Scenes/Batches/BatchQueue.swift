@@ -1,0 +1,94 @@
+/// Decides which node works on which batch of one step of planning. The provider of a batch is the
+/// node that stores its files, or nil for the planning node.
+struct BatchQueue: Sendable {
+    struct Batch: Sendable {
+        let provider: String?
+        /// The places of its items among those of the step.
+        let items: [Int]
+        fileprivate var state = State.waiting
+    }
+
+    fileprivate enum State: Equatable {
+        case waiting
+        case running(since: ContinuousClock.Instant)
+        /// The batch is done, or the planning node has taken it.
+        case closed
+    }
+
+    /// Fewer items on the planning node's own disk are done sooner than they are sent.
+    static let minItems = 32
+    private static let batchSizes = 8...256
+    private static let batchesPerNode = 8
+    private static let maxHelpers = 32
+
+    private(set) var batches: [Batch] = []
+    private(set) var helpers: [String] = []
+    /// The nodes that could not help with each provider's files.
+    private var failed: [String?: Set<String>] = [:]
+
+    init(_ itemsByProvider: [String?: [Int]], nodes: [String]) {
+        let providers = nodes.filter { itemsByProvider[$0] != nil }
+        for provider in (nodes.isEmpty ? [] : [nil]) + providers.map(Optional.some) {
+            guard let items = itemsByProvider[provider], provider != nil || items.count >= Self.minItems
+            else {
+                continue
+            }
+            let fair = items.count / (Self.batchesPerNode * (min(nodes.count, Self.maxHelpers) + 1))
+            let size =
+                items.count < Self.minItems
+                ? items.count : min(max(fair, Self.batchSizes.lowerBound), Self.batchSizes.upperBound)
+            batches += stride(from: 0, to: items.count, by: size).map {
+                Batch(provider: provider, items: Array(items[$0...].prefix(size)))
+            }
+        }
+        let spare = max(0, batches.count - max(1, providers.count))
+        helpers = providers + nodes.filter { itemsByProvider[$0] == nil }.prefix(min(spare, Self.maxHelpers))
+    }
+
+    /// Whether no helper will add anything. The planning node reads the files of a failed provider itself.
+    var isFinished: Bool {
+        batches.allSatisfy { batch in
+            batch.state == .closed || batch.provider.map { hasFailed($0, batch) } == true
+        }
+    }
+
+    /// Returns the next batch for a helper, its own files first. Each helper begins at its own place in the
+    /// list, so that it finds the same files in its cache in the next job.
+    mutating func take(for helper: String, now: ContinuousClock.Instant) -> Int? {
+        let start = batches.count * ((helpers.firstIndex(of: helper) ?? 0) + 1) / (helpers.count + 1)
+        let open = batches.indices.lazy.map { [count = batches.count] in ($0 + start) % count }
+            .filter { [self] in batches[$0].state == .waiting && !hasFailed(helper, batches[$0]) }
+        guard let next = open.first(where: { batches[$0].provider == helper }) ?? open.first else {
+            return nil
+        }
+        batches[next].state = .running(since: now)
+        return next
+    }
+
+    /// Returns the next batch for the planning node: a waiting one, or else one that a helper is late with.
+    mutating func takeOwn(lateIfBefore deadline: ContinuousClock.Instant) -> Int? {
+        let next =
+            batches.firstIndex { $0.provider == nil && $0.state == .waiting }
+            ?? batches.firstIndex {
+                if case .running(let since) = $0.state {
+                    $0.provider == nil && since < deadline
+                } else {
+                    false
+                }
+            }
+        if let next { batches[next].state = .closed }
+        return next
+    }
+
+    /// Returns whether a helper's answer is still wanted.
+    mutating func finish(_ batch: Int) -> Bool { exchange(&batches[batch].state, with: .closed) != .closed }
+
+    mutating func fail(_ batch: Int, on helper: String) {
+        failed[batches[batch].provider, default: []].insert(helper)
+        if batches[batch].state != .closed { batches[batch].state = .waiting }
+    }
+
+    private func hasFailed(_ helper: String, _ batch: Batch) -> Bool {
+        failed[batch.provider]?.contains(helper) == true
+    }
+}

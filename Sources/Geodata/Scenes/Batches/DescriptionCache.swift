@@ -1,0 +1,62 @@
+import Raster
+import Synchronization
+
+/// Keeps the descriptions of rasters by address and version, so that later jobs need not open them.
+public final class DescriptionCache: Sendable {
+    private typealias Entries = [String: (version: String, info: RasterInfo)]
+
+    /// A description of one band takes about this much memory.
+    private static let bandBytes = 1500
+    private let maxBands: Int
+    /// When the recent entries fill half of the room, they replace the older ones.
+    private let state = Mutex((recent: Entries(), older: Entries(), bands: 0, hits: 0))
+
+    public init(bytes: Int) { maxBands = bytes / Self.bandBytes }
+
+    /// Counts the descriptions that were taken from the cache.
+    public var hits: Int { state.withLock { $0.hits } }
+
+    /// Returns the cached description, or the result of `describe`.
+    ///
+    /// - Parameter isBare: the file is on this machine, and has no side-car files that could change.
+    func info(of access: SourceAccess, isBare: Bool, describe: () throws -> RasterInfo) rethrows -> RasterInfo
+    {
+        let address = access.address
+        guard
+            let version = isBare
+                ? "\(DiskStamp(of: [address], within: SceneFence()).value)" : Self.version(atServer: access)
+        else { return try describe() }
+        let known = state.withLock { state -> RasterInfo? in
+            guard let entry = state.recent[address] ?? state.older[address], entry.version == version else {
+                return nil
+            }
+            state.hits += 1
+            return entry.info
+        }
+        if let known { return known }
+        let info = try describe()
+        // Other formats may refer to further files.
+        guard ["GTiff", "JP2OpenJPEG"].contains(info.driver), ReadWatch.current?.faults.isEmpty == true else {
+            return info
+        }
+        state.withLock { state in
+            if state.bands >= maxBands / 2 {
+                (state.older, state.recent, state.bands) = (state.recent, [:], 0)
+            }
+            state.recent[address] = (version, info)
+            state.bands += info.bands.count
+        }
+        return info
+    }
+
+    /// The first bytes are part of the version, because servers date files only to the second. A failure is
+    /// not watched here, since opening the file retries it and reports it.
+    private static func version(atServer access: SourceAccess) -> String? {
+        ReadWatch().watching {
+            guard let version = Downloads.version(of: access),
+                let start = try? VirtualFile.start(access, bytes: 4096)
+            else { return nil }
+            return "\(version) \(start.hashValue)"
+        }
+    }
+}

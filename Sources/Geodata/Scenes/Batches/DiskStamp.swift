@@ -1,0 +1,26 @@
+import Glibc
+public import Raster
+
+/// The state of some paths on a disk. Two nodes get the same stamp only if they see the very same files, as
+/// on a network file system; copies have other inodes and change times.
+public struct DiskStamp: Codable, Equatable, Sendable {
+    public let paths: [String]
+    public private(set) var value: UInt64 = 0
+
+    /// A path outside the fence counts as missing.
+    public init(of paths: [String], within fence: SceneFence) {
+        self.paths = paths
+        for path in paths {
+            var file = stat()
+            if !fence.allows(path) || stat(path, &file) != 0 { file = stat() }
+            let (written, changed) = (file.st_mtim, file.st_ctim)
+            for number in [
+                Int(truncatingIfNeeded: file.st_ino), file.st_size, written.tv_sec, written.tv_nsec,
+                changed.tv_sec, changed.tv_nsec,
+            ] {
+                value = (value ^ UInt64(truncatingIfNeeded: number)) &* 0x9E37_79B9_7F4A_7C15 &+ 1
+                value ^= value >> 29
+            }
+        }
+    }
+}

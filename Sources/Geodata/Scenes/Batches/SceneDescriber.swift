@@ -1,0 +1,101 @@
+import Mosaic
+import Raster
+
+/// Opens the files of drafts and makes scenes of them, on all threads and with the help of other nodes.
+struct SceneDescriber: Sendable {
+    let assembler: SceneAssembler
+    private let rules: DescriptionRules
+    private let ledger: SceneFiles.Ledger
+
+    init(
+        _ request: MosaicRequest, _ rules: DescriptionRules, _ owners: SceneOwners,
+        _ ledger: SceneFiles.Ledger
+    ) throws {
+        let options = BandOptions(
+            facts: BandFacts(scale: request.scale, nodata: request.nodata, valid: request.valid),
+            uses: try BandUses(request.reading(own: rules.ownBands)),
+            readsSeveral: rules.needed?.count ?? 0 > 1)
+        assembler = SceneAssembler(
+            request: request, needed: rules.needed,
+            masks: rules.appliesOwnMasks ? try OwnMasks(of: request, owners, ledger) : nil,
+            options: options, known: rules.known)
+        (self.rules, self.ledger) = (rules, ledger)
+    }
+
+    /// Returns the scene of each draft, with the offsets that its pixels have.
+    ///
+    /// - Throws: what ends `work`.
+    func scenes(of drafts: [SceneDraft], by work: PlanningWork) throws -> [Result<Scene, any Error>] {
+        let found = Dictionary(grouping: assembler.request.found ?? [], by: \.id)
+        let step = SharedStep<SceneDraft, Scene>(
+            step: .checking, items: drafts, location: { location(of: $0) },
+            local: { try describeHere($0, by: $1) },
+            batch: { drafts in
+                var batch = PlanningBatch(.describe(CompactList(drafts), rules), of: assembler.request)
+                batch.request.found =
+                    found.isEmpty
+                    ? nil
+                    : Set(drafts.flatMap { [$0.address] + $0.parts.map(\.address) }).flatMap {
+                        found[$0] ?? []
+                    }
+                batch.signed = ledger.signedPaths(of: drafts.lazy.flatMap(\.addresses))
+                return batch
+            },
+            values: { answer, drafts in
+                answer.divide(answer.scenes).map { zip($0, drafts).map { adopt($0?.first, of: $1) } }
+            })
+        return try step.run(by: work)
+    }
+
+    /// Returns a scene without its parts, and the descriptions of its bands.
+    func scene(of draft: SceneDraft, by assembler: SceneAssembler) throws -> (
+        scene: Scene, bands: [BandDescriber]
+    ) {
+        var (scene, bands) = try assembler.assemble(draft)
+        scene.warnings += draft.announcements(of: scene)
+        let witnesses = rules.checksRadiometry ? assembler.witnesses(of: &scene, draft) : [:]
+        scene = RadiometryGuard(witnesses: witnesses, sources: ledger).settled(scene)
+        scene.warnings += assembler.radiometryWarnings(scene)
+        return (scene, bands)
+    }
+
+    /// Returns nil for a draft with files on several disks, and for one whose file is open here already.
+    private func location(of draft: SceneDraft) -> (files: SceneFiles, address: String)? {
+        guard let address = draft.sources.first?.value.address, !draft.files.hasDescribed(address),
+            draft.parts.allSatisfy({ $0.files.isOnDisk(of: draft.files) }),
+            assembler.masks?.areReadable(with: draft.files) != false
+        else { return nil }
+        return (draft.files, address)
+    }
+
+    /// Records on which disk the files of another node's scene are. Returns nil if the scene is invalid or a
+    /// path is ambiguous; describing it here then gives the error.
+    private func adopt(_ scene: Scene?, of draft: SceneDraft) -> Scene? {
+        guard let scene else { return nil }
+        do {
+            try MosaicPlan.checkBands(of: scene)
+            for file in scene.allBands.flatMap(\.files) { try draft.files.note(file.address) }
+            return scene
+        } catch { return nil }
+    }
+
+    private func describeHere(_ drafts: [SceneDraft], by work: PlanningWork) throws -> [Result<
+        Scene, any Error
+    >] {
+        let files = drafts.flatMap { whole in
+            ([whole] + whole.parts).flatMap { draft in
+                assembler.files(of: draft).map { (files: draft.files, address: $0) }
+            }
+        }
+        try SceneFiles.describe(files, by: work)
+        let addresses = drafts.lazy.flatMap { $0.sources.values.lazy.map(\.address) }
+        return try work.map(drafts, as: .checking, reading: addresses) { draft in
+            let first = draft.parts.isEmpty ? assembler : assembler.restricted(to: draft, isFirst: true)
+            var whole = try scene(of: draft, by: first).scene
+            for part in draft.parts {
+                whole.join(try scene(of: part, by: assembler.restricted(to: part, isFirst: false)).scene)
+            }
+            return whole
+        }
+    }
+}

@@ -1,0 +1,146 @@
+import Foundation
+import Raster
+import Threads
+
+/// One step of planning, whose items other nodes may do in batches. The results are those of `local`, in the
+/// order of the items, whoever made them.
+struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
+    typealias Results = [Result<Value, any Error>]
+
+    let step: PlanningProgress.Step
+    let items: [Item]
+    /// Returns the reader and one address of an item, or nil if only this node should do it.
+    let location: @Sendable (Item) -> (files: SceneFiles, address: String)?
+    let local: @Sendable ([Item], PlanningWork) throws -> Results
+    let batch: @Sendable ([Item]) -> PlanningBatch
+    /// Returns the value of each item, or nil for those that this node has to repeat.
+    let values: @Sendable (PlanningBatch.Answer, [Item]) -> [Value?]?
+
+    private struct State: Sendable {
+        var queue: BatchQueue
+        var results: [Result<Value, any Error>?]
+        var done = 0
+        /// How far a helper is inside the only batch, which may be a folder of thousands of scenes.
+        var inner: PlanningProgress?
+        var isOver = false
+
+        mutating func store(_ made: [Result<Value, any Error>?], at places: [Int]) {
+            for (place, result) in zip(places, made) where result != nil {
+                results[place] = result
+                done += 1
+            }
+        }
+    }
+
+    /// - Throws: what `local` throws, and what ends `work`.
+    func run(by work: PlanningWork) throws -> Results {
+        guard let helpers = work.helpers else { return try local(items, work) }
+        var provided: [String?: [Int]] = [:]
+        for (place, item) in items.enumerated() {
+            // A disk without a source was named in the request, and its node has not said that it shares the
+            // path.
+            guard let files = location(item)?.files, files.disk == nil || files.disk?.source != nil else {
+                continue
+            }
+            provided[files.disk?.node, default: []].append(place)
+        }
+        let queue = BatchQueue(provided, nodes: helpers.nodes)
+        guard !queue.batches.isEmpty else { return try local(items, work) }
+        let state = Monitor(State(queue: queue, results: items.map { _ in nil }))
+        defer { state.change { $0.isOver = true } }
+        // A second request keeps a helper busy while its answer to the first is on the way.
+        for node in queue.helpers + (queue.batches.count > 2 * queue.helpers.count ? queue.helpers : []) {
+            let thread = Thread { [watch = ReadWatch.current] in feed(node, helpers, state, watch) }
+            thread.stackSize = 4 << 20
+            thread.start()
+        }
+        try doOwnPart(state, work)
+        return state.withLock { $0.results.compactMap(\.self) }
+    }
+
+    private func doOwnPart(_ state: Monitor<State>, _ work: PlanningWork) throws {
+        let report = { @Sendable (more: Int) in
+            try work.progress(
+                state.withLock {
+                    $0.inner
+                        ?? PlanningProgress(
+                            step: step, done: min(items.count, $0.done + more), total: items.count)
+                })
+        }
+        let alone = PlanningWork(threads: work.threads) { try report($0.step == step ? $0.done : 0) }
+        func perform(_ places: [Int]) throws {
+            let made = try local(places.map { items[$0] }, alone)
+            state.withLock { $0.store(made, at: places) }
+        }
+        var patience = Duration.seconds(1)
+        while !state.withLock({ $0.queue.isFinished }) {
+            try report(0)
+            let places = state.wait(atMost: .milliseconds(250)) { [patience] state -> [Int]? in
+                if let next = state.queue.takeOwn(lateIfBefore: .now - patience) {
+                    return state.queue.batches[next].items
+                }
+                return state.queue.isFinished ? [] : nil
+            }
+            if let places {
+                patience = max(patience, try ContinuousClock().measure { try perform(places) } * 3)
+            }
+        }
+        try perform(
+            state.change { state in
+                (state.isOver, state.inner) = (true, nil)
+                return items.indices.filter { state.results[$0] == nil }
+            })
+    }
+
+    /// Gives a helper one batch after the other, until the step is over.
+    private func feed(
+        _ node: String, _ helpers: any PlanningPeers, _ state: Monitor<State>, _ watch: ReadWatch?
+    ) {
+        func next() -> Int? {
+            state.wait { state -> Int?? in
+                state.isOver ? .some(nil) : state.queue.take(for: node, now: .now).map(Optional.some)
+            }
+        }
+        while let number = next() {
+            let queued = state.withLock { $0.queue.batches[number] }
+            let made = ask(node, for: queued, helpers, watch) { progress in
+                state.withLock { state in
+                    if state.queue.batches.count == 1, !state.isOver { state.inner = progress }
+                    return !state.isOver
+                }
+            }
+            state.change { state in
+                guard let made else { return state.queue.fail(number, on: node) }
+                if state.queue.finish(number), !state.isOver {
+                    state.store(made.map { $0.map(Result.success) }, at: queued.items)
+                }
+            }
+        }
+    }
+
+    private func ask(
+        _ node: String, for queued: BatchQueue.Batch, _ helpers: any PlanningPeers, _ watch: ReadWatch?,
+        shouldContinue: (PlanningProgress?) -> Bool
+    ) -> [Value?]? {
+        let items = queued.items.map { self.items[$0] }
+        guard let first = location(items[0]) else { return nil }
+        var batch = batch(items)
+        if node != queued.provider {
+            batch.probe = helpers.stamp(
+                of: PeerAddress.file(first.address).map { [$0] } ?? [], on: queued.provider)
+            guard batch.probe != nil else { return nil }
+        }
+        guard let answer = helpers.run(batch, on: node, shouldContinue: shouldContinue),
+            answer.counts.count == items.count
+        else { return nil }
+        if node != queued.provider {
+            guard let stamp = answer.stamp, helpers.stamp(of: stamp.paths, on: queued.provider) == stamp
+            else {
+                return nil
+            }
+        }
+        for path in answer.signed { _ = first.files.address(of: path) }
+        if answer.isBlind { watch?.noteBlindness() }
+        return values(answer, items)
+    }
+}
