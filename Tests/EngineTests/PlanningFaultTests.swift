@@ -155,9 +155,13 @@ private final class FailingNode: PeerFileSource {
             version: 1)
     }
 
-    func read(node: String, path: String, version: UInt64, offset: Int, count: Int) throws -> [UInt8] {
+    func read(
+        node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
+    ) throws -> Int {
+        let count = target.count
         try ask()
-        return Array(try Data(contentsOf: URL(filePath: path)).dropFirst(offset).prefix(count))
+        return Array(try Data(contentsOf: URL(filePath: path)).dropFirst(offset).prefix(count)).copyBytes(
+            to: target)
     }
 
     func list(node: String, path: String) throws -> [String] {

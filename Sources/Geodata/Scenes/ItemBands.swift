@@ -27,7 +27,8 @@ struct ItemBands {
             let (base, suffix) = Self.splitKey(key)
             let type = asset["type"]?.string ?? ""
             let isCube =
-                type.contains("zarr") || type.contains("netcdf") || type.isEmpty && CubeAddress.isNamed(href)
+                type.containsBytes(of: "zarr") || type.containsBytes(of: "netcdf")
+                || type.isEmpty && CubeAddress.isNamed(href)
             let isRaster =
                 isCube || asset["type"]?.string?.hasPrefix("image/") == true
                 || BandFileName.isRaster(SourceAddress.name(of: href))

@@ -198,13 +198,13 @@ enum ItemScenes {
 
     /// What the item says of a band's numbers, and, where it is silent, the names of the file.
     static func evidence(
-        _ item: StacItem, _ band: String, _ place: StacItem.Place, _ names: [String]
+        _ item: StacItem, _ band: String, _ place: StacItem.Place, _ names: @autoclosure () -> [String]
     ) -> RadiometryEvidence {
         guard band != BandFileName.classification else { return RadiometryEvidence() }
         let isSilent = item.about.sensor == .landsat || item.about.baseline == nil
         let named =
             isSilent
-            ? RadiometryEvidence(named: names, sensor: item.about.sensor) : RadiometryEvidence()
+            ? RadiometryEvidence(named: names(), sensor: item.about.sensor) : RadiometryEvidence()
         // A file of level 1 stays one, whatever item lies beside it.
         let isLevel1 = named.landsat == .level1 || item.about.level?.hasPrefix("L1") == true
         let isOld = named.landsat == .collection1

@@ -3,7 +3,7 @@ import Raster
 
 /// A path that holds no scene, such as a pattern like `scenes/*` catches beside them: notes, previews, an
 /// earlier mosaic. Among scenes it is passed over and named; alone it is the error.
-struct NoScene: Error, CustomStringConvertible {
+struct NoScene: Codable, Error, CustomStringConvertible {
     /// As the user gave it.
     let address: String
     /// The sentence for a request that has nothing else.

@@ -24,6 +24,11 @@ struct OwnMasks {
         hidden = if case .classes(let numbers) = request.mask { numbers } else { nil }
     }
 
+    /// Returns whether a node that has the files of a scene also has its mask.
+    func areReadable(with scene: SceneFiles) -> Bool {
+        files.isOnDisk(of: scene) || PeerAddress.file(pattern) == nil
+    }
+
     /// Gives a scene its mask, and says as what that is read.
     ///
     /// - Throws: `SceneError` when there is none, when it lies elsewhere, or when nobody can tell what its

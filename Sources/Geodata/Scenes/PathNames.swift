@@ -9,10 +9,17 @@ enum PathNames {
     /// - Parameter isHere: whether the path is one of this machine's disks, if it is one of a disk.
     static func of(_ path: String, isHere: Bool = true) -> [String] {
         if let raster = SubdatasetName(path) { return [raster.variable] + of(raster.file, isHere: isHere) }
-        guard isHere, !path.hasPrefix("/vsi") else { return names(path) }
+        guard isHere, !path.hasPrefix("/vsi"), realPath(path) != path else { return names(path) }
         let file = URL(filePath: path).standardizedFileURL
         let real = file.resolvingSymlinksInPath()
         return names(file.path) + (real.path == file.path ? [] : names(real.path))
+    }
+
+    /// Returns a path without links, or nil if nothing is there.
+    static func realPath(_ path: String) -> String? {
+        guard let real = realpath(path, nil) else { return nil }
+        defer { free(real) }
+        return String(cString: real)
     }
 
     private static func names(_ path: String) -> [String] {

@@ -2,12 +2,17 @@ import Mosaic
 import Raster
 
 /// What names and metadata tell of an acquisition.
-struct Acquisition: Equatable {
+struct Acquisition: Codable, Equatable {
     /// A name to show: the product's, the item's or the folder's.
     var id: String
     var sensor: Scene.Sensor
     /// What it is, where more than its sensor is known.
-    var product: Product?
+    var product: Product? {
+        get { products.first }
+        set { products = newValue.map { [$0] } ?? [] }
+    }
+    /// Holds `product` outside the draft, which would otherwise be twice as large and slow to copy.
+    var products: [Product] = []
     /// `L1C`, `L2A`, …
     var level: String?
     /// Seconds since 1970, UTC.
@@ -77,9 +82,9 @@ struct Acquisition: Equatable {
 }
 
 /// A scene as names and metadata tell it, before any raster is opened.
-struct SceneDraft: Equatable {
+struct SceneDraft: Codable, Equatable, Sendable {
     /// Where one band lies and what its numbers mean.
-    struct Source: Equatable {
+    struct Source: Codable, Equatable {
         var address: String
         /// The band's number in its file, from 1.
         var number = 1

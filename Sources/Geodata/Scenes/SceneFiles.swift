@@ -6,7 +6,7 @@ import Synchronization
 
 /// The files of a scene by their own addresses, which its plan will have. On whose disk they lie, and with
 /// which signature a server gives them, is known here alone. Rasters are described once.
-final class SceneFiles: Equatable, Sendable {
+final class SceneFiles: Codable, Equatable, Sendable {
     /// What planning learns of all scenes' files.
     final class Ledger: SourceOpener {
         fileprivate struct State {
@@ -15,6 +15,10 @@ final class SceneFiles: Equatable, Sendable {
             var disks: [String: PeerDisk?] = [:]
             /// The files of cubes that were opened anew for this plan.
             var cubes: Set<String> = []
+            /// Whether each local folder is free of side-car files.
+            var bareFolders: [String: Bool] = [:]
+            /// The local addresses that were looked at, if they are recorded.
+            var recorded: Set<String>?
         }
 
         fileprivate let state: Mutex<State>
@@ -22,19 +26,46 @@ final class SceneFiles: Equatable, Sendable {
         /// The sorted names in folders, by disk and path.
         fileprivate let folders = Mutex<[String: [String]]>([:])
         private let found: FoundFiles?
+        fileprivate let cache: DescriptionCache?
 
         /// - Parameters:
         ///   - found: the ways to the files of found scenes.
         ///   - fence: what may be read on this machine's disk.
-        init(found: FoundFiles? = nil, within fence: SceneFence = SceneFence()) {
-            state = Mutex(State(sources: PlanSources(found: found)))
-            (self.found, self.fence) = (found, fence)
+        init(
+            found: FoundFiles? = nil, within fence: SceneFence = SceneFence(), cache: DescriptionCache? = nil,
+            recordsPaths: Bool = false
+        ) {
+            state = Mutex(State(sources: PlanSources(found: found), recorded: recordsPaths ? [] : nil))
+            (self.found, self.fence, self.cache) = (found, fence, cache)
+        }
+
+        /// The local files and folders that were looked at.
+        var recordedPaths: [String] {
+            Array(
+                Set(
+                    state.withLock { $0.recorded ?? [] }.filter(SourceAddress.isLocal).map {
+                        PeerAddress.file($0) ?? $0
+                    }))
+        }
+
+        /// Returns the signed form of those addresses that were given with a signature.
+        func signedPaths(of addresses: some Sequence<String>) -> [String] {
+            let places = state.withLock { SourceLocations(signed: $0.sources.places.signed) }
+            guard !places.signed.isEmpty else { return [] }
+            return addresses.compactMap {
+                if case .signed(let path) = places.access(to: SourceFile(address: $0), insteadOf: nil).way {
+                    path
+                } else {
+                    nil
+                }
+            }
         }
 
         var sources: PlanSources { state.withLock { $0.sources } }
 
         /// As `sources`, which would be copied at its next change. A service that signs is asked unlocked.
         func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
+            state.withLock { _ = $0.recorded?.insert(file.address) }
             do {
                 return try fence.admit(
                     try found?.access(to: file, insteadOf: former)
@@ -47,11 +78,16 @@ final class SceneFiles: Equatable, Sendable {
     }
 
     /// The disk on which the scene lies; nil: this machine's, or a server.
-    private let disk: PeerDisk?
+    let disk: PeerDisk?
     private let ledger: Ledger
     private let known = Mutex<[String: Result<RasterInfo, any Error>]>([:])
 
     init(on disk: PeerDisk? = nil, _ ledger: Ledger = Ledger()) { (self.disk, self.ledger) = (disk, ledger) }
+
+    /// Nothing is coded. A node that receives a draft gives it a reader of its own.
+    convenience init(from decoder: any Decoder) { self.init() }
+
+    func encode(to encoder: any Encoder) {}
 
     static func == (a: SceneFiles, b: SceneFiles) -> Bool { a === b }
 
@@ -153,7 +189,7 @@ final class SceneFiles: Equatable, Sendable {
 
     /// - Throws: `RasterError` when GDAL cannot open the file.
     func open(_ address: String) throws -> any SampledRaster {
-        try Cube.at(access(address)) ?? Dataset(opening: access(address))
+        try Cube.at(access(address)) ?? Dataset(opening: access(address), mayHaveSideCars: !isBare(address))
     }
 
     /// By its name, or by its metadata where it is a folder, or may be one at a server.
@@ -218,34 +254,41 @@ final class SceneFiles: Equatable, Sendable {
         }
         try note(address)
         let cube = CubeAddress.isNamed(address) ? try Cube.at(freshAccess(address)) : nil
-        let info = try cube?.info ?? Self.described(access(address))
+        let info = try cube?.info ?? described(access(address))
         known.withLock { $0[address] = .success(info) }
         return info
     }
 
-    /// Describes rasters side by side; `info` then gives what came of it.
-    ///
-    /// - Throws: what ends `work`.
-    static func describe(_ rasters: [(files: SceneFiles, address: String)], by work: PlanningWork) throws {
-        var seen: Set<String> = []
-        let waiting = rasters.filter { files, address in
-            files.known.withLock { $0[address] == nil } && seen.insert(address).inserted
-        }
-        let found = try work.map(waiting, as: .opening, reading: waiting.map(\.address)) {
-            try $0.files.info($0.address)
-        }
-        for (raster, result) in zip(waiting, found) {
-            raster.files.known.withLock { $0[raster.address] = result }
-        }
+    /// Makes `info` return this result, even if it is an error.
+    func remember(_ result: Result<RasterInfo, any Error>, for address: String) {
+        known.withLock { $0[address] = result }
     }
 
-    private static func described(_ access: SourceAccess) throws -> RasterInfo {
+    func hasDescribed(_ address: String) -> Bool { known.withLock { $0[address] != nil } }
+
+    private func described(_ access: SourceAccess) throws -> RasterInfo {
         if !SourceAddress.isLocal(access.address) { VirtualFile.revalidate(access) }
-        return try Dataset(opening: access).describe()
+        let isBare = isBare(access.address)
+        let describe = { try Dataset(opening: access, mayHaveSideCars: !isBare).describe() }
+        return try ledger.cache?.info(of: access, isBare: isBare, describe: describe) ?? describe()
+    }
+
+    /// Returns whether a file is a GeoTIFF on this machine without side-car files.
+    private func isBare(_ address: String) -> Bool {
+        guard disk == nil, !address.hasPrefix("/vsi"), SubdatasetName(address) == nil else { return false }
+        let folder = SourceAddress.folder(of: address)
+        let isBare =
+            ledger.state.withLock { $0.bareFolders[folder] }
+            ?? SideCars.areAbsent(in: folder.isEmpty ? "." : folder)
+        ledger.state.withLock {
+            $0.bareFolders[folder] = isBare
+            $0.recorded?.insert(folder)
+        }
+        return isBare && SideCars.isTiff(address)
     }
 
     /// Takes down on which disk a file of the plan lies.
-    private func note(_ address: String) throws {
+    func note(_ address: String) throws {
         guard SourceAddress.isLocal(address) else { return }
         let former = ledger.state.withLock { state in
             if let disk { state.sources.places.disks[address] = disk }

@@ -7,11 +7,44 @@ struct SceneFinder {
     let bands: [String: Int]
     let files: SceneFiles
     var wishes = ReadingWishes()
+    /// Looks at the entries of a large folder in parallel.
+    var findMany: (([ScenePlace]) throws -> [Result<Found, any Error>])?
 
     typealias Found = (drafts: [SceneDraft], strays: [NoScene])
 
-    /// How far down a folder's folders are looked through for scenes.
-    private static let depth = 2
+    /// Returns the scenes at a place of any kind.
+    func drafts(at place: ScenePlace) throws -> Found {
+        switch place.kind {
+        case .named: try drafts(files.address(of: place.path), called: place.address)
+        case .entry: try drafts(place.path, called: place.address, depth: place.depth)
+        case .raster: (try rasters.drafts(place.path, called: place.address), [])
+        }
+    }
+
+    /// Returns the scenes at some entries of a folder, in their order.
+    private func drafts(
+        at names: [String], in folder: String, called address: String, _ kind: ScenePlace.Kind, depth: Int = 0
+    ) throws -> Found {
+        let places = names.map {
+            ScenePlace(
+                path: SourceAddress.join(folder, $0), address: SourceAddress.join(address, $0), kind: kind,
+                depth: depth)
+        }
+        let results = places.count < BatchQueue.minItems ? nil : try findMany?(places)
+        var found: Found = ([], [])
+        for (index, place) in places.enumerated() {
+            do {
+                let inner = try results?[index].get() ?? drafts(at: place)
+                found.drafts += inner.drafts
+                found.strays += inner.strays
+            } catch let error as SceneError where kind == .raster && error.isAboutBands {
+                found.strays.append(NoScene(place.address, error.description))
+            } catch let stray as NoScene {
+                found.strays.append(stray)
+            }
+        }
+        return found
+    }
 
     /// What names and metadata tell of the scenes at one path, and what beside them is none.
     ///
@@ -23,7 +56,7 @@ struct SceneFinder {
             try files.refuseSpecial(
                 PeerAddress.isArchived(path) ? String(path.dropFirst("/vsizip/".count)) : path)
         }
-        return try drafts(path, called: address, depth: Self.depth)
+        return try drafts(path, called: address, depth: ScenePlace.maxDepth)
     }
 
     private func drafts(_ path: String, called address: String, depth: Int) throws -> Found {
@@ -105,17 +138,8 @@ struct SceneFinder {
             (BandFileName.isRaster(name) || BandFolder.isContainer(name))
                 && !wishes.isMask(SourceAddress.join(folder, name))
         }
-        var found: Found = ([], [])
-        for name in PlainScenes.wanted(among: names, wishes) {
-            let own = SourceAddress.join(address, name)
-            do {
-                found.drafts += try rasters.drafts(SourceAddress.join(folder, name), called: own)
-            } catch let error as SceneError where error.isAboutBands {
-                found.strays.append(NoScene(own, error.description))
-            } catch let stray as NoScene {
-                found.strays.append(stray)
-            }
-        }
+        let found = try drafts(
+            at: PlainScenes.wanted(among: names, wishes), in: folder, called: address, .raster)
         if found.drafts.contains(where: \.hasBands) { return found }
         // The names of such files say nothing of their variables.
         if let first = found.strays.first, names.allSatisfy(BandFolder.isContainer) {
@@ -128,21 +152,10 @@ struct SceneFinder {
 
     /// The scenes of a folder that holds no band itself: one a folder.
     private func scenes(in folder: String, called address: String, depth: Int) throws -> Found {
-        var found: Found = ([], [])
         let names = try files.list(folder)
-        let archives = SceneArchive.landsat(among: names, unpacked: names)
-        for name in names {
-            let path = SourceAddress.join(folder, name)
-            guard archives.contains(name) || files.isFolder(path) else { continue }
-            do {
-                let inner = try drafts(path, called: SourceAddress.join(address, name), depth: depth)
-                found.drafts += inner.drafts
-                found.strays += inner.strays
-            } catch let stray as NoScene {
-                found.strays.append(stray)
-            }
-        }
-        return found
+        let archives = Set(SceneArchive.landsat(among: names, unpacked: names))
+        let entries = names.filter { archives.contains($0) || files.isFolder(SourceAddress.join(folder, $0)) }
+        return try drafts(at: entries, in: folder, called: address, .entry, depth: depth)
     }
 
     private func file(_ path: String, called address: String) throws -> [SceneDraft] {

@@ -53,6 +53,12 @@ public struct SceneOwners: Equatable, Sendable {
         return (path, nodes[address])
     }
 
+    /// Returns the place of an address, and a reader for its files.
+    func lookup(of address: String, _ ledger: SceneFiles.Ledger) throws -> SceneLookup.Item {
+        let (path, disk) = try place(of: address)
+        return (ScenePlace(path: path, address: address), SceneFiles(on: disk, ledger))
+    }
+
     /// The way to the request's clip; nil without one.
     ///
     /// - Throws: `SceneError` for an address that is none.
@@ -89,8 +95,7 @@ extension MosaicPlan {
     /// - Throws: `SceneError` for a file that only its own machine can read.
     public func owners(own: String, _ places: SourceLocations) throws -> [String: String] {
         var owners: [String: String] = [:]
-        let bands = scenes.flatMap { Array($0.bands.values) + ($0.classification.map { [$0] } ?? []) }
-        for address in Set(bands.flatMap(\.files).map(\.address) + sideFiles)
+        for address in scenes.flatMap({ $0.allBands.flatMap(\.files).map(\.address) }) + sideFiles
         where PeerAddress.isOnDisk(address) {
             guard SubdatasetName(address)?.isCube != false else { throw SceneOwners.unshared(address) }
             owners[address] = places.disks[address]?.node ?? own

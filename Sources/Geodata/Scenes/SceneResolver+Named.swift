@@ -14,24 +14,11 @@ extension SceneResolver {
         // A pattern such as `scenes/*` catches the masks beside them.
         let others = request.scenes.filter { !wishes.isMask($0) && $0 != request.maskFile }
         let addresses = others.isEmpty ? request.scenes : others
-        let paths = try addresses.map { try owners.place(of: $0).path }
-        let finds = try work.map(addresses, as: .finding, reading: paths) { address in
-            let place = try owners.place(of: address)
-            let files = SceneFiles(on: place.disk, ledger)
-            return (
-                files,
-                try SceneFinder(bands: request.bands, files: files, wishes: wishes).drafts(
-                    files.address(of: place.path), called: address)
-            )
-        }
-        for find in finds {
+        let places = try addresses.map { try owners.lookup(of: $0, ledger) }
+        for find in try SceneLookup(request: request, wishes: wishes, work: work).find(places) {
             do {
-                let (files, found) = try find.get()
-                drafts += found.drafts.map { draft in
-                    var draft = draft
-                    draft.files = files
-                    return draft
-                }
+                let found = try find.get()
+                drafts += found.drafts
                 strays += found.strays
             } catch let stray as NoScene {
                 strays.append(stray)
@@ -106,7 +93,7 @@ extension SceneResolver {
             let isHere = place.disk == nil && !file.hasPrefix("/vsi") && SubdatasetName(file) == nil
             let real =
                 isHere
-                ? URL(filePath: file).resolvingSymlinksInPath().path : "\(place.disk?.node ?? "") \(file)"
+                ? PathNames.realPath(file) ?? file : "\(place.disk?.node ?? "") \(file)"
             if let other = known.updateValue(address, forKey: real) {
                 throw SceneError(
                     "scenes \(other.quoted) and \(address.quoted) are the same; remove one")

@@ -9,6 +9,7 @@ import Raster
 public struct SceneResolver: Sendable {
     private(set) var request: MosaicRequest
     private(set) var needed: Set<String>?
+    private var models: [String: PlannedModel]?
     let owners: SceneOwners
     let ledger: SceneFiles.Ledger
     let work: PlanningWork
@@ -26,7 +27,7 @@ public struct SceneResolver: Sendable {
         self.needed = needed
         self.owners = owners
         self.work = work
-        ledger = SceneFiles.Ledger(found: found, within: owners.fence)
+        ledger = SceneFiles.Ledger(found: found, within: owners.fence, cache: work.cache)
     }
 
     /// Where the files of the scenes are, once they were resolved.
@@ -47,7 +48,7 @@ public struct SceneResolver: Sendable {
             }
         }
         guard !models.isEmpty else { return nil }
-        request = request.calling(models)
+        (request, self.models) = (request.calling(models), models)
         needed = try request.neededBands()
         return models
     }
@@ -110,19 +111,20 @@ public struct SceneResolver: Sendable {
             ownBands.isEmpty ? $0 : try request.reading(own: ownBands).neededBands()
         }
         if needed?.isSubset(of: BandName.common) == false { try request.checkWords(among: drafts.bandNames) }
-        let masks = try OwnMasks(of: request, owners, ledger)
-        if masks != nil {
+        if request.maskFile != nil, request.mask != .none {
             for index in drafts.indices {
                 // Formulas may still read it.
                 let own = drafts[index].sources.removeValue(forKey: BandName.classification)
                 drafts[index].moreMasks += [own].compactMap(\.self)
             }
         }
-        var assembler = try assembler(for: needed, ownBands: ownBands)
-        (assembler.masks, assembler.known) = (masks, Set(drafts.flatMap { $0.bands(among: needed ?? []) }))
+        let rules = DescriptionRules(
+            needed: needed, ownBands: ownBands, known: Set(drafts.flatMap { $0.bands(among: needed ?? []) }),
+            models: models, checksRadiometry: checkingRadiometry, appliesOwnMasks: true)
+        let describer = try SceneDescriber(request, rules, owners, ledger)
         drafts = try joined(SceneDuplicates.dropped(drafts), &lost, needed: needed)
         let scenes = SceneDuplicates.withoutCopies(
-            try scenes(of: drafts, by: assembler, checking: checkingRadiometry, &lost))
+            try scenes(of: drafts, by: describer, &lost))
         let notes: [(JobWarning.Code, String?)] = [
             (.scenesUnusable, try lost.warning(besides: scenes.count)), (.scenesLeftOut, chosen.note),
             (.notScenes, NoScene.warning(about: found.strays)), (.scenesLeftOut, met.note ?? listed.note),
@@ -153,13 +155,6 @@ public struct SceneResolver: Sendable {
         try request.checkWords(among: found.drafts.bandNames)
     }
 
-    func assembler(for needed: Set<String>?, ownBands: [String] = []) throws -> SceneAssembler {
-        let options = BandOptions(
-            facts: BandFacts(scale: request.scale, nodata: request.nodata, valid: request.valid),
-            uses: try BandUses(request.reading(own: ownBands)), readsSeveral: needed?.count ?? 0 > 1)
-        return SceneAssembler(request: request, needed: needed, options: options)
-    }
-
     /// With the parts of each scene together, and without found parts that nothing completes.
     private func joined(_ drafts: [SceneDraft], _ lost: inout LostScenes, needed: Set<String>?) throws
         -> [SceneDraft]
@@ -182,43 +177,14 @@ public struct SceneResolver: Sendable {
 
     /// The scenes that can be used, with the offsets that their pixels have.
     private func scenes(
-        of drafts: [SceneDraft], by assembler: SceneAssembler, checking: Bool, _ lost: inout LostScenes
+        of drafts: [SceneDraft], by describer: SceneDescriber, _ lost: inout LostScenes
     ) throws -> [(SceneDraft, Scene)] {
-        let parts = drafts.flatMap { [$0] + $0.parts }
-        let files = parts.flatMap { draft in
-            assembler.files(of: draft).map { (files: draft.files, address: $0) }
-        }
-        try SceneFiles.describe(files, by: work)
-        let addresses = drafts.lazy.flatMap { $0.sources.values.lazy.map(\.address) }
-
-        let made = try work.map(drafts, as: .checking, reading: addresses) { draft in
-            let first = draft.parts.isEmpty ? assembler : assembler.restricted(to: draft, isFirst: true)
-            var whole = try scene(of: draft, by: first, checking: checking).scene
-            for part in draft.parts {
-                whole.join(
-                    try scene(
-                        of: part, by: assembler.restricted(to: part, isFirst: false), checking: checking
-                    ).scene)
-            }
-            return whole
-        }
-        return try zip(drafts, made).compactMap { draft, scene in
+        try zip(drafts, describer.scenes(of: drafts, by: work)).compactMap { draft, scene in
             do { return (draft, try scene.get()) } catch {
                 try lost.add(draft, error)
                 return nil
             }
         }
-    }
-
-    func scene(of draft: SceneDraft, by assembler: SceneAssembler, checking: Bool) throws -> (
-        scene: Scene, bands: [BandDescriber]
-    ) {
-        var (scene, bands) = try assembler.assemble(draft)
-        scene.warnings += draft.announcements(of: scene)
-        let witnesses = checking ? assembler.witnesses(of: &scene, draft) : [:]
-        scene = RadiometryGuard(witnesses: witnesses, sources: ledger).settled(scene)
-        scene.warnings += assembler.radiometryWarnings(scene)
-        return (scene, bands)
     }
 
 }

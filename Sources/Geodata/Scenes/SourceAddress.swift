@@ -9,14 +9,16 @@ enum SourceAddress {
     ///
     /// - Throws: `SceneError` for an empty address, one with control characters, and an unknown scheme.
     static func virtualPath(_ address: String) throws -> String {
-        guard !address.isEmpty, !address.unicodeScalars.contains(where: { $0.value < 32 || $0.value == 127 })
+        guard !address.isEmpty, !address.utf8.contains(where: { $0 < 32 || $0 == 127 })
         else {
             throw SceneError(
                 "cannot read the scene \(address.quoted): it is not a path or URL; correct it")
         }
         var path = address
-        while path.count > 1, path.hasSuffix("/") { path.removeLast() }
-        guard let match = path.firstMatch(of: compiled(/^([A-Za-z][A-Za-z0-9+.\-]*):\/\/(.+)$/)) else {
+        while path.hasSuffix("/"), path.count > 1 { path.removeLast() }
+        guard path.containsBytes(of: "://"),
+            let match = path.firstMatch(of: compiled(/^([A-Za-z][A-Za-z0-9+.\-]*):\/\/(.+)$/))
+        else {
             return path
         }
         switch match.1.lowercased() {
@@ -104,8 +106,9 @@ enum SourceAddress {
 
     /// Files in an archive have no query, whatever the archive's URL has.
     private static func withoutQuery(_ path: String) -> Substring {
-        guard let end = path.utf8.firstIndex(where: { $0 == UInt8(ascii: "?") || $0 == UInt8(ascii: "#") }),
-            path.contains("/vsicurl/"), !path.contains("}/")
+        guard path.containsBytes(of: "/vsicurl/"),
+            let end = path.utf8.firstIndex(where: { $0 == UInt8(ascii: "?") || $0 == UInt8(ascii: "#") }),
+            !path.contains("}/")
         else { return Substring(path) }
         return path[..<end]
     }

@@ -33,7 +33,9 @@ struct BandFileName: Equatable {
     /// - Parameter satellite: which Landsat counts the bands, where the file's own name does not say it.
     init?(_ fileName: String, sensor: Scene.Sensor, satellite: Product? = nil) {
         var stem = Self.stem(fileName)
-        if let mark = stem.firstMatch(of: compiled(/(?: - Copy| copy)?(?: ?\([0-9]+\))?$/)), !mark.0.isEmpty {
+        if stem.hasSuffix(")") || stem.hasSuffix("opy"),
+            let mark = stem.firstMatch(of: compiled(/(?: - Copy| copy)?(?: ?\([0-9]+\))?$/)), !mark.0.isEmpty
+        {
             isCopy = true
             stem.removeSubrange(mark.range)
         }
@@ -55,7 +57,8 @@ struct BandFileName: Equatable {
             ["MSK", "MASK", "QA", "DETFOO", "QUALIT", "ST"].contains($0.uppercased())
         }
         guard !isMask else { return nil }
-        if let last = tokens.last, let match = last.wholeMatch(of: compiled(/([0-9]{2})m/)),
+        if let last = tokens.last, last.hasSuffix("m"),
+            let match = last.wholeMatch(of: compiled(/([0-9]{2})m/)),
             let metres = Int(match.1)
         {
             resolution = metres
@@ -79,7 +82,8 @@ struct BandFileName: Equatable {
 
     /// 20 for `R20m`; nil for other names.
     static func resolution(ofFolder name: some StringProtocol) -> Int? {
-        String(name).wholeMatch(of: compiled(/R([0-9]{2})m/)).flatMap { Int($0.1) }
+        guard name.first == "R" else { return nil }
+        return String(name).wholeMatch(of: compiled(/R([0-9]{2})m/)).flatMap { Int($0.1) }
     }
 
     private static func find(

@@ -23,13 +23,14 @@ extension Acquisition {
     /// does.
     func hasOwnMeaning(_ word: String, _ has: (String) -> Bool) -> Bool {
         if BandWords.dates.contains(word) { return band(meant: word, has) != nil }
-        let usual = BandWords.usualBands(of: word)
         guard SpectralIndex.builtInNames.contains(word) else {
-            guard let name = usual.first else { return false }
+            guard let name = BandWords.usualBands(of: word).first else { return false }
             return has(word)
                 || profile[word].map { $0.name != name } ?? (sensor == .plain && profile != .plain)
         }
-        return has(word) && (profile[word] != nil || usual.contains { band(meant: $0, has) == nil })
+        return has(word)
+            && (profile[word] != nil
+                || BandWords.usualBands(of: word).contains { band(meant: $0, has) == nil })
     }
 }
 

@@ -151,10 +151,11 @@ extension SceneResolver {
         {
             // The unit of reflectance is judged by the bands of a scene together.
             let others = BandName.common.contains(name) ? draft.bands(among: ["red", "nir"]) : []
-            let assembler = try assembler(for: others.union([name]))
+            let describer = try SceneDescriber(
+                request, .init(needed: others.union([name]), checksRadiometry: true), owners, ledger)
 
             do {
-                let (scene, all) = try scene(of: draft, by: assembler, checking: true)
+                let (scene, all) = try describer.scene(of: draft, by: describer.assembler)
                 guard var own = all.first(where: { $0.name == name }), let planned = scene.bands[name] else {
                     continue
                 }

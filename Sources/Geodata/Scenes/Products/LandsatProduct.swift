@@ -2,7 +2,7 @@ import Mosaic
 import Raster
 
 /// What the numbers in a Landsat file are.
-enum LandsatProduct {
+enum LandsatProduct: Codable {
     /// Surface reflectance of Collection 2: 2.75e-5 · DN − 0.2.
     case collection2
     /// Surface reflectance of Collection 1 and older orders: DN / 10000.

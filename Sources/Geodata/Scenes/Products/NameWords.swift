@@ -1,5 +1,5 @@
 /// A name as its words, in small letters: `500m 16 days NDVI` and `_500m_16_days_ndvi` are the same.
-struct NameWords: Hashable, Sendable {
+struct NameWords: Codable, Hashable, Sendable {
     private(set) var words: [String] = []
     /// Of each word, its bytes in the name.
     private var places: [Range<Int>] = []

@@ -27,7 +27,7 @@ public struct Product: Hashable, Sendable {
     enum Correctable: String, CaseIterable, Sendable { case scale, nodata, valid }
 
     /// A classification, and how it is decoded: by its flags, or without any as SCL.
-    struct Mask: Hashable, Sendable {
+    struct Mask: Codable, Hashable, Sendable {
         var title: String
         var names: [NameWords]
         /// Of one that several products have.

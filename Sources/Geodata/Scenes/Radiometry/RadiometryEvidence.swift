@@ -2,10 +2,10 @@ import Mosaic
 
 /// All that may tell what the digital numbers of a band mean, and the order in which it counts
 /// (Radiometry.md, Where scale and offset come from).
-struct RadiometryEvidence: Equatable {
+struct RadiometryEvidence: Codable, Equatable {
     /// The product's own XML: quantification (10000) and offset in DN for this band; nil when it should list
     /// offsets and does not.
-    struct Metadata: Equatable {
+    struct Metadata: Codable, Equatable {
         var quantification: Double
         var offset: Double?
     }

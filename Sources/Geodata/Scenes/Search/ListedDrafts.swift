@@ -16,18 +16,28 @@ struct ListedDrafts {
         let named = try Set(request.scenes.map(SourceAddress.virtualPath))
         // A folder may hold scenes of several dates, of which the search took some.
         let places = Set((request.found ?? []).compactMap(\.address)).subtracting(named).sorted()
-        let found = try work.map(places, as: .finding, reading: places) { try self.drafts(at: $0) }
-        let known = Dictionary(uniqueKeysWithValues: zip(places, found))
+        var unassigned = request
+        unassigned.bands = [:]
+        var lookup = SceneLookup(request: unassigned, wishes: wishes, work: work)
+        // Helpers derive the wishes from the request, which no longer says that it assigns bands.
+        if wishes.assignsBands { lookup.work.helpers = nil }
+        let found = try lookup.find(places.map { try owners.lookup(of: $0, ledger) })
+        let known = Dictionary(
+            uniqueKeysWithValues: zip(
+                places, found.map { $0.map { Dictionary(grouping: $0.drafts, by: \.about.id) } }))
         var drafts: [SceneDraft] = []
         for scene in request.found ?? [] {
             guard let address = scene.address, let there = known[address] else { continue }
             do {
-                let own = try there.get().filter { $0.about.id == scene.id }
-                guard !own.isEmpty else {
+                guard let own = try there.get()[scene.id] else {
                     throw SceneError(
                         "cannot read scene \(scene.id.onOneLine): it is no longer at \(address.onOneLine)")
                 }
-                drafts += own
+                for var draft in own {
+                    draft.isFound = true
+                    if request.mask != .none { draft.dropFlagsElsewhere() }
+                    drafts.append(draft)
+                }
             } catch let error as RasterError where error.failure?.passes == true {
                 throw error
             } catch {
@@ -37,16 +47,4 @@ struct ListedDrafts {
         return drafts
     }
 
-    private func drafts(at address: String) throws -> [SceneDraft] {
-        let place = try owners.place(of: address)
-        let files = SceneFiles(on: place.disk, ledger)
-        let found = try SceneFinder(bands: [:], files: files, wishes: wishes).drafts(
-            files.address(of: place.path), called: address)
-        return found.drafts.map { draft in
-            var draft = draft
-            (draft.files, draft.isFound) = (files, true)
-            if request.mask != .none { draft.dropFlagsElsewhere() }
-            return draft
-        }
-    }
 }
