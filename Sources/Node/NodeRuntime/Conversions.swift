@@ -36,21 +36,33 @@ extension Digest {
 extension JobPlan {
     /// The plan as the protocol sees it.
     ///
-    /// - Parameter digest: of the content's bytes.
-    init(_ content: JobContent, _ job: RenderPlan, digest: Digest) {
-        let tasks = zip(job.keys, TaskEstimate.all(of: job)).map { key, estimate in
+    /// - Parameters:
+    ///   - digest: of the content's bytes.
+    ///   - places: those of the content, as this node sees them.
+    init(_ content: JobContent, _ job: RenderPlan, digest: Digest, places: [InputPlaces.Place]) {
+        let estimates = content.estimates(of: job)
+        let groups = places.enumerated().map { number, place in
+            InputGroup(
+                provider: NodeID(short: place.provider), readers: place.readers.map(NodeID.init(short:)),
+                bytes: estimates.map { $0.bytesByPlace[number] ?? 0 })
+        }
+        let tasks = zip(job.keys, estimates).map { key, estimate in
             PlannedTask(
                 key: Digest(key), cost: estimate.cost, inputBytes: estimate.inputBytes,
                 resultBytes: estimate.resultBytes, memory: estimate.memory)
         }
         self.init(
             digest: digest, fingerprint: Digest(of: Array(content.fingerprint.utf8)), tasks: tasks,
-            inputHolders: Set(content.owners.values).sorted().map(NodeID.init(short:)),
+            inputs: groups,
             allowsHoles: content.request.onError == .partial,
             sheets: (content.cut?.sheets ?? []).compactMap { sheet in
-                Digest(hexadecimal: sheet.key).map { PlannedSheet(number: sheet.number, key: $0) }
+                let readers =
+                    sheet.place.flatMap { groups.indices.contains($0) ? groups[$0].readers : nil } ?? []
+                return Digest(hexadecimal: sheet.key).map {
+                    PlannedSheet(number: sheet.number, key: $0, readers: readers)
+                }
             })
-        assemblyMemory = MemoryNeed(job.plan, png: job.request.png).minimum
+        assemblyMemory = job.memoryNeed.minimum
         partitions = OutputPartition.all(of: job).map {
             PlannedPartition(tasks: TaskSet($0.tasks(in: job.plan).map(TaskID.init)), bytes: $0.bytes)
         }

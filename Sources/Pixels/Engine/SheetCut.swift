@@ -10,6 +10,8 @@ public struct SheetCut: Codable, Hashable, Sendable {
         public let number: Int
         /// A hash of all that decides its files, in hexadecimal.
         public let key: String
+        /// The number in `InputPlaces` of the place with most of its scenes.
+        public var place: Int?
     }
 
     /// The bytes that the largest sheet needs on its home node.
@@ -92,7 +94,10 @@ extension JobContent {
             let sheet = try part(SheetPart(plan: name, window: place.window, side: side))
             need.memory = max(need.memory, MemoryNeed(sheet.plan, png: request.png).minimum)
             need.diskBytes = max(need.diskBytes, place.window.count * SheetCut.pixelBytes(of: sheet.plan))
-            return SheetCut.Sheet(number: place.number(in: plan.grid.window, side: side), key: hash(sheet))
+            let scenes = Dictionary(grouping: inputs?.numbers(in: sheet).compactMap(\.self) ?? []) { $0 }
+            return SheetCut.Sheet(
+                number: place.number(in: plan.grid.window, side: side), key: hash(sheet),
+                place: scenes.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.key)
         }
         var overview = try part(
             SheetPart(plan: name, window: plan.grid.window, side: side, scale: plan.overviewScale))

@@ -1,7 +1,7 @@
 import Mosaic
 
 /// What a task will cost, for sharing work out: a prediction, never part of a key.
-public struct TaskEstimate: Hashable, Sendable {
+public struct TaskEstimate: Codable, Hashable, Sendable {
     /// Compressed source bytes under the task; 0 where nobody tells the files' sizes.
     public var inputBytes: Int
     /// Bytes of its blob.
@@ -10,11 +10,17 @@ public struct TaskEstimate: Hashable, Sendable {
     public var memory: Int
     /// Work in seconds of one core, about.
     public var cost: Double
+    /// The parts of `inputBytes` that lie on the disks of nodes, by their numbers in `InputPlaces`.
+    public var bytesByPlace: [Int: Int] = [:]
 
     /// Seconds of one core for a byte of decoded samples and for a pixel of an output, as
     /// measured; the output's figure with `scripts/bench raster`.
     private enum Cost {
         static let deflate = 1.7e-9
+        /// Masking a byte of samples and taking it into a statistic.
+        static let statistic = 0.7e-9
+        /// Opening the files of a scene, and laying it over the blocks that it touches.
+        static let scene = 5e-4
         static let jpeg2000 = 25e-9
         static let outputPixel = 25e-9
         /// Opening files and the store.
@@ -26,10 +32,13 @@ public struct TaskEstimate: Hashable, Sendable {
     }
 
     /// One for each task of the job, in task order.
-    public static func all(of job: RenderPlan) -> [TaskEstimate] {
+    ///
+    /// - Parameter places: the place of each scene, if that is known.
+    public static func all(of job: RenderPlan, places: [Int?]? = nil) -> [TaskEstimate] {
         let plan = job.plan
-        let memory = MemoryNeed(plan, png: job.request.png).worker
-        let scenes = zip(plan.scenes, plan.extents).map { sceneCost($0, at: $1, plan) }
+        let memory = job.memoryNeed.worker
+        let bands = plan.usedBands
+        let scenes = zip(plan.scenes, plan.extents).map { sceneCost($0, at: $1, plan, bands) }
         let isCube = plan.cubeBands.count >= plan.scenes.count
         let takesFirst = plan.stopsEarly
         // A table of statistics keeps pixel values only for the fields that cross the edge of a task.
@@ -46,20 +55,25 @@ public struct TaskEstimate: Hashable, Sendable {
             sharesRead[TaskPlace(task)] = part
             let whole = (area.right - area.left) * (area.top - area.bottom)
             var (input, cost) = (0.0, isCube ? Cost.cubeTask : Cost.task)
+            var placed: [Int: Int] = [:]
             for number in task.scenes {
                 let extent = plan.extents[number]
                 let common = extent.intersection(area).size
                 let share =
                     own * part * common / ((extent.right - extent.left) * (extent.top - extent.bottom))
                 input += share * scenes[number].bytes
-                cost += share * scenes[number].seconds + (isCube ? own * Cost.cubeStep : 0)
+                if let place = places?[number] {
+                    placed[place, default: 0] += Int(share * scenes[number].bytes)
+                }
+                cost += share * scenes[number].seconds + own * (isCube ? Cost.cubeStep : Cost.scene)
                 // Under `first`, a scene that fills the task mostly spares those below it.
                 if takesFirst, common > 0.999 * whole { break }
             }
             let pixels = part * Double(task.window.count * plan.indices.count)
             return TaskEstimate(
                 inputBytes: Int(input), resultBytes: Int(pixels * bytesPerPixel), memory: memory,
-                cost: cost + pixels * (isCube && plan.fields != nil ? Cost.cubeSample : Cost.outputPixel))
+                cost: cost + pixels * (isCube && plan.fields != nil ? Cost.cubeSample : Cost.outputPixel),
+                bytesByPlace: placed)
         }
     }
 
@@ -77,10 +91,12 @@ public struct TaskEstimate: Hashable, Sendable {
     }
 
     /// Bytes of a scene's files that the job reads, and seconds to decode them.
-    private static func sceneCost(_ scene: Scene, at extent: Bounds, _ plan: MosaicPlan) -> (
-        bytes: Double, seconds: Double
-    ) {
-        plan.bandsRead(of: scene).reduce((0, 0)) { sum, band in
+    private static func sceneCost(_ scene: Scene, at extent: Bounds, _ plan: MosaicPlan, _ names: [String])
+        -> (
+            bytes: Double, seconds: Double
+        )
+    {
+        plan.bandsRead(of: scene, named: names).reduce((0, 0)) { sum, band in
             let samples = Double(band.grid.columns) * Double(band.grid.rows) * Double(band.sample.bytes)
             if band.chunks != nil {
                 // Whole chunks are decoded, however little of them is wanted.
@@ -92,10 +108,10 @@ public struct TaskEstimate: Hashable, Sendable {
                     sum.1 + waste * samples * Cost.deflate + Double(band.grid.window.count) * Cost.cubeSample
                 )
             }
-            let isJpeg = band.file.address.lowercased().hasSuffix(".jp2")
+            let isJpeg = band.file.address.suffix(4).lowercased() == ".jp2"
             return (
                 sum.0 + band.storedBytes,
-                sum.1 + samples * (isJpeg ? Cost.jpeg2000 : Cost.deflate)
+                sum.1 + samples * (isJpeg ? Cost.jpeg2000 : Cost.deflate + Cost.statistic)
             )
         }
     }
@@ -132,8 +148,8 @@ extension MosaicPlan {
     }
 
     /// The bands that a job reads of a scene, its classification among them when the job masks.
-    func bandsRead(of scene: Scene) -> [Band] {
-        let spectral = usedBands.compactMap { scene.bands[$0] }
+    func bandsRead(of scene: Scene, named names: [String]? = nil) -> [Band] {
+        let spectral = (names ?? usedBands).compactMap { scene.bands[$0] }
         guard rules.mask != .none, let classification = scene.classification else { return spectral }
         return spectral + [classification]
     }

@@ -67,7 +67,7 @@ import Testing
                 set(0..<3), set(3..<12),
             ])
         // Not more than a range for four cheap tasks, and at least one.
-        let (nine, two) = (testPlan(9) { _ in 0.2 }, testPlan(2) { _ in 0.2 })
+        let (nine, two) = (testPlan(9) { _ in 0.04 }, testPlan(2) { _ in 0.04 })
         let five = (1...5).map { node($0) }
         #expect(Offers.split(nine.all, of: nine, among: five).count == 2)
         #expect(Offers.split(two.all, of: two, among: five).map(\.tasks) == [set(0..<2)])
@@ -181,8 +181,11 @@ import Testing
     let plan = testPlan(10)
     let lan = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 1e8)
 
-    func load(_ queue: TaskSet, running: Double = 0, saturated: Bool = false) -> Victim.Load {
+    func load(_ queue: TaskSet, running: Double = 0, saturated: Bool = false, of victim: UInt64 = 1)
+        -> Victim.Load
+    {
         Victim.Load(
+            of: node(victim),
             queue: queue, runningCost: running, slots: 1, model: CostModel(secondsPerCost: 1),
             isSaturated: saturated)
     }
@@ -190,29 +193,36 @@ import Testing
     let ask = AskForWork(request: 1, start: 1, idleSlots: 1)
 
     @Test func givesHalfFromTheTail() {
-        #expect(Victim.give(ask, from: load(plan.all), of: plan, over: lan) == set(5..<10))
-        #expect(Victim.give(ask, from: load(set(3..<4), running: 1), of: plan, over: lan) == set(3..<4))
+        #expect(Victim.give(ask, to: node(2), from: load(plan.all), of: plan, over: lan) == set(5..<10))
+        #expect(
+            Victim.give(ask, to: node(2), from: load(set(3..<4), running: 1), of: plan, over: lan)
+                == set(3..<4))
         // What runs counts, and cannot move.
-        #expect(Victim.give(ask, from: load(set(1..<3), running: 2), of: plan, over: lan) == set(1..<3))
+        #expect(
+            Victim.give(ask, to: node(2), from: load(set(1..<3), running: 2), of: plan, over: lan)
+                == set(1..<3))
     }
 
     /// A task of 8 s at each end of six of 1 s, all of as many bytes. Who has to fetch them gets a costly
     /// one, and who has them takes cheap ones off those that would have to.
     @Test func bytesMoveForWhatComputesLongest() {
         let tasks = (0..<8).map { PlannedTask(key: digest(1), cost: $0 % 7 == 0 ? 8 : 1, inputBytes: 1000) }
-        let plan = JobPlan(digest: digest(2), fingerprint: engine, tasks: tasks, inputHolders: [node(1)])
-        var (queue, near) = (load(set(1..<8)), ask)
+        let plan = JobPlan(
+            digest: digest(2), fingerprint: engine, tasks: tasks,
+            inputs: [InputGroup(provider: node(1), readers: [], bytes: tasks.map(\.inputBytes))])
+        var near = ask
         near.holdsInputs = true
         #expect(plan.weights == [set(1..<7), set(0..<1, 7..<8)])
-        #expect(Victim.give(ask, from: load(set(0..<7)), of: plan, over: lan) == set(0..<1))
+        #expect(Victim.give(ask, to: node(2), from: load(set(0..<7)), of: plan, over: lan) == set(0..<1))
         // Not costly enough: the tail of the others with it.
         #expect(
-            Victim.give(ask, from: load(set(0..<7), running: 6), of: plan, over: lan) == set(0..<1, 5..<7))
+            Victim.give(ask, to: node(2), from: load(set(0..<7), running: 6), of: plan, over: lan)
+                == set(0..<1, 5..<7))
         // Both have them: the tail, as ever.
-        #expect(Victim.give(near, from: load(plan.all), of: plan, over: lan) == set(4..<8))
-        queue.holdsInputs = false
-        #expect(Victim.give(near, from: queue, of: plan, over: lan) == set(1..<7))
-        #expect(Victim.give(ask, from: queue, of: plan, over: lan) == set(7..<8))
+        #expect(Victim.give(near, to: node(2), from: load(plan.all), of: plan, over: lan) == set(4..<8))
+        let queue = load(set(1..<8), of: 3)
+        #expect(Victim.give(near, to: node(2), from: queue, of: plan, over: lan) == set(1..<7))
+        #expect(Victim.give(ask, to: node(2), from: queue, of: plan, over: lan) == set(7..<8))
     }
 
     /// A task with a third of the bytes is like a whole one when it computes about a third: the range stays
@@ -222,35 +232,41 @@ import Testing
             PlannedTask(
                 key: digest(1), cost: number % 2 == 0 ? 1 : 0.4, inputBytes: number % 2 == 0 ? 3000 : 1000)
         }
-        let plan = JobPlan(digest: digest(2), fingerprint: engine, tasks: tasks, inputHolders: [node(1)])
+        let plan = JobPlan(
+            digest: digest(2), fingerprint: engine, tasks: tasks,
+            inputs: [InputGroup(provider: node(1), readers: [], bytes: tasks.map(\.inputBytes))])
         #expect(plan.weights == [plan.all])
         #expect(plan.heaviest(of: set(2..<8), cost: 2) == plan.tail(of: set(2..<8), cost: 2))
     }
 
     @Test func aSaturatedVictimGivesNothing() {
-        #expect(Victim.give(ask, from: load(plan.all, saturated: true), of: plan, over: lan) == TaskSet())
+        #expect(
+            Victim.give(ask, to: node(2), from: load(plan.all, saturated: true), of: plan, over: lan)
+                == TaskSet())
     }
 
     @Test func theGainHasToExceedTwiceTheTransfer() {
         let tasks = (0..<4).map { _ in
             PlannedTask(key: digest(1), cost: 1, inputBytes: 80_000_000, resultBytes: 0)
         }
-        let heavy = JobPlan(digest: digest(2), fingerprint: engine, tasks: tasks)
-        // Two of four tasks: 2 s gained; 1.6 s of transfer.
-        #expect(Victim.give(ask, from: load(heavy.all), of: heavy, over: lan) == TaskSet())
+        let heavy = JobPlan(
+            digest: digest(2), fingerprint: engine, tasks: tasks,
+            inputs: [InputGroup(provider: node(1), readers: [], bytes: tasks.map(\.inputBytes))])
+        // Two of four tasks: 1.68 s gained after serving them; 1.6 s of transfer.
+        #expect(Victim.give(ask, to: node(2), from: load(heavy.all), of: heavy, over: lan) == TaskSet())
         let fast = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 2e8)
-        #expect(Victim.give(ask, from: load(heavy.all), of: heavy, over: fast) == set(2..<4))
+        #expect(Victim.give(ask, to: node(2), from: load(heavy.all), of: heavy, over: fast) == set(2..<4))
         var near = ask
         near.holdsInputs = true
-        #expect(Victim.give(near, from: load(heavy.all), of: heavy, over: lan) == set(2..<4))
+        #expect(Victim.give(near, to: node(2), from: load(heavy.all), of: heavy, over: lan) == set(2..<4))
     }
 
     @Test func aSlowThiefGetsLessAndAnEvenSlowerOneNothing() {
         var slow = ask
         slow.secondsPerCost = 4
-        #expect(Victim.give(slow, from: load(plan.all), of: plan, over: lan) == set(8..<10))
+        #expect(Victim.give(slow, to: node(2), from: load(plan.all), of: plan, over: lan) == set(8..<10))
         slow.secondsPerCost = 40
-        #expect(Victim.give(slow, from: load(set(0..<2)), of: plan, over: lan) == TaskSet())
+        #expect(Victim.give(slow, to: node(2), from: load(set(0..<2)), of: plan, over: lan) == TaskSet())
     }
 
     @Test func tasksThatNeedMoreMemoryStay() {
@@ -258,7 +274,7 @@ import Testing
         let plan = JobPlan(digest: digest(2), fingerprint: engine, tasks: tasks)
         var small = ask
         small.memory = 10
-        #expect(Victim.give(small, from: load(plan.all), of: plan, over: lan) == set(2..<3))
+        #expect(Victim.give(small, to: node(2), from: load(plan.all), of: plan, over: lan) == set(2..<3))
     }
 }
 
@@ -312,7 +328,8 @@ import Testing
     @Test func whoHasTheInputsAndAFullLinkTakesCheapOnes() {
         let tasks = [1, 5, 2, 1, 1, 1, 1, 1.0].map { PlannedTask(key: digest(1), cost: $0) }
         let plan = JobPlan(
-            digest: digest(2), fingerprint: engine, tasks: tasks, inputHolders: [node(1)])
+            digest: digest(2), fingerprint: engine, tasks: tasks,
+            inputs: [InputGroup(provider: node(1), readers: [], bytes: tasks.map(\.inputBytes))])
         func started(_ me: NodeID, isFull: Bool) -> [Int] {
             var worker = Worker(of: me, slots: 3, memory: .max)
             worker.saturated(isFull)

@@ -20,7 +20,8 @@ public struct EngineState: Hashable, Sendable {
     public var knowsGuests = true
     /// False: it runs release 0.4.0 or an earlier one, which forgets old jobs and checks no copies.
     public var keepsJobs = true
-    /// Is false for releases up to 0.5.0, which expect all files of a job on one node.
+    /// Is false for releases up to 0.5.0, which expect all files of a job on one node, and cannot read
+    /// compact plans.
     public var supportsPartitions = true
     /// The approximate free space for outputs, or `.max` if it is unknown.
     public var freeBytes = Int.max

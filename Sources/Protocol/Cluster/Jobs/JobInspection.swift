@@ -133,7 +133,7 @@ extension NodeJobs {
         AskForWork(
             request: .max, start: start, idleSlots: worker.idleSlots, memory: view.own.memory,
             secondsPerCost: worker.secondsPerCost(of: job),
-            holdsInputs: records[job]?.plan?.inputHolders.contains(me) ?? false,
+            holdsInputs: records[job]?.plan.map { !$0.inputs.isEmpty && $0.isLocal(to: me) } ?? false,
             bytesPerSecond: measured.map { $0.link.aged(now - $0.at).bytesPerSecond } ?? 0)
     }
 

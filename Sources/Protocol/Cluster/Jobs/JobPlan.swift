@@ -5,8 +5,7 @@
 public struct PlannedTask: Hashable, Sendable {
     /// Hash of all that decides the task's bytes.
     public var key: Digest
-    /// Predicted work, in any unit that is the same for the whole plan: source bytes × weight of the
-    /// operation.
+    /// Predicted work, roughly in seconds of one core.
     public var cost: Double
     /// Bytes of its inputs, fetched when they are elsewhere.
     public var inputBytes: Int
@@ -36,7 +35,11 @@ public struct JobPlan: Sendable {
     public let fingerprint: Digest
     /// The tasks in that order.
     public let tasks: [PlannedTask]
-    /// Nodes that hold the inputs on their own disks: they are offered work first and fetch nothing.
+    /// Says which nodes can read which inputs. Files at servers are in no group.
+    let inputs: [InputGroup]
+    /// For each of `inputs`, the tasks that mainly read it.
+    let tasksByInput: [TaskSet]
+    /// The providers of `inputs`, sorted.
     public let inputHolders: [NodeID]
     /// False: the first task that is given up ends the job without outputs.
     public let allowsHoles: Bool
@@ -62,13 +65,14 @@ public struct JobPlan: Sendable {
     /// Costs that are not finite or not positive count as a tiny one, and sizes are held to 4 TiB, so that no
     /// sum goes wrong.
     public init(
-        digest: Digest, fingerprint: Digest, tasks: [PlannedTask], inputHolders: [NodeID] = [],
+        digest: Digest, fingerprint: Digest, tasks: [PlannedTask], inputs: [InputGroup] = [],
         allowsHoles: Bool = true, sheets: [PlannedSheet] = []
     ) {
         self.sheets = sheets
         self.digest = digest
         self.allowsHoles = allowsHoles
-        self.inputHolders = inputHolders
+        (self.inputs, inputHolders) = (inputs, Set(inputs.map(\.provider)).sorted())
+        tasksByInput = InputGroup.mainTasks(of: inputs, count: tasks.count)
         self.fingerprint = fingerprint
         var (cost, input, result) = ([0.0], [0], [0])
         for task in tasks {

@@ -158,9 +158,9 @@ struct PartitionDealer: Sendable {
         SheetOrigin.partitionKey(plan: plan.digest, number: index + 1, count: states.count, missing: missing)
     }
 
-    /// Chooses the node with the least to do: the partitions that it is assembling, and the results that it
-    /// would have to fetch. If there are two nodes for each partition, both holders assemble it at the same
-    /// time.
+    /// Chooses the node with the fewest bytes to move: the partitions that it is assembling, the results that
+    /// it would have to fetch, and the inputs that it still has to send. If there are two nodes for each
+    /// partition, both holders assemble it at the same time.
     private mutating func assign(
         _ index: Int, missing: TaskSet, _ holders: Holders, _ view: PeerView, _ now: Instant
     ) {
@@ -174,11 +174,17 @@ struct PartitionDealer: Sendable {
         for (state, other) in zip(states, plan.partitions) {
             for own in state.assignments { busy[own.home, default: 0] += other.bytes }
         }
+        let (open, workers) = (plan.all.subtracting(holders.held), view.peers.filter { view.isAlive($0.id) })
+        let serving = workers.reduce(into: [NodeID: Int]()) {
+            $0.merge(
+                WorkCost(of: open, on: $1.id, in: plan).sent.mapValues { $0 / workers.count },
+                uniquingKeysWith: +)
+        }
         func rank(_ peer: Peer) -> (Int, Int, Int, NodeID) {
             let (queued, remote) = (busy[peer.id] ?? 0, tasks.count - (sources[peer.id]?.count ?? 0))
             return (
                 states[index].failures[peer.id] ?? 0, queued + partition.bytes > peer.freeBytes ? 1 : 0,
-                queued + partition.bytes / max(1, tasks.count) * remote, peer.id
+                queued + partition.bytes / max(1, tasks.count) * remote + (serving[peer.id] ?? 0), peer.id
             )
         }
         let need = AssemblyNeed(memory: plan.assemblyMemory, diskBytes: partition.bytes)

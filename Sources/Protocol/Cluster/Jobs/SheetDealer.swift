@@ -71,14 +71,21 @@ struct SheetDealer: Sendable {
             return repeatElement(node, count: max(0, wanted - coming))
         }
         var orders: [(PlannedSheet, NodeID)] = []
-        for sheet in plan.sheets
-        where !free.isEmpty && begun[sheet.number] == nil && pending[sheet.number] == nil {
-            var tried = asked[sheet.number]?.nodes ?? []
-            if homes.allSatisfy(tried.contains) { tried = [] }
-            guard let place = free.firstIndex(where: { !tried.contains($0) }) else { continue }
-            let node = free.remove(at: place)
-            asked[sheet.number] = (now, tried + [node])
-            orders.append((sheet, node))
+        // A node gets a sheet with remote scenes only when none with its own scenes is left.
+        for mustRead in [true, false] {
+            for sheet in plan.sheets
+            where !free.isEmpty && begun[sheet.number] == nil && pending[sheet.number] == nil
+                && asked[sheet.number]?.at != now
+            {
+                var tried = asked[sheet.number]?.nodes ?? []
+                if homes.allSatisfy(tried.contains) { tried = [] }
+                let place = free.firstIndex {
+                    !tried.contains($0) && (!mustRead || sheet.readers.contains($0))
+                }
+                guard let node = place.map({ free.remove(at: $0) }) else { continue }
+                asked[sheet.number] = (now, tried + [node])
+                orders.append((sheet, node))
+            }
         }
         return orders
     }

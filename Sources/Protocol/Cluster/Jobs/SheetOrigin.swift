@@ -77,8 +77,13 @@ public struct PlannedSheet: Hashable, Sendable {
     /// A hash of all that decides its files. A later plan keeps the sheets whose keys stay.
     public let key: Digest
 
+    /// The nodes that have most of its inputs on their own disks.
+    public let readers: Set<NodeID>
+
     /// A sheet as the planner describes it.
-    public init(number: Int, key: Digest) { (self.number, self.key) = (number, key) }
+    public init(number: Int, key: Digest, readers: Set<NodeID> = []) {
+        (self.number, self.key, self.readers) = (number, key, readers)
+    }
 }
 
 extension JobHeader {

@@ -169,6 +169,29 @@ public struct Copies: Equatable, Sendable {
         }
     }
 
+    /// Returns a task that another node is slow to receive the inputs of, and that `thief` would finish
+    /// sooner from its own disk. Such copies have no budget, so that a slow link never holds up the node with
+    /// the scenes.
+    func localCopy(
+        for thief: NodeID, secondsPerCost: Double, _ claims: Claims, _ plan: JobPlan, _ model: CostModel,
+        allowed: TaskSet, now: Instant
+    ) -> TaskID? {
+        let local = claims.open.intersection(allowed).subtracting(plan.remoteTasks(of: thief))
+        guard !plan.inputs.isEmpty, !local.isEmpty else { return nil }
+        let rate = secondsPerCost > 0 ? secondsPerCost : model.secondsPerCost
+        for (id, node) in claims.nodes.sorted(by: { $0.key < $1.key })
+        where id != thief && !plan.isLocal(to: id) {
+            for (task, work) in node.running.sorted(by: { $0.key < $1.key })
+            where local.contains(task) && claims.claimants(of: task) == [id] {
+                let cost = WorkCost(of: TaskSet([task]), on: id, in: plan)
+                let elapsed = (now - work.since).seconds
+                let left = max(cost.computing * node.secondsPerCost - elapsed, elapsed * 0.5)
+                if cost.burdensProviders, left > cost.computing * rate { return task }
+            }
+        }
+        return nil
+    }
+
     /// The running task that `thief` would bring forward the most, within the budget.
     func speculation(
         for thief: NodeID, secondsPerCost: Double, _ claims: Claims, _ plan: JobPlan, _ model: CostModel,

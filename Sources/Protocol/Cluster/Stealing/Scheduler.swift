@@ -140,13 +140,18 @@ struct Scheduler: Sendable {
                 && plan.largestMemory <= peer.memory
         }
         // The home node of a sheet starts with all tasks, because the other nodes have sheets of their own.
-        if record.header.sheet != nil, nodes.contains(where: { $0.id == record.me }), !claims.free.isEmpty {
+        // That does not pay if it would receive more inputs than results.
+        let received = WorkCost(of: claims.free, on: record.me, in: plan).received
+        if record.header.sheet != nil, nodes.contains(where: { $0.id == record.me }), !claims.free.isEmpty,
+            received <= plan.resultBytes(claims.free)
+        {
             return [grant(claims.free, to: record.me, record, now: now)]
         }
         let order = Offers.preference(nodes.map(\.id), holdingInputs: plan.inputHolders)
         let tried = probes.deal(
             claims.free, of: plan, among: order.map { ($0, view[$0]?.slots ?? 1) }, now: now)
-        let offers = tried.isEmpty ? Offers.split(claims.free, of: plan, among: order) : tried
+        let offers =
+            tried.isEmpty ? Offers.split(claims.free, of: plan, among: order) { view[$0]?.slots ?? 1 } : tried
         return offers.map { grant($0.tasks, to: $0.node, record, now: now) }
     }
 
@@ -208,7 +213,7 @@ struct Scheduler: Sendable {
             takers.append((node, plan.cost(claims.owned(by: node))))
         }
         takers.sort { ($0.cost, $0.node) < ($1.cost, $1.node) }
-        return Offers.split(left, of: plan, among: takers.map(\.node)).map {
+        return Offers.split(left, of: plan, among: takers.map(\.node), slots: { view[$0]?.slots ?? 1 }).map {
             grant($0.tasks, to: $0.node, record, now: now)
         }
     }
@@ -241,9 +246,18 @@ struct Scheduler: Sendable {
         }
         let victim = BestVictim(for: thief, ask, claims, plan, speeds.model, view, now: now)
         if let victim, victim.isHopeful { return .victim(victim) }
+        if ask.idleSlots > 0,
+            let task = copies.localCopy(
+                for: thief, secondsPerCost: ask.secondsPerCost, claims, plan, speeds.model, allowed: allowed,
+                now: now)
+        {
+            return .rescue(task)
+        }
         // A copy whose inputs come over a full link delays the first ones.
         let holders = plan.inputHolders.compactMap { claims.nodes[$0] }
-        if ask.idleSlots > 0, ask.holdsInputs || !holders.contains(where: \.isSaturated),
+        let cost = WorkCost(of: claims.open, on: thief, in: plan, readsAll: ask.holdsInputs)
+        if ask.idleSlots > 0,
+            cost.received == 0 || !cost.burdensProviders && !holders.contains(where: \.isSaturated),
             let task = copies.speculation(
                 for: thief, secondsPerCost: ask.secondsPerCost, claims, plan, speeds.model, allowed: allowed,
                 view: view, now: now)

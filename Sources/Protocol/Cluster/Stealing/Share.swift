@@ -52,8 +52,8 @@ public struct Share: Sendable {
         (self.job, self.node, self.run, self.digest, self.plan) = (job, node, run, digest, plan)
     }
 
-    /// The inputs are on this node's own disk.
-    private var holdsInputs: Bool { plan?.inputHolders.contains(node) == true }
+    /// Whether other nodes may be reading inputs from this one.
+    private var ownsInputs: Bool { plan?.inputHolders.contains(node) == true }
 
     /// All that the next heartbeat has to list.
     var owned: TaskSet { queue.union(TaskSet(running.keys)).union(TaskSet(unconfirmed.keys)) }
@@ -102,7 +102,7 @@ public struct Share: Sendable {
         guard let costliest = order.last, let cheapest = order.first else { return nil }
         let costly = running.values.count { $0.isCostly }
         let areAlike = plan.weights.count < 2
-        let costlySlots = isSaturated && holdsInputs && !areAlike ? 1 : slots < 3 ? slots : slots - 1
+        let costlySlots = isSaturated && ownsInputs && !areAlike ? 1 : slots < 3 ? slots : slots - 1
         isNextCostly = copies.contains(costliest) || costly < costlySlots
         let task = isNextCostly ? costliest : cheapest
         guard fits(plan.tasks[task.index]) else { return nil }
@@ -196,10 +196,11 @@ public struct Share: Sendable {
             sum + Victim.left(of: plan.cost(item.key), after: now - item.value.since, model.secondsPerCost)
         }
         var load = Victim.Load(
-            queue: queue.subtracting(TaskSet(copies)), runningCost: left, slots: slots, model: model,
+            of: node, queue: queue.subtracting(TaskSet(copies)), runningCost: left, slots: slots,
+            model: model,
             isSaturated: isSaturated)
-        (load.holdsInputs, load.assemblesHere) = (holdsInputs, assemblesHere)
-        let given = Victim.give(ask, from: load, of: plan, over: link)
+        load.assemblesHere = assemblesHere
+        let given = Victim.give(ask, to: thief, from: load, of: plan, over: link)
         guard !given.isEmpty else { return given }
         queue = queue.subtracting(given)
         let transfer = Transfer(request: ask.request, thief: thief, tasks: given)

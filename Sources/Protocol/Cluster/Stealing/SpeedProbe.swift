@@ -29,12 +29,13 @@ public struct SpeedProbe: Equatable, Sendable {
         let (quarter, half) = (byCost.count / 4, byCost.count / 2)
         // Costs are differences of sums: equal ones may differ in the last bits.
         let cheap = plan.cost(byCost[quarter]) * 0.999...plan.cost(byCost[half]) * 1.001
-        let ranges = Offers.split(open, of: plan, among: nodes.map(\.id))
+        let sizes = Dictionary(uniqueKeysWithValues: nodes.map { ($0.id, $0.slots) })
+        let ranges = Offers.split(open, of: plan, among: nodes.map(\.id)) { sizes[$0] ?? 1 }
         kept = Dictionary(uniqueKeysWithValues: ranges.map { ($0.node, $0.tasks) })
         all = open
         var others = byCost[quarter...]
         var offers: [Offers.Offer] = []
-        for (node, slots) in nodes {
+        for (node, slots) in nodes where kept[node] != nil {
             // Of its own range where that has cheap ones: neighbours share source blocks.
             var probe = TaskSet()
             for task in kept[node]?.tasks ?? [] where probe.count < max(1, slots) {

@@ -57,13 +57,16 @@ public enum Victim {
         public var model: CostModel
         /// Its link is full, as the owner of the scenes or as the coordinator that pulls results.
         public var isSaturated: Bool
-        /// The inputs are on its own disk: a thief would have to fetch what it need not.
-        public var holdsInputs = true
+        let node: NodeID
         /// The victim assembles the outputs, so a thief has to send its results back.
         public var assemblesHere = false
 
         /// A load.
-        public init(queue: TaskSet, runningCost: Double, slots: Int, model: CostModel, isSaturated: Bool) {
+        public init(
+            of node: NodeID, queue: TaskSet, runningCost: Double, slots: Int, model: CostModel,
+            isSaturated: Bool
+        ) {
+            self.node = node
             self.queue = queue
             self.runningCost = runningCost
             self.slots = slots
@@ -80,7 +83,9 @@ public enum Victim {
 
     /// The tasks for the thief; empty: it is not worth while. `link` is the victim's own measure; the thief
     /// knows better what it gets.
-    public static func give(_ ask: AskForWork, from load: Load, of plan: JobPlan, over link: LinkMeasure)
+    public static func give(
+        _ ask: AskForWork, to thief: NodeID, from load: Load, of plan: JobPlan, over link: LinkMeasure
+    )
         -> TaskSet
     {
         guard !load.isSaturated, !load.queue.isEmpty else { return TaskSet() }
@@ -98,24 +103,32 @@ public enum Victim {
         // Half when both are equally fast; a slower thief gets less, so that both end together.
         let share = min(0.5, mine / (mine + theirs))
         let goal = (plan.cost(fitting) + load.runningCost) * share
-        let half =
-            switch (load.holdsInputs, ask.holdsInputs) {
-            case (true, false): plan.heaviest(of: fitting, cost: goal)
-            case (false, true): plan.lightest(of: fitting, cost: goal)
-            default: plan.tail(of: fitting, cost: goal)
-            }
-        // A thief so slow that the victim would be done with all of it sooner only makes the job longer.
-        let after = max(before - plan.cost(half) * mine, plan.cost(half) * theirs)
+        let half = choose(
+            from: fitting, cost: goal, of: plan, remoteHere: plan.remoteTasks(of: load.node),
+            remoteThere: ask.holdsInputs ? TaskSet() : plan.remoteTasks(of: thief))
+        let there = WorkCost(of: half, on: thief, in: plan, readsAll: ask.holdsInputs)
         // What has to be fetched here as well, and results that go to the coordinator from here as well, are
         // no price of the theft.
-        let movesInputs = load.holdsInputs && !ask.holdsInputs
-        let bytes =
-            (movesInputs ? plan.inputBytes(half) : 0)
-            + (movesInputs || load.assemblesHere ? plan.resultBytes(half) : 0)
+        let moved = max(0, there.received - WorkCost(of: half, on: load.node, in: plan).received)
+        // A speed that the thief has measured includes its receiving.
+        let work = ask.secondsPerCost > 0 || moved == 0 ? there.computing : there.working
+        // A thief so slow that the victim would be done with all of it sooner only makes the job longer.
+        let after = max(before - (there.computing - there.serving(by: load.node)) * mine, work * theirs)
+        let bytes = moved + (moved > 0 || load.assemblesHere ? plan.resultBytes(half) : 0)
         var way = link
         if ask.bytesPerSecond > 0 { way.bytesPerSecond = ask.bytesPerSecond }
         let price = way.time(for: bytes) * gainFactor
         return Span.seconds(min(before - after, 1e9)) > price ? half : TaskSet()
+    }
+
+    /// Prefers the tasks whose inputs only the thief has, and avoids those whose inputs only the victim has.
+    private static func choose(
+        from queue: TaskSet, cost goal: Double, of plan: JobPlan, remoteHere: TaskSet, remoteThere: TaskSet
+    ) -> TaskSet {
+        let nearer = queue.intersection(remoteHere).subtracting(remoteThere)
+        guard nearer.isEmpty else { return plan.lightest(of: nearer, cost: goal) }
+        let equal = queue.subtracting(remoteThere.subtracting(remoteHere))
+        return equal.isEmpty ? plan.heaviest(of: queue, cost: goal) : plan.tail(of: equal, cost: goal)
     }
 }
 

@@ -49,7 +49,11 @@ public struct Workload: Equatable, Sendable {
         }
         var plan = JobPlan(
             digest: Digest(0x70_6C_61_6E, number, engine.words.1, request.words.3), fingerprint: engine,
-            tasks: planned, inputHolders: inputHolders, sheets: cut)
+            tasks: planned,
+            inputs: inputHolders.map {
+                InputGroup(provider: $0, readers: [], bytes: planned.map(\.inputBytes))
+            },
+            sheets: cut)
         plan.partitions = (0..<periods).map { period in
             let own = TaskSet(period * plan.count / periods, (period + 1) * plan.count / periods)
             return PlannedPartition(tasks: own, bytes: plan.resultBytes(own))

@@ -1,0 +1,91 @@
+import Testing
+
+@testable import Cluster
+
+@Suite struct WorkCostTests {
+    private let nodes = (1...8).map { node($0) }
+    private let ask = AskForWork(request: 1, start: 1, idleSlots: 1)
+    private let fastLink = LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 1e12)
+
+    private func plan(
+        _ count: Int, cost: Double, bytes: Int, readers: [NodeID] = [], provider: (Int) -> UInt64 = { _ in 1 }
+    ) -> JobPlan {
+        let groups = Set((0..<count).map(provider)).sorted().map { own in
+            InputGroup(
+                provider: node(own), readers: readers,
+                bytes: (0..<count).map { provider($0) == own ? bytes : 0 })
+        }
+        let task = PlannedTask(key: digest(1), cost: cost, inputBytes: bytes)
+        return JobPlan(
+            digest: digest(2), fingerprint: engine, tasks: Array(repeating: task, count: count),
+            inputs: groups)
+    }
+
+    private func stolen(from plan: JobPlan, over link: LinkMeasure) -> TaskSet {
+        let load = Victim.Load(
+            of: node(1), queue: plan.all, runningCost: 0, slots: 1, model: CostModel(), isSaturated: false)
+        return Victim.give(ask, to: node(2), from: load, of: plan, over: link)
+    }
+
+    @Test func tasksThatCostMoreToServeThanToRunStayWithTheOwner() {
+        let plan = plan(64, cost: 0.1, bytes: 60_000_000)
+        #expect(Offers.split(plan.all, of: plan, among: nodes) == [.init(node: node(1), tasks: plan.all)])
+        #expect(stolen(from: plan, over: fastLink).isEmpty)
+    }
+
+    @Test func theOwnersLinkLimitsWhatOthersGet() {
+        // The link carries the inputs of one task in the time in which the provider runs two.
+        let plan = plan(64, cost: 1, bytes: 200_000_000)
+        let offers = Offers.split(plan.all, of: plan, among: nodes)
+        #expect((38...41).contains(offers[0].tasks.count))
+        #expect(offers.allSatisfy { $0.tasks.ranges.count == 1 })
+    }
+
+    @Test func sixteenNodesWithASharedDiskGetOneDeepTaskEach() {
+        let all = (1...16).map { node($0) }
+        let plan = plan(16, cost: 0.56, bytes: 200_000_000, readers: all)
+        #expect(
+            Offers.split(plan.all, of: plan, among: all).map(\.tasks.count) == Array(repeating: 1, count: 16))
+        #expect(
+            stolen(from: plan, over: LinkMeasure(roundTrip: .milliseconds(1), bytesPerSecond: 1e6)).count == 8
+        )
+    }
+
+    @Test func eachHalfOfASplitArchiveIsRenderedWhereItIs() {
+        let plan = plan(32, cost: 1, bytes: 100_000_000) { $0 < 16 ? 2 : 1 }
+        #expect(
+            Offers.split(plan.all, of: plan, among: [node(1), node(2)]).map(\.tasks) == [
+                set(16..<32), set(0..<16),
+            ])
+        #expect(stolen(from: plan, over: fastLink) == set(0..<16))
+    }
+
+    @Test func offersCoverEveryTaskOnce() {
+        var dice = TestGenerator(88)
+        for _ in 0..<200 {
+            let providers = (0...dice.next() % 150).map { _ in 1 + dice.next() % 10 }
+            let plan = plan(
+                providers.count, cost: Double(1 + dice.next() % 100) / 50, bytes: 1 << Int(dice.next() % 30)
+            ) { providers[$0] }
+            let offers = Offers.split(plan.all, of: plan, among: nodes) { Int($0.short % 4) }
+            #expect(offers.flatMap(\.tasks.tasks).sorted() == plan.all.tasks)
+        }
+    }
+
+    @Test func anIdleOwnerCopiesATaskWhoseInputsArriveSlowly() {
+        let plan = plan(1, cost: 1, bytes: 200_000_000)
+        var claims = Claims(open: plan.all, count: 1)
+        let running = [RunningTask(task: TaskID(0), progress: 1, isCopy: false)]
+        _ = claims.heard(
+            Heartbeat(start: 1, sequence: 1, owned: plan.all, running: running), from: node(2), of: plan,
+            now: at(0))
+        func copy(for thief: UInt64, after seconds: Double) -> TaskID? {
+            Copies().localCopy(
+                for: node(thief), secondsPerCost: 1, claims, plan, CostModel(), allowed: plan.all,
+                now: at(seconds))
+        }
+        #expect(copy(for: 1, after: 1) == nil)
+        #expect(copy(for: 1, after: 2.5) == TaskID(0))
+        #expect(copy(for: 3, after: 2.5) == nil)
+    }
+}
