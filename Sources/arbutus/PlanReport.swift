@@ -46,7 +46,7 @@ struct PlanReport: Codable {
     /// - Throws: `EngineError` when the job does not fit in the machine's memory.
     init(_ job: RenderPlan, finished: Set<ContentHash>, limits: MachineLimits) throws {
         let plan = job.plan
-        let need = MemoryNeed(plan, png: job.request.png)
+        let need = job.memoryNeed
         let isShared = !plan.stopsEarly && plan.tasks.contains { $0.scenes.count > 1 }
         threads = min(try need.threads(within: limits), isShared ? .max : max(1, plan.tasks.count))
         memory = need.bytes(within: limits, threads: threads)

@@ -33,7 +33,7 @@ public final class JobAssembler {
         bypassingCache: Bool = false, stop: @escaping @Sendable () -> Bool = { false }
     ) throws {
         (self.job, self.store) = (job, store)
-        need = MemoryNeed(job.plan, png: job.request.png)
+        need = job.memoryNeed
         threads = try need.threads(within: limits)
         overlay = try job.request.overlay ? Overlay(of: job.plan.grid, cutTo: job.request.area) : nil
         folder = try OutputFolder(output, bypassingCache: bypassingCache)

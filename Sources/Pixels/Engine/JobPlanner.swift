@@ -14,6 +14,9 @@ public struct RenderPlan: Sendable {
     let fingerprint: String
     /// The ways to the plan's files; no part of any key.
     public let sources: any SourceOpener
+    private let need: Lazy<MemoryNeed>
+    /// Is set if `keys` came with the plan.
+    private var verifier: Lazy<TaskKeys>?
 
     /// - Parameters:
     ///   - fingerprint: of the engine that will run the tasks; part of their keys.
@@ -22,27 +25,37 @@ public struct RenderPlan: Sendable {
         request: MosaicRequest, plan: MosaicPlan, fingerprint: String,
         sources: any SourceOpener = SourceLocations()
     ) {
-        self.request = request
-        self.plan = plan
-        self.fingerprint = fingerprint
-        self.sources = sources
-        var described = plan
-        described.rules.clip = plan.rules.clip.map { ContentHash(of: Array($0.utf8)).description }
-        let graph = PlanGraph(plan)
-        let engine = String(EngineFingerprint.pixels(of: fingerprint))
-        let zones = described.zonePlans.map { (plan: $0, fields: $0.fields.map(FieldDigests.init)) }
-        keys = plan.tasks.map { task in
-            let (described, fields) = zones[task.zone ?? 0]
-            var bytes = described.description(of: task, in: graph)
-            if let fields { bytes.append(fields.text(in: task.window)) }
-            bytes.append(engine)
-            return ContentHash(of: bytes.bytes)
-        }
+        self.init(
+            request, plan, fingerprint, sources,
+            keys: plan.tasks.map(TaskKeys(of: plan, fingerprint: fingerprint).key))
     }
 
-    private init(_ whole: RenderPlan, _ plan: MosaicPlan, keys: [ContentHash]) {
-        (request, fingerprint, sources) = (whole.request, whole.fingerprint, whole.sources)
-        (self.plan, self.keys) = (plan, keys)
+    /// Takes the keys of another node. Each is verified before its task is rendered.
+    init(
+        request: MosaicRequest, plan: MosaicPlan, fingerprint: String, sources: any SourceOpener,
+        givenKeys: [ContentHash]
+    ) {
+        self.init(request, plan, fingerprint, sources, keys: givenKeys)
+        verifier = Lazy { TaskKeys(of: plan, fingerprint: fingerprint) }
+    }
+
+    private init(
+        _ request: MosaicRequest, _ plan: MosaicPlan, _ fingerprint: String, _ sources: any SourceOpener,
+        keys: [ContentHash]
+    ) {
+        (self.request, self.plan, self.fingerprint, self.sources, self.keys) = (
+            request, plan, fingerprint, sources, keys
+        )
+        need = Lazy { MemoryNeed(plan, png: request.png) }
+    }
+
+    /// What the job takes of a machine's memory.
+    public var memoryNeed: MemoryNeed { need.value }
+
+    /// - Throws: `EngineError` if a task's result would be stored under the key of other pixels.
+    func verifyKey(ofTask number: Int) throws {
+        guard let verifier, verifier.value.key(of: plan.tasks[number]) != keys[number] else { return }
+        throw EngineError("task \(number) does not match its key in the plan; submit the job again")
     }
 
     /// Names the job: equal requests over equal scenes have equal names.
@@ -56,7 +69,7 @@ public struct RenderPlan: Sendable {
     public func mosaic(_ number: Int) -> (job: RenderPlan, tasks: [Int]) {
         guard plan.periods != nil else { return (self, Array(keys.indices)) }
         let (part, tasks) = plan.mosaic(number)
-        return (RenderPlan(self, part, keys: tasks.map { keys[$0] }), tasks)
+        return (RenderPlan(request, part, fingerprint, sources, keys: tasks.map { keys[$0] }), tasks)
     }
 }
 
@@ -315,7 +328,6 @@ public struct JobPlanner {
 extension MosaicPlan {
     /// Those of all files that its tasks read.
     fileprivate var addresses: Set<String> {
-        let bands = scenes.flatMap { Array($0.bands.values) + [$0.classification].compactMap(\.self) }
-        return Set((bands + layers).flatMap(\.files).map(\.address))
+        Set((scenes.flatMap(\.allBands) + layers).flatMap(\.files).map(\.address))
     }
 }

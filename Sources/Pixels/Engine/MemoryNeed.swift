@@ -61,7 +61,8 @@ public struct MemoryNeed: Sendable {
         // Four blocks of 1024 × 1024 samples of each band.
         scene = deep.isEmpty ? 0 : plan.usedBands.count * (8 << 20)
         let models = (plan.rules.models ?? [:]).values.reduce(0) { $0 + $1.signature.bytes }
-        ahead = models + (plan.files.contains(where: ServerRange.isAtServer) ? ServerReads.maxBytes : 0)
+        ahead =
+            models + (plan.outline.files.contains(where: ServerRange.isAtServer) ? ServerReads.maxBytes : 0)
         remedy =
             strip > perBlock + perTask
             ? "skip the picture of \(plan.grid.columns) columns with `png=false`, or choose a "

@@ -10,7 +10,7 @@ public final class OpenJob: Sendable {
     let context: RenderContext
     /// Those that this node has not finished.
     let openTasks: OpenTasks
-    /// nil when the plan reads no servers.
+    /// nil when no file is remote.
     let ahead: ReadAhead?
     /// Marks the results of this run (`TaskCounters.runTag`).
     public let runTag: UInt32
@@ -41,7 +41,7 @@ public final class OpenJob: Sendable {
     ///   - resources: for deep tasks, those of the pool that renders them.
     public init(
         _ job: RenderPlan, cacheBytes: Int, sources: (any SourceOpener)? = nil,
-        resources: RenderResources = RenderResources(), runTag: UInt32 = 0
+        resources: RenderResources = RenderResources(), runTag: UInt32 = 0, readsPeers: Bool = false
     ) {
         (self.job, self.runTag, local) = (job, runTag, nil)
         self.sources = RememberedAccesses(sources ?? job.sources)
@@ -53,7 +53,7 @@ public final class OpenJob: Sendable {
             openTasks.read($0, in: $1)
         }
         context = RenderContext(plan: job.plan, cache: cache, sources: self.sources, resources: resources)
-        ahead = ReadAhead([context])
+        ahead = ReadAhead([context], readsPeers: readsPeers)
     }
 
     /// Opens a job whose tasks will all be started here, in their order.
@@ -69,7 +69,9 @@ public final class OpenJob: Sendable {
         // The next job asks the servers whether the files are still the same. A local run does that when it
         // plans, but a node may receive its next plan from another node.
         guard local == nil else { return }
-        for file in Set(job.plan.files) { VirtualFile.forget(file) }
+        var used = job.plan
+        used.scenes.removeAll { !$0.isDecoded }
+        for file in used.files { VirtualFile.forget(file) }
     }
 
     /// Hands `body` a renderer that nobody else uses meanwhile.

@@ -10,8 +10,10 @@ final class OpenTasks: Sendable {
     private let rows: Int
     /// Of each task: its cell, counted through the grids of all mosaics.
     private let cells: [Int]
-    /// The mosaics that read each file, by its address; nil: the plan has one.
-    private let mosaics: [String: Set<Int>]?
+    /// The mosaics that read each scene; nil: the plan has one.
+    private let readers: [Set<Int>]?
+    /// The same by the addresses of files, for the scenes that are decoded.
+    private let mosaics = Mutex<[String: Set<Int>]>([:])
     private let open: Mutex<Set<Int>>
 
     init(_ plan: MosaicPlan) {
@@ -28,7 +30,7 @@ final class OpenTasks: Sendable {
         }
         open = Mutex(Set(cells))
         guard plan.periods != nil || plan.zones != nil else {
-            mosaics = nil
+            readers = nil
             return
         }
         let layers = plan.layers.filter { $0.chunks != nil }.reduce(into: [String: Set<Int>]()) {
@@ -38,9 +40,17 @@ final class OpenTasks: Sendable {
         for (owner, task) in zip(owners, plan.tasks) {
             for scene in task.scenes { readers[scene].insert(owner) }
         }
-        mosaics = zip(plan.scenes, readers).reduce(into: layers) { mosaics, pair in
-            for band in Array(pair.0.bands.values) + [pair.0.classification].compactMap(\.self) {
-                mosaics[band.cacheName, default: []].formUnion(pair.1)
+        self.readers = readers
+        mosaics.withLock { $0 = layers }
+        add(plan.scenes.indices.filter { plan.scenes[$0].isDecoded }, of: plan)
+    }
+
+    /// Learns the files of some scenes.
+    func add(_ scenes: [Int], of plan: MosaicPlan) {
+        guard let readers else { return }
+        for scene in scenes {
+            for band in plan.scenes[scene].allBands {
+                mosaics.withLock { $0[band.cacheName, default: []].formUnion(readers[scene]) }
             }
         }
     }
@@ -53,8 +63,9 @@ final class OpenTasks: Sendable {
         guard !window.isEmpty else { return false }
         let (left, top) = (window.x / edge, window.y / edge)
         let (right, bottom) = ((window.endX - 1) / edge, (window.endY - 1) / edge)
+        let reading = readers == nil ? [0] : mosaics.withLock { $0[file] ?? [] }
         return open.withLock { open in
-            (mosaics.map { $0[file] ?? [] } ?? [0]).contains { mosaic in
+            reading.contains { mosaic in
                 (top...bottom).contains { row in
                     (left...right).contains { open.contains((mosaic &* rows &+ row) &* columns &+ $0) }
                 }

@@ -3,6 +3,7 @@ public import Cluster
 import Engine
 import Foundation
 import Journals
+import Mosaic
 import Sodium
 import Synchronization
 import Wire
@@ -14,15 +15,30 @@ final class JobContents: Sendable {
         let content: JobContent
         let plan: JobPlan
         let engine: RenderPlan
+        /// Whether this node lacks some of the files on the disks of nodes.
+        let readsPeers: Bool
 
-        init(_ content: JobContent, _ digest: Digest) {
+        /// - Parameter scenes: looks for the files that the plan does not know to be on this node.
+        init(_ content: JobContent, _ digest: Digest, _ scenes: SceneLocator? = nil) {
             (self.content, engine) = (content, content.job)
-            plan = JobPlan(content, engine, digest: digest)
+            var (places, lacksFiles) = (content.inputPlaces.places, false)
+            for (number, place) in places.enumerated() {
+                guard let scenes, !(place.readers + [place.provider]).contains(scenes.own.short) else {
+                    continue
+                }
+                if scenes.findsQuickly(place.samples) {
+                    places[number].readers.append(scenes.own.short)
+                } else {
+                    lacksFiles = true
+                }
+            }
+            (plan, readsPeers) = (JobPlan(content, engine, digest: digest, places: places), lacksFiles)
         }
     }
 
     private let journal: Journal
     private let peers: any PeerFiles
+    private let scenes: SceneLocator?
     private let known = Mutex(Memory())
     /// Is told of each job for which something was written.
     let written = Mutex<@Sendable (JobID) -> Void>({ _ in })
@@ -30,6 +46,9 @@ final class JobContents: Sendable {
     /// Plans in memory; who needs another one reads it again from the journal.
     private struct Memory {
         private static let most = 64
+        /// Beyond this many scenes in all, only the `fewest` plans that were used last stay.
+        private static let maxScenes = 100_000
+        private static let fewest = 8
 
         private var plans: [Digest: (plan: Known, used: Int)] = [:]
         private var uses = 0
@@ -46,13 +65,18 @@ final class JobContents: Sendable {
         mutating func add(_ plan: Known, _ digest: Digest) {
             uses += 1
             plans[digest] = (plan, uses)
-            guard plans.count > Self.most else { return }
-            if let oldest = plans.min(by: { $0.value.used < $1.value.used }) { plans[oldest.key] = nil }
+            var scenes = 0
+            for (rank, entry) in plans.sorted(by: { $0.value.used > $1.value.used }).enumerated() {
+                scenes += entry.value.plan.content.plan.scenes.count
+                if rank >= Self.most || rank >= Self.fewest && scenes > Self.maxScenes {
+                    plans[entry.key] = nil
+                }
+            }
         }
     }
 
-    init(journal: Journal, peers: any PeerFiles) {
-        (self.journal, self.peers) = (journal, peers)
+    init(journal: Journal, peers: any PeerFiles, scenes: SceneLocator? = nil) {
+        (self.journal, self.peers, self.scenes) = (journal, peers, scenes)
     }
 
     /// Bytes that are here.
@@ -121,13 +145,28 @@ final class JobContents: Sendable {
     /// A plan that is in memory already.
     func plan(inMemory digest: Digest) -> Known? { known.withLock { $0[digest] } }
 
-    /// Keeps a plan that was made here.
-    func keep(_ content: JobContent, of job: JobID) throws -> Known {
-        remember(content, try keep(try content.bytes(), of: job))
+    /// Keeps a plan that was made here, in the compact form if it is large and all members read that.
+    ///
+    /// - Throws: `RuntimeError` if other nodes would refuse it for its size.
+    func keep(_ content: JobContent, of job: JobID, isCompactAllowed: Bool = false) throws -> Known {
+        let count = content.plan.scenes.count
+        let content = isCompactAllowed && count >= JobContent.minCompactScenes ? content.compacted() : content
+        let (bytes, limit) = (
+            try content.bytes(), isCompactAllowed ? JobContent.byteLimit : JobContent.legacyByteLimit
+        )
+        guard bytes.count <= limit else {
+            throw RuntimeError(
+                "the plan of \(count) scenes has \(bytes.count >> 20) MiB, "
+                    + "and the limit is \(limit >> 20) MiB; "
+                    + (isCompactAllowed
+                        ? "" : "upgrade or remove the nodes of release 0.5.0 and earlier, or ")
+                    + "split the job by area or dates")
+        }
+        return remember(content, try keep(bytes, of: job))
     }
 
     private func remember(_ content: JobContent, _ digest: Digest) -> Known {
-        let found = Known(content, digest)
+        let found = Known(content, digest, scenes)
         known.withLock { $0.add(found, digest) }
         return found
     }
@@ -147,7 +186,7 @@ extension JobID {
 
     /// Returns the number that marks the results of a run (`TaskCounters.runTag`).
     func tag(of run: RunID) -> UInt32 {
-        max(1, UInt32(truncatingIfNeeded: Digest(of: bytes).words.0) &+ run.number)
+        (UInt32(truncatingIfNeeded: Digest(of: bytes).words.0) &+ run.number) % TaskCounters.maxRunTag + 1
     }
 
     /// A new job's id. Nodes of release 0.3.0 cut only jobs into sheets whose ids end with four zeros.

@@ -2,6 +2,7 @@ import Blobs
 import Mosaic
 import Raster
 import Scenes
+import Synchronization
 import Vectors
 
 /// The fields of a request while it is planned.
@@ -115,11 +116,11 @@ struct JobFields {
 }
 
 /// What decides the bytes of tasks that measure fields, for their keys: the outlines of the fields in each.
-final class FieldDigests {
+final class FieldDigests: Sendable {
     private let fields: FieldOutlines
     private let digests: [ContentHash]
     /// By the task's window: the tasks of all periods have the same ones.
-    private var known: [PixelWindow: String] = [:]
+    private let known = Mutex<[PixelWindow: String]>([:])
 
     /// What is made of them.
     private var kind: String { fields.listsPixels ? "pixels 1" : fields.isCropped ? "fields 4" : "fields 3" }
@@ -133,13 +134,13 @@ final class FieldDigests {
     }
 
     func text(in window: PixelWindow) -> String {
-        if let text = known[window] { return text }
+        if let text = known.withLock({ $0[window] }) { return text }
         // A task formats the rows of the fields that are wholly inside it.
         let own = fields.fields(in: window).flatMap { field -> [UInt8] in
             digests[field].bytes + [window.contains(fields.window(of: field)) ? 1 : 0]
         }
         let text = "\(kind) \(ContentHash(of: own))"
-        known[window] = text
+        known.withLock { $0[window] = text }
         return text
     }
 }
