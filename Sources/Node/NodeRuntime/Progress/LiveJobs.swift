@@ -45,7 +45,8 @@ final class LiveJobs: Sendable {
 
     private let queue = DispatchQueue(label: "arbutus live")
     private let state = Mutex(State())
-    private let timer = Mutex<(any DispatchSourceTimer)?>(nil)
+    /// How many more looks are due, or nil once the node has stopped.
+    private let looksLeft = Mutex<Int?>(0)
     private let contents: JobContents
     private let histories: JobHistories
     private let ask: @Sendable (@escaping @Sendable (Node) -> Void) -> Void
@@ -59,20 +60,27 @@ final class LiveJobs: Sendable {
         (self.contents, self.histories, self.ask) = (contents, histories, ask)
     }
 
-    /// Begins to look.
-    func start() {
-        timer.withLock { timer in
-            let new = DispatchSource.makeTimerSource(queue: queue)
-            new.schedule(deadline: .now() + Self.every, repeating: Self.every, leeway: .milliseconds(50))
-            new.setEventHandler { [weak self] in self?.look() }
-            new.resume()
-            timer = new
+    /// Looks a few more times. An idle node does not look at all, to spare its CPU.
+    func wake() {
+        let wasIdle = looksLeft.withLock { left in left != nil && exchange(&left, with: 3) == 0 }
+        if wasIdle { lookLater() }
+    }
+
+    private func lookLater() {
+        queue.asyncAfter(deadline: .now() + Self.every) { [weak self] in
+            let left = self?.looksLeft.withLock { left in
+                left? -= 1
+                return left
+            }
+            guard let self, let left else { return }
+            look()
+            if left > 0 { lookLater() }
         }
     }
 
     /// Ends looking; answers stay.
     func stop() {
-        timer.withLock { $0?.cancel() }
+        looksLeft.withLock { $0 = nil }
         queue.sync {}
     }
 
@@ -153,6 +161,7 @@ final class LiveJobs: Sendable {
             // A coordinator that is over is gone; its job's header says how it ended.
             let ended = known.keys.filter { jobs.coordinators[$0] == nil }.compactMap { jobs.book[$0] }
             guard let self, !(sights.isEmpty && ended.isEmpty) else { return }
+            if sights.contains(where: \.header.isLive) { self.wake() }
             let coordinated = Set(jobs.coordinators.keys)
             self.queue.async {
                 self.take(sights, ended, slots)

@@ -73,7 +73,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private var pendingActions: [LinkHandshake.Action]
     private var context: ChannelHandlerContext?
     private var deadline: Scheduled<Void>?
-    private var ticking: RepeatedTask?
+    private var ticking: Scheduled<Void>?
+    /// Whether the next check is further away than a second, because the link carries only signs of life.
+    private var isResting = false
     private var enduresLoss = false
     private(set) var bulk: (link: BulkLink, receiver: any BulkReceiver)?
 
@@ -194,10 +196,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     private func opened(_ link: OpenLink) {
         handshakeIsOver()
-        let second = TimeAmount.nanoseconds(seconds: 1)
-        ticking = loop.scheduleRepeatedTask(initialDelay: second, delay: second) { _ in
-            self.tick()
-        }
+        scheduleTick(resting: nil)
         if link.session.purpose == .bulk {
             let bulkLink = BulkLink(self, link.session, seenAt: remote, dial: dial)
             guard let receiver = owner.bulkReceiver(bulkLink) else {
@@ -228,6 +227,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             try link.feed(bytes) { kind, stream, payload in
                 self.take(kind, stream, payload, link)
             }
+            if isResting, isOpen, link.isInFrame { scheduleTick(resting: nil) }
         } catch {
             switch phase {
             case .asking, .confirming: finish(.handshakeFailed(.malformed))
@@ -308,6 +308,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         loop.assertInEventLoop()
         guard case .open(let link) = phase else { return false }
         link.send(kind, stream: stream, payload, whenSent: whenSent)
+        if isResting, kind == .data || link.waitingBytes > 0 { scheduleTick(resting: nil) }
         if link.session.purpose == .control, link.waitingBytes > limits.controlQueue {
             end(.cut("the node is too slow, \(link.waitingBytes) bytes are waiting"))
             return false
@@ -345,8 +346,22 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     // MARK: Time
 
+    private func scheduleTick(resting until: NIODeadline?) {
+        ticking?.cancel()
+        isResting = until != nil
+        ticking = loop.scheduleTask(deadline: until ?? .now() + .seconds(1)) { self.tick() }
+    }
+
     private func tick() {
         guard case .open(let link) = phase else { return }
+        let isBusy = link.takeActivity()
+        if isBusy { askKernel(about: link) }
+        if let flaw = link.flaw() { return end(.cut(flaw)) }
+        if link.wantsKeepAlive(beforeResting: !isBusy) { link.send(.alive, stream: 0, []) }
+        if isOpen { scheduleTick(resting: isBusy ? nil : link.endOfRest) }
+    }
+
+    private func askKernel(about link: OpenLink) {
         // Answered at once, on the connection's own loop.
         sendingTimes().assumeIsolated().whenSuccess { times in
             link.confirms(times.confirmed)
@@ -355,11 +370,6 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             }
             self.enduresLoss = true
             SendingTimes.endureLoss(on: context.channel)
-        }
-        if let flaw = link.flaw() {
-            end(.cut(flaw))
-        } else if link.wantsKeepAlive {
-            link.send(.alive, stream: 0, [])
         }
     }
 

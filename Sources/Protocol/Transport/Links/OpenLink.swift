@@ -26,6 +26,8 @@ final class OpenLink {
     private var partial: (since: NIODeadline, bytes: Int)?
     /// Bytes that the peer's machine has confirmed, and when it confirmed more.
     private var confirmed = (bytes: UInt64(0), at: NIODeadline.now())
+    /// The bytes that had been sent at the last call of `takeActivity`.
+    private var sentBefore = 0
     private(set) var counts = FrameCounts()
 
     init(_ session: LinkSession, context: ChannelHandlerContext, limits: LinkLimits) {
@@ -100,6 +102,28 @@ final class OpenLink {
         if bytes >= confirmed.bytes + UInt64(limits.minGrowth) { confirmed = (bytes, .now()) }
     }
 
+    /// Whether a part of a frame has arrived.
+    var isInFrame: Bool { partial != nil }
+
+    /// Returns whether more than small messages has moved since the last call, or may be on its way.
+    func takeActivity() -> Bool {
+        defer { sentBefore = counts.bytesSent }
+        return isInFrame || waitingBytes > 0 || counts.bytesSent >= sentBefore + limits.minGrowth
+            || NIODeadline.now() - lastHeard > .nanoseconds(seconds: limits.keepAlive + 1)
+    }
+
+    /// When an idle link is checked next. All links use the same moments, so their thread wakes once for
+    /// them.
+    var endOfRest: NIODeadline {
+        let period = UInt64(max(1, limits.keepAlive) * 1e9)
+        let next = NIODeadline.uptimeNanoseconds((NIODeadline.now().uptimeNanoseconds / period + 1) * period)
+        return min(
+            next,
+            max(
+                .now() + .seconds(1),
+                lastHeard + .nanoseconds(seconds: min(limits.silence, limits.bulkSilence))))
+    }
+
     /// Why the link should be cut, if it should.
     func flaw() -> String? {
         let now = NIODeadline.now()
@@ -121,6 +145,9 @@ final class OpenLink {
         return nil
     }
 
-    /// Whether the peer has heard nothing for as long as it should.
-    var wantsKeepAlive: Bool { NIODeadline.now() - lastSaid >= .nanoseconds(seconds: limits.keepAlive) }
+    /// Whether the peer has heard nothing for as long as it should, or would have by the end of a rest.
+    func wantsKeepAlive(beforeResting: Bool) -> Bool {
+        (beforeResting ? endOfRest - .milliseconds(500) : .now()) - lastSaid
+            >= .nanoseconds(seconds: limits.keepAlive)
+    }
 }
