@@ -89,7 +89,8 @@ final class BulkClient: PeerFiles, Sendable {
     ) throws {
         let conversation = try conversation(with: node, persists: isLast)
         let (asked, before) = (ContinuousClock.now, copy.taken)
-        let stream = try conversation.ask(copy.next)
+        let request = copy.next
+        let stream = try conversation.ask(request)
         defer { conversation.forget(stream) }
         var answered = asked
         repeat {
@@ -111,9 +112,12 @@ final class BulkClient: PeerFiles, Sendable {
                     let new = try copy.received(bytes, from: node)
                     if !new.isEmpty { try take(new) }
                 }
+                tally.moved(in: bytes.count)
                 frames.give(bytes)
             }
         } while !copy.isWhole
+        // The time of a batch says nothing about the link.
+        if case .question(.planning) = request { return }
         meter.answered(
             firstAfter: answered - asked, bytes: copy.taken - before,
             in: ContinuousClock.now - asked)

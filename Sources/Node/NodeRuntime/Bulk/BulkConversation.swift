@@ -73,11 +73,9 @@ final class BulkConversation: BulkReceiver, Sendable {
             return state.lastStream
         }
         guard let stream else { throw LostLink() }
-        let link = link
-        let bytes = WireBulk.encode(request)
         // Requests are short: whether the network takes the next is no question. A link that ended says so.
-        Task { [weak self] in
-            do { try await link.send(.control, stream: stream, bytes) } catch { self?.end() }
+        link.send(.control, stream: stream, WireBulk.encode(request)) { [weak self] in
+            if case .failure = $0 { self?.end() }
         }
         return stream
     }

@@ -19,7 +19,7 @@ final class BulkItemReader: Sendable {
         place = Mutex(start)
     }
 
-    deinit { if case .file(let descriptor, _, _) = source { close(descriptor) } }
+    deinit { if case .file(let descriptor, _, _, _) = source { close(descriptor) } }
 
     /// Bytes that it gives.
     var length: Int { end - start }
@@ -27,24 +27,25 @@ final class BulkItemReader: Sendable {
     /// Everything was read.
     var isAtEnd: Bool { place.withLock { $0 } == end }
 
-    /// The next piece; nil when the file ended or failed before its length.
+    /// The next piece; nil when the file ended, failed or changed before its length. One call at a time.
     ///
-    /// - Parameter most: its bytes at most. One call at a time.
-    func next(_ most: Int) -> [UInt8]? {
+    /// - Parameters:
+    ///   - most: its bytes at most.
+    ///   - frames: may have the memory for it.
+    func next(_ most: Int, from frames: SpareFrames = SpareFrames()) -> [UInt8]? {
         let place = place.withLock { $0 }
         let wanted = min(most, end - place)
-        let piece: [UInt8]
+        var piece: [UInt8]
         switch source {
         case .bytes(let bytes): piece = Array(bytes[place..<place + wanted])
-        case .file(let descriptor, let offset, _):
-            let begin = off_t(offset + place)
-            piece = [UInt8](unsafeUninitializedCapacity: wanted) { buffer, count in
-                var found = 0
-                repeat {
-                    found = pread(descriptor, buffer.baseAddress!, wanted, begin)
-                } while found < 0 && errno == EINTR
-                count = max(0, found)
-            }
+        case .file(let descriptor, let offset, _, let isUnchanged):
+            piece = frames.take(count: wanted)
+            var found = 0
+            repeat {
+                found = pread(descriptor, &piece, wanted, off_t(offset + place))
+            } while found < 0 && errno == EINTR
+            piece.removeLast(wanted - max(0, found))
+            guard isUnchanged?() != false else { return nil }
         }
         self.place.withLock { $0 = place + piece.count }
         return piece.isEmpty ? nil : piece

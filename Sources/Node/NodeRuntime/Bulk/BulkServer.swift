@@ -21,6 +21,7 @@ final class BulkServer: BulkReceiver, Sendable {
 
     /// Bytes of a data frame: the largest that there is costs the fewest seals.
     static let pieceBytes = 256 << 10
+    private static let frames = SpareFrames()
 
     init(
         _ link: BulkLink, items: LocalItems, instructions: PeerInstructions, tally: NodeTally,
@@ -28,7 +29,6 @@ final class BulkServer: BulkReceiver, Sendable {
     ) {
         (self.link, self.items, self.instructions, self.tally) = (link, items, instructions, tally)
         (self.threads, self.uplink, self.logger) = (threads, uplink, logger)
-        uplink.began(link)
     }
 
     func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer) {
@@ -108,8 +108,13 @@ final class BulkServer: BulkReceiver, Sendable {
         guard !ended.isSet else { return }
         if item.isAtEnd { return tally.sent(request, bytes: item.length) }
         // The length was promised: a file that ends early ends the link, and the peer asks elsewhere.
-        guard let piece = item.next(Self.pieceBytes) else { return link.close() }
-        send(.data, stream, piece) { [self] in sendNext(of: item, request, stream) }
+        guard let piece = item.next(Self.pieceBytes, from: Self.frames) else { return link.close() }
+        tally.moved(out: piece.count)
+        if piece.count >= UplinkWatch.minBytes { uplink.sends(over: link) }
+        send(.data, stream, piece) { [self] in
+            Self.frames.give(piece)
+            sendNext(of: item, request, stream)
+        }
     }
 
     /// Says no, and in the log why: the asker is told less.

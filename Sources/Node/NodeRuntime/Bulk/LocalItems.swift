@@ -1,5 +1,6 @@
 import Blobs
 import Cluster
+import Engine
 import Foundation
 import Journals
 import Transport
@@ -22,12 +23,12 @@ struct LocalItems: Sendable {
     /// An item's bytes, in memory or as a part of a file, which `BulkItemReader` closes.
     enum Source {
         case bytes([UInt8])
-        case file(descriptor: Int32, offset: Int, length: Int)
+        case file(descriptor: Int32, offset: Int, length: Int, isUnchanged: (@Sendable () -> Bool)? = nil)
 
         var length: Int {
             switch self {
             case .bytes(let bytes): bytes.count
-            case .file(_, _, let length): length
+            case .file(_, _, let length, _): length
             }
         }
     }
@@ -60,9 +61,11 @@ struct LocalItems: Sendable {
             }
             return .file(descriptor: file, offset: 0, length: Int(facts.st_size))
         case .sceneRange(let path, let version, let offset, let count):
-            return .bytes(
-                try roots.read(
-                    path, version: version, offset: offset, count: min(count, SceneRoots.maxBytes)))
+            TaskHold.wait(in: "serving")
+            let (file, length) = try roots.open(path, version: version, offset: offset, count: count)
+            return .file(
+                descriptor: file, offset: offset, length: length,
+                isUnchanged: { [roots] in roots.isStill(file, version: version) })
         case .question(let question): return try answer(question).map(Source.bytes)
         case .rest(let item, _), .part(let item, _, _): return try open(item)
         case .sceneStatus, .sceneFolder, .instruction: return nil

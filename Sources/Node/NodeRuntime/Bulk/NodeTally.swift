@@ -21,6 +21,9 @@ final class NodeTally: Sendable {
         var stealsOut = 0
         /// Jobs whose outputs were assembled here.
         var assemblies = 0
+        /// The bytes of bulk transfers, including those that are still under way.
+        var bytesIn = 0
+        var bytesOut = 0
     }
 
     private let state = Mutex(Counts())
@@ -51,6 +54,11 @@ final class NodeTally: Sendable {
     /// An item's bytes came.
     func received(_ request: BulkRequest, bytes: Int) {
         state.withLock { $0.received[request.kind, default: Traffic()].add(bytes) }
+    }
+
+    /// A piece of a bulk transfer arrived or left.
+    func moved(in received: Int = 0, out sent: Int = 0) {
+        state.withLock { ($0.bytesIn, $0.bytesOut) = ($0.bytesIn + received, $0.bytesOut + sent) }
     }
 
     /// The shell told the protocol something.

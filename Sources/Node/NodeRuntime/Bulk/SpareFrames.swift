@@ -17,6 +17,20 @@ final class SpareFrames: Sendable {
         return frame
     }
 
+    /// Returns a frame of this length, with any contents. The last two that were given are passed over,
+    /// because their senders may still refer to them, which would cost a copy.
+    func take(count: Int) -> [UInt8] {
+        guard count >= BulkServer.pieceBytes / 4 else { return [UInt8](repeating: 0, count: count) }
+        var frame = spare.withLock { $0.count > 2 ? $0.remove(at: $0.count - 3) : [] }
+        frame.reserveCapacity(BulkServer.pieceBytes)
+        if frame.count > count {
+            frame.removeLast(frame.count - count)
+        } else {
+            frame += [UInt8](repeating: 0, count: count - frame.count)
+        }
+        return frame
+    }
+
     /// Takes a frame that nobody needs any more.
     func give(_ frame: [UInt8]) {
         guard frame.capacity >= BulkServer.pieceBytes else { return }

@@ -43,6 +43,8 @@ struct UplinkLoad {
 
 /// Looks at the links over which this node sends bulk bytes, as long as there are any.
 final class UplinkWatch: Sendable {
+    /// Smaller answers, such as those about the node itself, do not fill a link.
+    static let minBytes = 8 << 10
     private let pause: Duration
     private let logger: Logger
     private let tell: @Sendable (Bool) -> Void
@@ -50,6 +52,8 @@ final class UplinkWatch: Sendable {
 
     private struct State {
         var links: [ObjectIdentifier: BulkLink] = [:]
+        /// When each link last had bytes to send.
+        var used: [ObjectIdentifier: ContinuousClock.Instant] = [:]
         var looking: Task<Void, Never>?
         var isOver = false
         var told = false
@@ -65,11 +69,12 @@ final class UplinkWatch: Sendable {
     /// Whether the way out is full.
     var isFull: Bool { state.withLock { $0.told } }
 
-    /// A peer asks over this link from now on.
-    func began(_ link: BulkLink) {
+    /// Watches a link until it has been idle for some seconds.
+    func sends(over link: BulkLink) {
         state.withLock { state in
             guard !state.isOver else { return }
             state.links[ObjectIdentifier(link)] = link
+            state.used[ObjectIdentifier(link)] = .now
             if state.looking == nil { state.looking = Task { await look() } }
         }
     }
@@ -94,6 +99,7 @@ final class UplinkWatch: Sendable {
             var readings: [UplinkLoad.Reading] = []
             for (name, link) in standing {
                 guard let now = await link.sending() else { continue }
+                if now.isWaiting { state.withLock { $0.used[name] = .now } }
                 readings.append(
                     UplinkLoad.Reading(
                         link: name, peer: link.peer.id, held: now.heldByNetwork, isWaiting: now.isWaiting))
@@ -110,6 +116,8 @@ final class UplinkWatch: Sendable {
     /// The links that stand; nil when none does, and nobody looks any more.
     private func remaining() -> [ObjectIdentifier: BulkLink]? {
         state.withLock { state in
+            let used = state.used.filter { .now - $0.value < pause * 4 }
+            (state.used, state.links) = (used, state.links.filter { used[$0.key] != nil })
             if state.links.isEmpty { state.looking = nil }
             return state.links.isEmpty ? nil : state.links
         }

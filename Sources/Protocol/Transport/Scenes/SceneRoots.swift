@@ -72,15 +72,34 @@ public struct SceneRoots: Sendable {
         return try status(file, path)
     }
 
+    /// Opens a file for reading a range, if it is still of that version. The caller closes the descriptor.
+    ///
+    /// - Returns: also how many of the bytes may be read.
+    public func open(_ path: String, version: UInt64, offset: Int, count: Int) throws(SceneRefusal) -> (
+        descriptor: Int32, count: Int
+    ) {
+        let file = try open(path)
+        do throws(SceneRefusal) {
+            let found = try status(file, path)
+            guard !found.isFolder, offset >= 0, count >= 0 else { throw .wrongKind(path) }
+            guard found.version == version else { throw .changed(path) }
+            return (file, max(0, min(count, Self.maxBytes, found.size - offset)))
+        } catch {
+            close(file)
+            throw error
+        }
+    }
+
+    /// Returns whether an open file is still of a version.
+    public func isStill(_ descriptor: Int32, version: UInt64) -> Bool {
+        (try? status(descriptor, ""))?.version == version
+    }
+
     /// At most `count` bytes from `offset` of the file, if it is still of that version.
     public func read(_ path: String, version: UInt64, offset: Int, count: Int) throws(SceneRefusal) -> [UInt8]
     {
-        let file = try open(path)
+        let (file, wanted) = try open(path, version: version, offset: offset, count: count)
         defer { close(file) }
-        let found = try status(file, path)
-        guard !found.isFolder, offset >= 0, count >= 0 else { throw .wrongKind(path) }
-        guard found.version == version else { throw .changed(path) }
-        let wanted = max(0, min(count, Self.maxBytes, found.size - offset))
         var failure: Int32 = 0
         let bytes = [UInt8](unsafeUninitializedCapacity: wanted) { memory, filled in
             while filled < wanted {

@@ -1,0 +1,59 @@
+import Cluster
+import Foundation
+import Synchronization
+import Threads
+
+/// Pauses a node's own tasks while serving scenes to other nodes can use all of its CPU time.
+///
+/// Sending the inputs of a task costs less than rendering it, so serving should come first. Thread priorities
+/// achieve that only when threads compete for a core, and not under the CPU quota of a container. The node
+/// therefore tries a pause, and keeps it for as long as its CPU use does not drop.
+final class ServingPriority: Sendable {
+    /// Decides from the totals of the process whether tasks pause.
+    struct Rule {
+        private static let window = 0.5
+        private static let retrySeconds = 4.0...60
+
+        private var last = (time: 0.0, cpu: 0.0, served: 0)
+        /// The CPU use before the pause, or nil while tasks run.
+        private var fullRate: Double?
+        private var retry = (time: 0.0, after: retrySeconds.lowerBound)
+
+        mutating func pauses(at time: Double, cpu: Double, served: Int) -> Bool {
+            guard time - last.time >= Self.window else { return fullRate != nil }
+            let before = exchange(&last, with: (time, cpu, served))
+            let rate = (cpu - before.cpu) / (time - before.time)
+            let servesMuch = Double(served - before.served) * WorkCost.perByte > (cpu - before.cpu) / 4
+            if let full = fullRate {
+                if servesMuch, rate > 0.7 * full {
+                    retry.after = Self.retrySeconds.lowerBound
+                } else {
+                    fullRate = nil
+                    retry = (time + retry.after, min(2 * retry.after, Self.retrySeconds.upperBound))
+                }
+            } else if servesMuch, time >= retry.time {
+                fullRate = rate
+            }
+            return fullRate != nil
+        }
+    }
+
+    private let start = ContinuousClock.now
+    private let rule = Mutex(Rule())
+    private let served: @Sendable () -> Int
+
+    /// - Parameter served: returns the bytes of scenes that this node has sent so far.
+    init(served: @escaping @Sendable () -> Int) { self.served = served }
+
+    /// Is called between the steps of a task. It returns after a second at most, so that the task does not
+    /// count as stuck.
+    func giveWay() {
+        for _ in 0..<4 {
+            let (time, bytes) = ((.now - start) / .seconds(1), served())
+            guard bytes > 0,
+                rule.withLock({ $0.pauses(at: time, cpu: TaskMeter.processSeconds, served: bytes) })
+            else { return }
+            Thread.sleep(forTimeInterval: 0.25)
+        }
+    }
+}
