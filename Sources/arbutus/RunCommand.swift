@@ -68,6 +68,7 @@ struct RunCommand: RequestCommand {
             throw RequestError("--listen is for --together; add that, or leave it out")
         }
         Downloads.keep(in: try machine.place.folder())
+        let began = ContinuousClock.now
         let found = try request.search.settled(wanted, on: cluster)
         let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
             threads: limits.threads, showing: output.style)
@@ -76,7 +77,9 @@ struct RunCommand: RequestCommand {
         let job = RenderPlan(
             request: found.request, plan: plan, fingerprint: try EngineFingerprint().text, sources: sources)
         let runner = JobRunner(job: job, store: try BlobStore(folder: machine.place.folder()), limits: limits)
-        let summary = try watched(runner, into: out, showing: ProgressPrinter(output.style))
+        var facts = RunFacts()
+        facts.planningSeconds = (facts.started - began).inSeconds
+        let summary = try watched(runner, into: out, after: facts, showing: ProgressPrinter(output.style))
         try output.finish(summary)
         if summary.state == .partial { throw ExitCode(ExitStatus.partial) }
     }
@@ -112,7 +115,7 @@ struct RunCommand: RequestCommand {
 
     /// Runs the job to its end while signals may stop it and its progress is shown.
     private func watched(
-        _ runner: JobRunner, into out: String, showing printer: ProgressPrinter
+        _ runner: JobRunner, into out: String, after facts: RunFacts, showing printer: ProgressPrinter
     ) throws -> JobSummary {
         let cancellation = StopSignal()
         let signals = StopSignals(cancellation) {
@@ -128,7 +131,9 @@ struct RunCommand: RequestCommand {
             printer.finish()
         }
         return try withExtendedLifetime(signals) {
-            try runner.run(into: out, keeping: request.requestFile.map { [$0] } ?? []) { cancellation.isSet }
+            try runner.run(into: out, keeping: request.requestFile.map { [$0] } ?? [], after: facts) {
+                cancellation.isSet
+            }
         }
     }
 }

@@ -29,6 +29,7 @@ enum SummaryPrinter {
         facts.add("time", Quantity.duration(summary.seconds))
         facts.add("read", Quantity.bytes(summary.bytesRead))
         facts.add("written", Quantity.bytes(summary.bytesWritten))
+        if let limit = summary.bottleneck { facts.add("speed", Terminal.printable(limit.text)) }
         lines.append(Wrapping.hanging(facts.text, width: width))
         if !summary.files.isEmpty {
             lines.append("files in \(Terminal.printable(summary.output)):")

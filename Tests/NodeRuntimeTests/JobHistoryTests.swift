@@ -284,7 +284,7 @@ import Testing
         let rows = ["a": [bar(0, 0, 19), bar(1, 19, 58)], "b": [bar(2, 0, 59)], "c": [bar(3, 0, 20)]]
         #expect(
             sentence(60, rows, missing: [.init(name: "c", begin: 21)])
-                == "Nothing held up the end: the nodes were busy to the last.")
+                == "Nothing held up the end: the nodes had tasks to the last.")
     }
 
     @Test func aLongPhase() {
@@ -298,6 +298,6 @@ import Testing
 
     @Test func noSlowEnd() {
         let rows = ["vm1": [bar(0, 0, 10), bar(1, 10, 20)], "vm2": [bar(2, 0, 19.5)]]
-        #expect(sentence(20.5, rows) == "Nothing held up the end: the nodes were busy to the last.")
+        #expect(sentence(20.5, rows) == "Nothing held up the end: the nodes had tasks to the last.")
     }
 }

@@ -78,4 +78,8 @@ public struct JobSummary: Sendable, Codable {
     public var assumedNodata: Int?
     /// Those of `warnings` that say why an output has no value at all.
     public var emptyOutputs: [String]?
+    /// Where the time of the run went.
+    public var usage: JobUsage?
+    /// What follows from `usage`.
+    public var bottleneck: Bottleneck?
 }

@@ -52,15 +52,19 @@ public final class JobRunner: Sendable {
     /// - Parameters:
     ///   - output: folder of the outputs; made when it is missing.
     ///   - inputs: files that no output may replace, besides those that the request names.
+    ///   - before: what is known of the run so far, such as the time of its planning.
     ///   - stop: asked often, from several threads; true ends the job with `JobCancelled` within about two
     ///     seconds. A worker that waits for a server then is left behind.
     /// - Throws: a sentence; nothing is left in `output` then.
     public func run(
-        into output: String, keeping inputs: [String] = [], stop: @escaping @Sendable () -> Bool = { false }
+        into output: String, keeping inputs: [String] = [], after before: RunFacts? = nil,
+        stop: @escaping @Sendable () -> Bool = { false }
     ) throws -> JobSummary {
-        var facts = RunFacts(tag: .random(in: 1 ... .max))
+        var facts = before ?? RunFacts()
+        (facts.tag, facts.isShared) = (.random(in: 1...TaskCounters.maxRunTag), isWhole)
         let assembler = try JobAssembler(
             job: job, store: store, limits: limits, into: output, bypassingCache: true, stop: stop)
+        facts.slots = assembler.threads
         let assembly = assembler.phase
         defer { assembly.waitForCogs() }
         let cacheBytes = assembler.need.maxCacheBytes(within: limits, threads: assembler.threads)

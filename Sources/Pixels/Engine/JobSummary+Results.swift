@@ -22,6 +22,7 @@ extension JobSummary {
         }
         let empty = IndexProduct.emptyOutputs(products, of: plan)
         let nodata = total(tasks.reduce(0) { $0 + $1.counters.assumedNodata }) { $0.assumedNodata ?? 0 }
+        let usage = JobUsage(of: plan, run, tasks: own)
         let size = job.request.sheet?.window ?? plan.grid.window
         self.init(
             fields: plan.fields?.count, fieldNaming: plan.fieldNaming, fieldNotes: plan.fieldNotes,
@@ -36,7 +37,11 @@ extension JobSummary {
             tasksFailed: total(tasks.count { !$0.failures.isEmpty }, \.tasksFailed),
             blocksDecoded: run.blocksDecoded, failures: failures,
             warnings: plan.warningsByScene + empty + products.compactMap(\.emptiness), readAs: plan.readings,
-            assumedNodata: nodata > 0 ? nodata : nil, emptyOutputs: empty.isEmpty ? nil : empty)
+            assumedNodata: nodata > 0 ? nodata : nil, emptyOutputs: empty.isEmpty ? nil : empty, usage: usage,
+            bottleneck: Bottleneck(
+                usage, slots: run.slots,
+                files: plan.fields != nil ? .table : sheets.isEmpty && plan.outputs.count == 1 ? .one : .many)
+        )
     }
 
     /// Replaces the counts and statistics of an overview's products by the totals of its sheets.

@@ -56,6 +56,8 @@ struct SideFiles {
         var node: String?
         var seconds: Double?
         var bytesRead: Int?
+        var cpuSeconds: Double?
+        var waitSeconds: Double?
         var reused: Bool?
         var scenes: [String]
         var failures: [String]
@@ -85,6 +87,11 @@ struct SideFiles {
                     key: part.job.keys[task.number].description, digest: result.digest,
                     scenes: task.scenes.map { part.job.plan.scenes[$0].id },
                     failures: result.failures.map(\.withoutSecrets))
+                if case let own = result.counters, run.hasRendered(own) {
+                    (record.cpuSeconds, record.waitSeconds, record.bytesRead) = (
+                        Double(own.cpuMilliseconds) / 1000, Double(own.waitMilliseconds) / 1000, own.bytesRead
+                    )
+                }
                 if let makers = run.makers {
                     (record.node, record.seconds) = (makers[number]?.node, makers[number]?.seconds)
                 } else {

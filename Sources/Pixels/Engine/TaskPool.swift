@@ -229,21 +229,29 @@ public final class TaskPool: Sendable {
     ) throws -> Step {
         let started = ContinuousClock.now
         TaskHold.wait(isStopped: isStopped)
+        try job.job.verifyKey(ofTask: number)
+        if job.local == nil { job.openTasks.add(job.job.plan.tasks[number].scenes, of: job.job.plan) }
+        let meter = TaskMeter()
         let (bytes, files) = (renderer.bytesRead, renderer.filesOpened)
         var steps = 0
-        let rendered = renderer.render(
-            job.job.plan.tasks[number], progress: { job.local?.progress(number, $0) },
-            isCancelled: {
-                progress(steps)
-                steps += 1
-                return isStopped()
-            })
+        let rendered = meter.measuring {
+            renderer.render(
+                job.job.plan.tasks[number], progress: { job.local?.progress(number, $0) },
+                isCancelled: {
+                    progress(steps)
+                    steps += 1
+                    return isStopped()
+                })
+        }
         job.ahead?.learn(scenesPerBlock: renderer.scenesPerBlock)
         guard let rendered else { return .ended(.stopped) }
         job.filesOpened.add(renderer.filesOpened - files, ordering: .relaxed)
         let (key, blob) = (job.job.keys[number], rendered.blob.bytes)
-        let counters = TaskCounters(
+        var counters = TaskCounters(
             bytesRead: renderer.bytesRead - bytes, assumedNodata: renderer.fillMet, runTag: job.runTag)
+        counters.cpuMilliseconds = Int((meter.cpuSeconds * 1000).rounded())
+        counters.waitMilliseconds = Int(meter.waits.values.reduce(0, +) * 1000)
+        counters.sourceTag = TaskCounters.tag(ofSource: meter.waits.max { $0.value < $1.value }?.key ?? "")
         guard rendered.failures.isEmpty || job.local != nil else {
             return .ended(.unreadable(rendered.failures))
         }

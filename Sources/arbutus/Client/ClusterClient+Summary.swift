@@ -3,6 +3,12 @@ import Client
 import Engine
 
 extension ClusterClient {
+    /// Returns what limited a finished job, or nil if it has no summary or none of its holders answers.
+    func bottleneck(of job: JobReport) async -> Bottleneck? {
+        guard job.ending == .done || job.ending == .partial, !job.lacksHolders else { return nil }
+        return try? await value(JobSummary.self, Call("/jobs/\(job.jobID)/summary")).bottleneck
+    }
+
     /// Returns the table that `run` prints at its end, or nil if the job has no summary.
     func summaryText(of job: JobReport) async -> String? {
         guard job.ending == .done || job.ending == .partial else { return nil }

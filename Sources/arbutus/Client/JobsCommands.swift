@@ -1,6 +1,7 @@
 import API
 import ArgumentParser
 import Client
+import Engine
 import Foundation
 
 struct JobsCommand: ParsableCommand {
@@ -61,7 +62,9 @@ struct JobCommand: ParsableCommand {
         let answer = try cluster.run { [json] client in
             let (job, bytes) = try await client.job(try await client.jobID(from: text))
             if json { return try JSONText.indented(bytes) }
-            return JobListing.text(await client.withTasks([job])[0], await NodeNames(askedOf: client))
+            return JobListing.text(
+                await client.withTasks([job])[0], await NodeNames(askedOf: client),
+                await client.bottleneck(of: job))
         }
         try Terminal.print(answer)
     }
@@ -149,7 +152,8 @@ enum JobListing {
     }
 
     /// What one job is.
-    static func text(_ job: JobReport, _ names: NodeNames = NodeNames()) -> String {
+    static func text(_ job: JobReport, _ names: NodeNames = NodeNames(), _ limit: Bottleneck? = nil) -> String
+    {
         var table = Table([.left, .left])
         table.add("job", job.jobID)
         table.add("title", job.title)
@@ -162,6 +166,7 @@ enum JobListing {
         table.add("size", size(job))
         if let created = time(job.created) { table.add("submitted", created) }
         if let finished = time(job.finished) { table.add("ended", finished) }
+        if let limit { table.add("speed", Terminal.printable(limit.text)) }
         table.add("coordinator", names[job.coordinator])
         table.add("keepers", job.keepers.isEmpty ? "none yet" : names.list(job.keepers))
         let nobody = job.lacksHolders ? "no reachable node; fetch assembles them again" : "none yet"

@@ -41,6 +41,7 @@ final class SharedJob: JobOwner {
     private let member = Mutex((name: "", facts: MeetingFolder.Member(address: "")))
     private let order: Order
     private let folder: MeetingFolder
+    private let planningSeconds = Mutex(0.0)
     private let started = ContinuousClock.now
     /// Held while the round is ended, so that nobody here reads our own end as another's.
     private let ending = NSLock()
@@ -74,6 +75,7 @@ final class SharedJob: JobOwner {
     }
 
     func plan(fingerprint: String, isWanted: @escaping @Sendable () -> Bool) throws -> JobContent {
+        let began = ContinuousClock.now
         let printer = ProgressPrinter(order.output.style)
         defer { printer.finish() }
         do {
@@ -84,6 +86,7 @@ final class SharedJob: JobOwner {
                 })
             let content = JobContent(
                 request: request, plan: plan, fingerprint: fingerprint, signed: sources.places.signed)
+            planningSeconds.withLock { $0 = (.now - began).inSeconds }
             let job = content.job
             if var former = folder.formerVerdict, let summary = former.summary,
                 try former.stamp == stamp(job, summary)
@@ -91,6 +94,8 @@ final class SharedJob: JobOwner {
                 former.summary?.tasksReused = summary.tasks
                 former.summary?.seconds = (ContinuousClock.now - started).inSeconds
                 former.summary?.bytesRead = 0
+                former.summary?.usage = nil
+                former.summary?.bottleneck = nil
                 former.summary?.bytesWritten = 0
                 end(former)
                 throw JobCancelled()
@@ -127,13 +132,15 @@ final class SharedJob: JobOwner {
             let store = try BlobStore(folder: order.store, limit: order.isOwnStore ? .max : nil)
             try claiming { claim in
                 let runner = JobRunner(job: job, store: store, limits: order.limits, isWhole: true)
-                let rendered = ContinuousClock.now
+                var facts = RunFacts()
+                facts.planningSeconds = planningSeconds.withLock { $0 }
+                facts.started = started + .seconds(facts.planningSeconds)
                 state.withLock { $0.runner = runner }
-                var summary = try runner.run(into: order.out, keeping: order.inputs) { [stop] in
+                var summary = try runner.run(into: order.out, keeping: order.inputs, after: facts) { [stop] in
                     stop.isSet || claim.isLost
                 }
                 count(&summary)
-                summary.renderSeconds += (rendered - started).inSeconds
+                summary.renderSeconds += facts.planningSeconds
                 summary.seconds = (ContinuousClock.now - started).inSeconds
                 let isDone = summary.state == .done
                 let verdict = MeetingFolder.Verdict(

@@ -42,7 +42,7 @@ struct SlowEnd {
         let longest = findings.max { $0.seconds < $1.seconds }
         guard let longest, longest.seconds >= max(Self.least, seconds / 5) else {
             return work.isEmpty
-                ? "No task had to be rendered." : "Nothing held up the end: the nodes were busy to the last."
+                ? "No task had to be rendered." : "Nothing held up the end: the nodes had tasks to the last."
         }
         return longest.sentence
     }

@@ -27,6 +27,7 @@ extension JobShell {
             let assembler = try JobAssembler(
                 job: known.engine, store: parts.store, limits: parts.limits, into: work
             ) { signal.isSet }
+            TaskHold.wait(in: "assembly")
             let manifest = try write(assembly, with: assembler, facts(of: job, run, assembly), into: work)
             TaskHold.wait(in: "outputs")
             let digest = try parts.outputs.publish(manifest, of: job, from: work)
@@ -90,8 +91,15 @@ extension JobShell {
             ($0.index, RunFacts.Maker(node: "\($1.node)", seconds: $1.took.seconds))
         }
         var facts = RunFacts(tag: job.tag(of: run), makers: Dictionary(uniqueKeysWithValues: makers))
-        if let since = state.withLock({ $0[job]?.since }) {
-            facts.started -= .seconds((MonotonicClock().now - since).seconds)
+        if let work = state.withLock({ $0[job] }) {
+            facts.planningSeconds = work.phases[.planning].inSeconds
+            facts.started -= .seconds((MonotonicClock().now - work.since).seconds - facts.planningSeconds)
+            facts.rendered -= work.phases[.assembling]
+        }
+        let cluster = parts.scenes.cluster()
+        facts.slots = cluster?.slots ?? parts.limits.threads
+        for owner in try contents.plan(assembly.plan, of: job).content.allOwners.map(NodeID.init(short:)) {
+            facts.nodeNames["\(owner)"] = cluster?.names[owner] ?? "\(owner)"
         }
         facts.sheets = try ask(assembly.sheets) { [self] sheet, outputs, holders in
             let manifest = Result {

@@ -1,0 +1,97 @@
+import Blobs
+import Mosaic
+import Raster
+
+/// Says where the time of a run went. Tasks that were reused do not count.
+public struct JobUsage: Codable, Equatable, Sendable {
+    /// A place that tasks read from. Each task counts for the one that it waited for longest.
+    public struct Source: Codable, Equatable, Sendable {
+        /// Is `server`, `peer` or `disk`.
+        public let kind: Bottleneck.Kind
+        /// The host, the bucket or the node's name. It is empty for a node's own disk.
+        public let name: String
+        public var waitSeconds = 0.0
+        public var bytes = 0
+    }
+
+    /// The wall times of the three phases. Assembly counts from the end of the last task.
+    public var planningSeconds = 0.0
+    public var renderingSeconds = 0.0
+    public var assemblySeconds = 0.0
+    public var tasks = 0
+    /// The wall times of all tasks together.
+    public var taskSeconds = 0.0
+    public var cpuSeconds = 0.0
+    /// The longest wait comes first.
+    public var sources: [Source] = []
+
+    var waitSeconds: Double { sources.reduce(0) { $0 + $1.waitSeconds } }
+}
+
+extension JobUsage {
+    init(of plan: MosaicPlan, _ run: RunFacts, tasks all: [TaskFacts]) {
+        let own = all.filter { run.hasRendered($0.counters) }
+        self.init(
+            planningSeconds: run.planningSeconds,
+            renderingSeconds: max(0, (run.rendered - run.started).inSeconds),
+            assemblySeconds: (.now - run.rendered).inSeconds, tasks: own.count,
+            taskSeconds: (run.makers?.values.map(\.seconds) ?? own.compactMap(\.seconds)).reduce(0, +),
+            cpuSeconds: Double(own.reduce(0) { $0 + $1.counters.cpuMilliseconds }) / 1000)
+        let known = own.contains { $0.counters.sourceTag != 0 } ? Self.sources(of: plan, run) : [:]
+        for counters in own.map(\.counters) where counters.waitMilliseconds > 0 {
+            var source = known[counters.sourceTag] ?? Source(kind: .disk, name: "")
+            (source.waitSeconds, source.bytes) = (
+                Double(counters.waitMilliseconds) / 1000, counters.bytesRead
+            )
+            add(source)
+        }
+        // The wall times of tasks are unknown if another process or coordinator saw them end.
+        if run.isShared || run.makers?.count ?? .max < own.count {
+            taskSeconds = max(taskSeconds, cpuSeconds + waitSeconds)
+        }
+        add(sheets: run.sheets.compactMap(\.usage))
+        sources.sort { ($1.waitSeconds, $0.name) < ($0.waitSeconds, $1.name) }
+    }
+
+    /// Returns the servers and nodes by their tags. Two that have the same tag are named together.
+    private static func sources(of plan: MosaicPlan, _ run: RunFacts) -> [UInt8: Source] {
+        let origins = Set(plan.files.map { SourceAccess.server(of: $0) })
+        let servers = origins.subtracting([""]).sorted().map { host in
+            (
+                host,
+                Source(
+                    kind: .server,
+                    name: host.hasPrefix("vsi") && host.contains("/")
+                        ? String(host.dropFirst(3)).replacing("/", with: "://") : host)
+            )
+        }
+        let nodes = run.nodeNames.sorted { $0.key < $1.key }.map {
+            ($0.key, Source(kind: .peer, name: $0.value))
+        }
+        return Dictionary((servers + nodes).map { (TaskCounters.tag(ofSource: $0), $1) }) {
+            Source(kind: $0.kind, name: "\($0.name) or \($1.name)")
+        }
+    }
+
+    private mutating func add(_ source: Source) {
+        guard let known = sources.firstIndex(where: { $0.name == source.name }) else {
+            return sources.append(source)
+        }
+        sources[known].waitSeconds += source.waitSeconds
+        sources[known].bytes += source.bytes
+    }
+
+    /// Sheets are rendered and assembled side by side, so their time is divided as it was within them.
+    private mutating func add(sheets: [JobUsage]) {
+        for sheet in sheets {
+            tasks += sheet.tasks
+            taskSeconds += sheet.taskSeconds
+            cpuSeconds += sheet.cpuSeconds
+            for source in sheet.sources { add(source) }
+        }
+        let assembling = sheets.reduce(0) { $0 + $1.assemblySeconds }
+        guard assembling > 0 else { return }
+        let moved = renderingSeconds * assembling / sheets.reduce(assembling) { $0 + $1.renderingSeconds }
+        (renderingSeconds, assemblySeconds) = (renderingSeconds - moved, assemblySeconds + moved)
+    }
+}

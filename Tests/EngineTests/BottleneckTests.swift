@@ -1,0 +1,40 @@
+import Testing
+
+@testable import Engine
+
+@Suite struct BottleneckTests {
+    private func conclusion(slots: Int = 4, _ change: (inout JobUsage) -> Void) -> Bottleneck {
+        var usage = JobUsage(
+            planningSeconds: 5, renderingSeconds: 100, assemblySeconds: 10, tasks: 16, taskSeconds: 400,
+            cpuSeconds: 390)
+        change(&usage)
+        return Bottleneck(usage, slots: slots, files: .one)
+    }
+
+    @Test func aSlowServerIsNamedWithItsRate() {
+        let found = conclusion {
+            ($0.cpuSeconds, $0.sources) = (
+                20, [.init(kind: .server, name: "example.org", waitSeconds: 370, bytes: 100_000_000)]
+            )
+        }
+        #expect(found.text == "Limited by downloads from example.org at 1.0 MB/s; more nodes will not help")
+    }
+
+    @Test func aCPUQuotaIsNotMistakenForSlowInput() {
+        #expect(
+            conclusion { ($0.cpuSeconds, $0.sources) = (30, [.init(kind: .disk, name: "", waitSeconds: 60)]) }
+                .kind == .cpu)
+    }
+
+    @Test func moreNodesHelpOnlyWhileThereAreTasksForThem() {
+        #expect(conclusion { _ in }.text.contains("will help"))
+        #expect(conclusion(slots: 16) { _ in }.text.contains("will not help"))
+    }
+
+    @Test func theLongestPhaseDecides() {
+        #expect(conclusion { $0.planningSeconds = 200 }.kind == .planning)
+        #expect(conclusion { $0.assemblySeconds = 200 }.kind == .assembly)
+        #expect(conclusion { $0.renderingSeconds = 9000 }.kind == .waiting)
+        #expect(conclusion { $0.tasks = 0 }.kind == .assembly)
+    }
+}
