@@ -65,7 +65,7 @@ final class ShellBench: @unchecked Sendable {
                         SceneAbsentees(
                             absentees: missing.map { Absentee(id: NodeID(short: $0)) }, liveRoots: [])
                     }, files: files,
-                    source: PeerFileSystem.begin(files, cacheBytes: 8 << 20), services: services),
+                    source: PeerFileSystem.begin(files), services: services),
                 isolation: TaskIsolation(command: child, store: store, files: files),
                 ledger: try TaskLedger(folder: self.folder), room: room, encode: { Array($0.title.utf8) },
                 logger: logger)

@@ -35,6 +35,8 @@ public enum PeerQuestion: Hashable, Sendable {
     /// What is remembered of a job; what the asker knows of it comes along as JSON, to be kept. A node of an
     /// older version answers `node`.
     case history(JobID, given: [UInt8])
+    /// A part of the planning of a job, as JSON. A node of an older version answers `node`.
+    case planning([UInt8])
 }
 
 /// Which square of a web map (XYZ, EPSG:3857): row 0 is in the north.
@@ -119,6 +121,9 @@ extension PeerQuestion {
             case .service(let question):
                 proto.node = true
                 proto.service = Data(question)
+            case .planning(let question):
+                proto.node = true
+                proto.planning = Data(question)
             case .scenes(let number):
                 proto.node = true
                 proto.scenes = max(1, number ?? 1)
@@ -162,6 +167,7 @@ extension PeerQuestion {
             self = .point(
                 try Field.job(point.job, "point.job"), longitude: point.longitude, latitude: point.latitude)
         case .node where !proto.copy.isEmpty: self = .copy(try Field.job(proto.copy, "copy"))
+        case .node where !proto.planning.isEmpty: self = .planning(Array(proto.planning))
         case .node where proto.scenes != 0: self = .scenes(after: proto.scenes > 1 ? proto.scenes : nil)
         case .node where !proto.entries.isEmpty: self = .entries(Array(proto.entries))
         case .node where !proto.history.isEmpty:

@@ -16,10 +16,3 @@ public protocol JobOwner: Sendable {
     /// Writes the outputs of the results in the store, and ends the job. The nodes hear no more of it.
     func finish(_ job: RenderPlan)
 }
-
-extension JobContent {
-    /// The plan with its task keys, and this way to its files.
-    func job(reading sources: any SourceOpener) -> RenderPlan {
-        RenderPlan(request: request, plan: plan, fingerprint: fingerprint, sources: sources)
-    }
-}

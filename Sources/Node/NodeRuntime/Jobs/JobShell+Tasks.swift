@@ -25,6 +25,7 @@ extension JobShell {
         pool.start(task.index, of: open, way: way) { [self] blocks in
             // A child's death is not ours.
             if blocks == 0, !isolated { parts.ledger.begin(name) }
+            parts.serving?.giveWay()
             if pulse.isDue() { answer(.progressed(job, task, to: UInt32(clamping: blocks + 1))) }
         } report: { [self] outcome in
             parts.ledger.end(name)
@@ -90,14 +91,15 @@ extension JobShell {
     private func openJob(_ job: JobID, _ plan: Digest) throws -> OpenJob {
         if let open = state.withLock({ $0[job]?.open }), open.plan == plan { return open.job }
         let known = try contents.plan(plan, of: job)
-        _ = try MemoryNeed(known.engine.plan, png: known.engine.request.png).threads(within: parts.limits)
+        _ = try known.engine.memoryNeed.threads(within: parts.limits)
         let resources = pool.resources(seriesBytes: seriesBytes(for: known.engine))
         let sources = try parts.scenes.opener(of: known)
         return state.withLock { state in
             if let open = state[job]?.open, open.plan == plan { return open.job }
             let open = OpenJob(
                 known.engine, cacheBytes: cacheBytes(for: known.engine), sources: sources,
-                resources: resources, runTag: job.tag(of: state[job]?.run ?? .first))
+                resources: resources, runTag: job.tag(of: state[job]?.run ?? .first),
+                readsPeers: known.readsPeers)
             state[job, default: Work()].open = (plan, open)
             return open
         }
@@ -112,12 +114,12 @@ extension JobShell {
     }
 
     private func seriesBytes(for job: RenderPlan) -> Int {
-        MemoryNeed(job.plan, png: job.request.png).seriesBytes(
+        job.memoryNeed.seriesBytes(
             within: parts.limits, threads: parts.limits.threads)
     }
 
     private func cacheBytes(for job: RenderPlan) -> Int {
-        MemoryNeed(job.plan, png: job.request.png).cacheBytes(
+        job.memoryNeed.cacheBytes(
             within: parts.limits, threads: parts.limits.threads)
     }
 }

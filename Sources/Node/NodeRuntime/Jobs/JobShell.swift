@@ -35,6 +35,7 @@ final class JobShell: Sendable {
         let logger: Logger
         /// Plans and assembles in the shell's place.
         var owner: (any JobOwner)?
+        var serving: ServingPriority?
     }
 
     /// What the shell knows of one job in work.
@@ -51,6 +52,7 @@ final class JobShell: Sendable {
         let stop = StopSignal()
         /// When this node heard that the job runs.
         let since = MonotonicClock().now
+        var phases = PhaseTimes()
 
         /// Where its tasks wait or run.
         var opened: [OpenJob] { [open?.job, former].compactMap(\.self) }
@@ -59,6 +61,7 @@ final class JobShell: Sendable {
     let parts: Parts
     let contents: JobContents
     let pool: TaskPool
+    let planningService: PlanningService
     /// Counts the tasks that were handed to the pool, including repeated and speculative ones.
     let startedTasks = Atomic(0)
     private let post: @Sendable (JobEvent) -> Void
@@ -99,7 +102,8 @@ final class JobShell: Sendable {
     init(_ parts: Parts, post: @escaping @Sendable (JobEvent) -> Void) {
         self.parts = parts
         self.post = post
-        contents = JobContents(journal: parts.journal, peers: parts.peers)
+        contents = JobContents(journal: parts.journal, peers: parts.peers, scenes: parts.scenes)
+        planningService = PlanningService(parts.scenes, limits: parts.limits)
         pool = TaskPool(threads: parts.limits.threads, store: parts.store)
         transfers = TransferQueue(atOnce: 4)
         sizes = OutputSizes(own: parts.own, outputs: parts.outputs, peers: parts.peers)
@@ -166,6 +170,7 @@ final class JobShell: Sendable {
         resultTransfers.shutDown()
         for job in unsavedResults.jobs { persistResults(of: job) }
         contentTransfers.shutDown()
+        planningService.shutDown()
         planning.shutDown()
         assembling.sync {}
         for disk in disks { disk.sync {} }
@@ -261,7 +266,9 @@ final class JobShell: Sendable {
                 ?? sheetContent(request, of: job)
                 ?? cutIfNeeded(self.content(of: job, request, work, asking: &asked), of: job)
             TaskHold.wait(in: "planning")
-            let known = try contents.keep(content, of: job)
+            // The processes of `run` that work together are all of one release.
+            let isCompactAllowed = parts.owner != nil || parts.scenes.cluster()?.readsCompactPlans == true
+            let known = try contents.keep(content, of: job, isCompactAllowed: isCompactAllowed)
             if isWanted() { post(.planned(job, run, known.plan)) }
         } catch {
             guard isWanted() else { return }
@@ -284,7 +291,7 @@ final class JobShell: Sendable {
     ) -> PlanningWork {
         PlanningWork(threads: parts.limits.threads) { [post] progress in
             guard isWanted() else { throw JobCancelled() }
-            reports.advanced()
+            reports.advanced(to: progress)
             if reports.isDue() { post(.planWaits(job, run, reason: JobReason(progress))) }
         }
     }
@@ -299,14 +306,21 @@ final class JobShell: Sendable {
         asked = try parts.scenes.owners(of: request, since: since)
         let settled = try settled(request, of: job, asked, since: since)
         if settled.hasListedScenes { asked = try parts.scenes.owners(of: settled, since: since) }
+        let helpers = PeerPlanning(parts.scenes)
+        var work = work
+        (work.helpers, work.cache) = (helpers, planningService.cache)
         let (plan, sources) = try JobPlanner(
             settled, owners: asked, signer: parts.scenes.services
         ).planned(work: work)
         let owners = try plan.owners(own: "\(parts.own)", sources.places)
-        parts.scenes.warnOfUnshared(owners, logger: parts.logger)
-        return JobContent(
+        let ids = Dictionary(uniqueKeysWithValues: Set(owners.values).map { ($0, NodeID($0)?.short) })
+        var content = JobContent(
             request: settled, plan: plan, fingerprint: parts.fingerprint,
-            owners: owners.compactMapValues { NodeID($0)?.short }, signed: sources.places.signed)
+            owners: owners.compactMapValues { ids[$0] ?? nil }, signed: sources.places.signed)
+        guard plan.tasks.count > 1 else { return content }
+        content.inputs = InputPlaces(of: content, readers: helpers.readers)
+        parts.scenes.warnOfUnshared(content.inputPlaces, logger: parts.logger)
+        return content
     }
 
     private func fetchPlan(_ digest: Digest, _ job: JobID, _ nodes: [NodeID], attempt: Int) {
@@ -365,6 +379,7 @@ final class JobShell: Sendable {
         state.withLock {
             $0[header.id, default: Work()].request = header.request
             $0[header.id]?.run = header.state.run
+            $0[header.id]?.phases.enter(header.reign.phase)
         }
     }
 

@@ -6,16 +6,18 @@ import Synchronization
 /// gossiped.
 final class PlanningReports: Sendable {
     private static let firstPause = Duration.seconds(2)
-    private static let longestPause = Duration.seconds(30)
+    private static let longestPause = Duration.seconds(10)
 
     private let state = Mutex((next: ContinuousClock.now + firstPause, pause: firstPause))
 
-    private let steps = Atomic(0)
+    private let steps = Mutex<[PlanningProgress.Step: Int]>([:])
 
     /// How many files and scenes planning has come past.
-    var count: Int { steps.load(ordering: .relaxed) }
+    var count: Int { steps.withLock { $0.values.reduce(0, +) } }
 
-    func advanced() { steps.add(1, ordering: .relaxed) }
+    func advanced(to progress: PlanningProgress) {
+        steps.withLock { $0[progress.step] = max($0[progress.step] ?? 0, progress.done) }
+    }
 
     func isDue() -> Bool {
         state.withLock { state in

@@ -5,6 +5,7 @@ import Logging
 import Mosaic
 import Raster
 import Scenes
+import Threads
 import Transport
 import Vectors
 import Wire
@@ -29,6 +30,8 @@ struct SceneLocator: Sendable {
     let services: ClusterServices
     /// The scenes that the nodes list.
     var lists: @Sendable () -> NodesScenes = { NodesScenes() }
+    /// Returns nil when the node does not answer, as at its end.
+    var cluster: @Sendable () -> ClusterOutline? = { nil }
 
     /// What jobs may read on this node's own disk.
     var fence: SceneFence { SceneFence(roots.roots) }
@@ -72,7 +75,10 @@ struct SceneLocator: Sendable {
         var candidates: [NodeID]?
         // Asked before the others are: who is away may be back when they have answered.
         var away: SceneAbsentees?
-        for (address, file) in try SceneOwners.paths(of: request) {
+        let (paths, shared) = (try SceneOwners.paths(of: request), SharedPaths(peers))
+        shared.upcoming = paths.map(\.file)[...]
+        for (address, file) in paths {
+            defer { shared.upcoming = shared.upcoming.dropFirst() }
             var facts = stat()
             // What another node lists may be another file here.
             let holders = listed[address] ?? []
@@ -82,7 +88,7 @@ struct SceneLocator: Sendable {
             let asked = candidates ?? members().sorted()
             let first = holders.compactMap { NodeID($0) }.filter(asked.contains)
             let owner = try owner(
-                of: file, among: first + asked.filter { !first.contains($0) }, away,
+                of: file, among: first + asked.filter { !first.contains($0) }, away, shared,
                 listedBy: holders.compactMap { NodeID($0) }, since: since)
             owners.nodes[address] = PeerDisk(node: "\(owner)", source: source)
             // Scenes of one job mostly lie on one disk: its node is asked first for the next.
@@ -93,7 +99,8 @@ struct SceneLocator: Sendable {
 
     /// - Parameter holders: nodes that listed the file. Where one of them is away, no other is waited for.
     private func owner(
-        of file: String, among members: [NodeID], _ away: SceneAbsentees?, listedBy holders: [NodeID] = [],
+        of file: String, among members: [NodeID], _ away: SceneAbsentees?, _ shared: SharedPaths,
+        listedBy holders: [NodeID] = [],
         since: Instant? = nil
     ) throws -> NodeID {
         if !members.isEmpty, let flaw = WireBulk.flaw(ofPath: file) {
@@ -104,7 +111,7 @@ struct SceneLocator: Sendable {
         var silent: [NodeID] = []
         for member in members {
             do {
-                if case .status = try peers.reply(.sceneStatus(path: file), from: member) { return member }
+                if try shared.has(file, member) { return member }
             } catch is BulkFailure {
                 silent.append(member)
             }
@@ -126,7 +133,7 @@ struct SceneLocator: Sendable {
     func checkShared(_ file: String) throws(UnsharedScene) {
         if (try? roots.status(file)) != nil { return }
         let away = missing()
-        do { _ = try owner(of: file, among: members().sorted(), away) } catch {
+        do { _ = try owner(of: file, among: members().sorted(), away, SharedPaths(peers)) } catch {
             throw UnsharedScene(path: file, mayCome: (error as? SceneAbsent)?.mayCome ?? false)
         }
     }
@@ -171,22 +178,35 @@ struct SceneLocator: Sendable {
         return away.map(\.id).sorted()
     }
 
-    /// Says in the log which of our own files the others may not read.
-    func warnOfUnshared(_ owners: [String: String], logger: Logger) {
-        let own = "\(own)"
-        let ours = owners.filter { $0.value == own }.keys.sorted().compactMap(PeerAddress.file)
-        let unshared = ours.filter { path in
-            if (try? roots.status(path)) != nil { false } else { true }
-        }
-        guard let first = unshared.first, !members().isEmpty else { return }
+    /// Says in the log if other nodes can read some of our scenes neither from us nor from their own disks.
+    func warnOfUnshared(_ inputs: InputPlaces, logger: Logger) {
+        let others = members().count
+        let ours = inputs.places.filter { $0.provider == own.short && $0.readers.count < others }
+        let paths = ours.flatMap(\.samples).compactMap { PeerAddress.file($0.address) }
+        guard let first = paths.first(where: { (try? roots.status($0)) == nil }) else { return }
         logger.warning(
             """
-            \(unshared.count) scene files, such as \(first), are outside this node's scene_roots, so only \
-            nodes with the same files can help with the job; add the folder to work.scene_roots
+            scene files such as \(first) are outside this node's scene_roots, so only nodes with the same \
+            files can help with the job; add the folder to work.scene_roots
             """)
     }
 
     // MARK: Rendering
+
+    /// Returns whether this node has a planned file on its own disk.
+    func readsLocally(_ file: SourceFile) -> Bool {
+        PeerAddress.file(file.address).map { sees($0) && fence.allows($0) && file.isHere } ?? false
+    }
+
+    /// Returns whether it has all of some files, and false if its disk takes long to tell.
+    func findsQuickly(_ files: [SourceFile]) -> Bool {
+        let answer = Monitor<Bool?>(nil)
+        Thread.detachNewThread {
+            let found = files.allSatisfy(readsLocally)
+            answer.change { $0 = found }
+        }
+        return answer.wait(atMost: .milliseconds(500)) { $0 } ?? false
+    }
 
     /// Opens the files of a plan as this node reaches them.
     ///
@@ -195,8 +215,9 @@ struct SceneLocator: Sendable {
         guard known.content.plan.hasScenes else {
             throw RuntimeError("the scenes of this result were not read")
         }
+        files.forgetStatuses()
         return NodeSources(
-            finder: self, owners: known.content.owners,
+            finder: self, content: known.content,
             found: try FoundFiles(of: known.content.request, signedBy: services),
             others: known.engine.sources)
     }
@@ -206,16 +227,14 @@ struct SceneLocator: Sendable {
 /// owner's; from servers with a signature of now where they want one.
 private struct NodeSources: SourceOpener {
     let finder: SceneLocator
-    /// Nodes by the addresses of the files on their disks.
-    let owners: [String: UInt64]
+    let content: JobContent
     let found: FoundFiles
     /// As planning found the others.
     let others: any SourceOpener
 
     func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
-        guard let owner = owners[file.address].map(NodeID.init(short:)), owner != finder.own,
-            let path = PeerAddress.file(file.address),
-            !(finder.sees(path) && finder.fence.allows(path) && file.isHere)
+        guard let owner = content.owner(of: file.address).map(NodeID.init(short:)), owner != finder.own,
+            PeerAddress.file(file.address) != nil, !finder.readsLocally(file)
         else {
             guard finder.fence.allows(file.address) else {
                 throw SceneAbsent(

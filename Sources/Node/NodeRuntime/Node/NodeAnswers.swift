@@ -19,16 +19,18 @@ final class NodeAnswers: Sendable {
     /// What the node carries beside its jobs.
     let part: (any NodeExtension)?
     private let services: ClusterServices
+    private let planning: PlanningService
     private let facts: @Sendable () -> NodeFacts?
     private let encoder: JSONEncoder
 
     init(
         live: LiveJobs, histories: JobHistories, pictures: MosaicPictures,
-        services: ClusterServices, scenes: ClusterScenes, copies: StoreCopies?, part: (any NodeExtension)?,
+        services: ClusterServices, scenes: ClusterScenes, planning: PlanningService, copies: StoreCopies?,
+        part: (any NodeExtension)?,
         facts: @escaping @Sendable () -> NodeFacts?
     ) {
         (self.live, self.histories, self.pictures) = (live, histories, pictures)
-        (self.services, self.scenes) = (services, scenes)
+        (self.services, self.scenes, self.planning) = (services, scenes, planning)
         (self.copies, self.part, self.facts) = (copies, part, facts)
         encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -50,6 +52,7 @@ final class NodeAnswers: Sendable {
             return try pictures.point(longitude: longitude, latitude: latitude, of: job).map(json)
         case .node: return try facts().map(json)
         case .service(let question): return try json(services.answer(question))
+        case .planning(let question): return Array(try JSONEncoder.planning.encode(planning.answer(question)))
         case .scenes(let number): return try json(scenes.own(after: number))
         case .copy(let job): return try copies?.standing(of: job).map(json)
         case .entries(let question): return try part?.answer(question)
@@ -60,8 +63,11 @@ final class NodeAnswers: Sendable {
     /// The protocol asks something of this node, which may be news of a job.
     func note(_ action: JobAction) {
         histories.note(action)
-        if case .assemble(let job, _, let assembly) = action {
+        switch action {
+        case .assemble(let job, _, let assembly):
             live.assembles(job, missing: assembly.missing, makers: assembly.makers)
+        case .changed, .persist, .erase: live.wake()
+        default: break
         }
     }
 

@@ -63,12 +63,15 @@ public struct JobPreviews: Sendable {
         let members = await node.cluster.all()
         let slots = max(
             1, members.filter { $0.standing == .alive }.reduce(0) { $0 + ($1.engine?.slots ?? 0) })
-        let finder = node.shell.parts.scenes
+        let (finder, cache) = (node.shell.parts.scenes, node.shell.planningService.cache)
         return try await node.questions.blocking {
+            var work = PlanningWork(threads: MachineSize.cores)
+            (work.helpers, work.cache) = (PeerPlanning(finder), cache)
             let settled = try finder.settled(request).request
             let asksNodes = settled.hasListedScenes || finder.fence.isSet
             let owners = asksNodes ? try finder.owners(of: settled) : finder.ownDisk
-            let plan = try JobPlanner(settled, owners: owners, signer: finder.services).plan()
+            let plan = try JobPlanner(settled, owners: owners, signer: finder.services).planned(work: work)
+                .plan
             let job = RenderPlan(request: request, plan: plan, fingerprint: "")
             let estimate = JobEstimate(job, threads: slots)
             let grid = try JobGrid(plan)

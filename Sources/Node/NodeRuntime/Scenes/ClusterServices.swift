@@ -22,6 +22,8 @@ final class ClusterServices: FileSigner {
     private let signer: (any FileSigner)?
     /// Shows services and their scenes; nil: this node has none to show.
     let catalogues: (any SceneCatalogues)?
+    /// The names of the services in this node's settings.
+    private let names: Set<String>
     private let lastLack = Mutex<ContinuousClock.Instant?>(nil)
 
     /// Bytes of an answer at most: ten thousand scenes take a tenth.
@@ -33,6 +35,7 @@ final class ClusterServices: FileSigner {
     ) {
         (self.own, self.peers, self.members) = (own, peers, members)
         (self.signer, self.catalogues) = (signer, catalogues)
+        names = Set(catalogues?.states.map(\.name) ?? [])
         self.search =
             search ?? { _, _, _ in
                 throw CredentialsMissing("this node cannot search catalogues; submit the job to another one")
@@ -44,15 +47,19 @@ final class ClusterServices: FileSigner {
         lastLack.withLock { $0.map { $0 >= began } ?? false }
     }
 
+    /// Returns whether a service is named that only the settings of another node could have.
+    func lacks(_ service: String) -> Bool {
+        !names.isEmpty && !names.contains(service) && !names.contains(service.lowercased())
+            && service != SceneQuery.nodes && !service.contains("://")
+    }
+
     // MARK: Searching
 
-    /// The request with its scenes, by this node or by one that has the credentials for it.
+    /// The request with its scenes, by this node or by one that has the settings and credentials for it.
     ///
     /// - Throws: a sentence; `SearchDelay` when it may be another one later.
     func find(_ request: MosaicRequest, in area: Area, bands: Set<String>) throws -> SettledRequest {
-        do {
-            return try search(request, area, bands)
-        } catch let missing as CredentialsMissing {
+        func askOthers() throws -> SettledRequest? {
             let question = ServiceQuestion(search: .init(request: request, area: area, bands: bands.sorted()))
             for node in members().sorted() {
                 let answer = try answer(of: node, to: question)
@@ -61,7 +68,17 @@ final class ClusterServices: FileSigner {
                 }
                 if let found = answer?.settled { return found }
             }
+            return nil
+        }
+        let isUnknown = request.search?.services.contains(where: lacks) == true
+        if isUnknown, let found = try askOthers() { return found }
+        do {
+            return try search(request, area, bands)
+        } catch let missing as CredentialsMissing {
+            if let found = try askOthers() { return found }
             throw SearchDelay(lack(missing))
+        } catch let error as RequestError where isUnknown && !members().isEmpty {
+            throw RequestError("\(error); no other reachable node has it with its credentials either")
         }
     }
 
@@ -70,10 +87,13 @@ final class ClusterServices: FileSigner {
     func isOpen(_ stac: String) -> Bool { signer?.isOpen(stac) ?? false }
 
     func sign(_ file: FoundFile, isRefused: Bool) throws -> SignedAddress {
-        var missing = CredentialsMissing("this node cannot sign file addresses")
+        var missing = CredentialsMissing(
+            lacks(file.stac)
+                ? "this node lacks the settings of the service \(file.stac.quoted)"
+                : "this node cannot sign file addresses")
         for node in (members() + [own]).sorted() {
             if node == own {
-                guard let signer else { continue }
+                guard let signer, !lacks(file.stac) else { continue }
                 do {
                     return try signer.sign(file, isRefused: isRefused)
                 } catch let error as CredentialsMissing {
@@ -104,7 +124,9 @@ final class ClusterServices: FileSigner {
         let asked = BulkRequest.question(.service(Array(try JSONEncoder().encode(question))))
         do {
             let bytes = try peers.bytes(asked, from: node, limit: Self.answerLimit)
-            return try JSONDecoder().decode(ServiceAnswer.self, from: Data(bytes))
+            let answer = try JSONDecoder().decode(ServiceAnswer.self, from: Data(bytes))
+            // Releases up to 0.5.0 fail in these words, where later ones leave the question to the next node.
+            return answer.failure?.hasPrefix("unknown service") == true ? nil : answer
         } catch is BulkFailure {
             return nil
         }
@@ -116,6 +138,10 @@ final class ClusterServices: FileSigner {
     func answer(_ bytes: [UInt8]) throws -> ServiceAnswer {
         let question = try JSONDecoder().decode(ServiceQuestion.self, from: Data(bytes))
         var answer = ServiceAnswer()
+        let named =
+            question.search?.request.search?.services
+            ?? [question.sign?.file.stac, question.look?.service].compactMap(\.self)
+        guard !named.contains(where: lacks) else { return answer }
         do {
             if let wanted = question.search {
                 answer.settled = try search(wanted.request, wanted.area, Set(wanted.bands))

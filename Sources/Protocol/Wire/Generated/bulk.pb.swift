@@ -344,6 +344,12 @@ nonisolated struct ProtoPeerQuestion: @unchecked Sendable {
   /// Clears the value of `values`. Subsequent reads from it will return its default value.
   mutating func clearValues() {_uniqueStorage()._values = nil}
 
+  /// With `node`: a part of the planning of a job, as JSON (PlanningQuestion). An older node tells of itself.
+  var planning: Data {
+    get {_storage._planning}
+    set {_uniqueStorage()._planning = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_About: Equatable, Sendable {
@@ -934,7 +940,7 @@ nonisolated extension ProtoRendering: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PeerQuestion"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0\u{1}values\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0\u{1}values\0\u{1}planning\0")
 
   fileprivate class _StorageClass {
     var _about: ProtoPeerQuestion.OneOf_About?
@@ -944,6 +950,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
     var _copy: Data = Data()
     var _history: Data = Data()
     var _values: ProtoMapValuesQuestion? = nil
+    var _planning: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -961,6 +968,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
       _copy = source._copy
       _history = source._history
       _values = source._values
+      _planning = source._planning
     }
   }
 
@@ -1040,6 +1048,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
         case 9: try { try decoder.decodeSingularBytesField(value: &_storage._copy) }()
         case 10: try { try decoder.decodeSingularBytesField(value: &_storage._history) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._values) }()
+        case 12: try { try decoder.decodeSingularBytesField(value: &_storage._planning) }()
         default: break
         }
       }
@@ -1093,6 +1102,9 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
       try { if let v = _storage._values {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
       } }()
+      if !_storage._planning.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._planning, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1109,6 +1121,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._copy != rhs_storage._copy {return false}
         if _storage._history != rhs_storage._history {return false}
         if _storage._values != rhs_storage._values {return false}
+        if _storage._planning != rhs_storage._planning {return false}
         return true
       }
       if !storagesAreEqual {return false}

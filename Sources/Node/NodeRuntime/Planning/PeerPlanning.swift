@@ -1,0 +1,62 @@
+import Cluster
+import Engine
+import Foundation
+import Mosaic
+import Scenes
+import Threads
+import Wire
+
+/// Asks the other nodes of this engine for help with a plan. A node that does not answer only costs time.
+struct PeerPlanning: PlanningPeers {
+    /// A batch that makes no progress for this long is done elsewhere.
+    private static let standstill = Duration.seconds(30)
+    /// Nodes that take longer to say which files they have look for them when they get the plan.
+    private static let surveyTime = Duration.milliseconds(1500)
+
+    private let scenes: SceneLocator
+    let nodes: [String]
+
+    init(_ scenes: SceneLocator) {
+        self.scenes = scenes
+        nodes = scenes.cluster()?.helpers.map(\.description) ?? []
+    }
+
+    func run(_ batch: PlanningBatch, on node: String, shouldContinue: (PlanningProgress?) -> Bool)
+        -> PlanningBatch
+        .Answer?
+    {
+        let ticket = UInt64.random(in: 0 ... .max)
+        var (answer, moved) = (ask(.start(ticket: ticket, batch), node), ContinuousClock.now)
+        while answer.isRunning == true, shouldContinue(answer.progress), .now - moved < Self.standstill {
+            Thread.sleep(forTimeInterval: 0.05)
+            let before = exchange(&answer, with: ask(.poll(ticket: ticket), node))
+            if answer.progress != before.progress { moved = .now }
+        }
+        return answer.batch
+    }
+
+    func stamp(of paths: [String], on node: String?) -> DiskStamp? {
+        guard let node else { return DiskStamp(of: paths, within: scenes.fence) }
+        return ask(.stamp(paths: paths), node).stamp
+    }
+
+    /// Returns, for each file, the nodes that would read it from their own disks.
+    func readers(of files: [SourceFile]) -> [Set<UInt64>] {
+        let answers = Monitor(["\(scenes.own)": files.map(scenes.readsLocally)])
+        let threads = TransferQueue(atOnce: min(nodes.count, 32))
+        defer { threads.close() }
+        for node in nodes {
+            threads.add {
+                let found = ask(.reads(files), node).found ?? []
+                answers.change { $0[node] = found }
+            }
+        }
+        _ = answers.wait(atMost: Self.surveyTime) { $0.count > nodes.count ? true : nil }
+        let found = answers.withLock { $0 }.filter { $1.count == files.count }
+        return files.indices.map { file in Set(found.compactMap { $1[file] ? NodeID($0)?.short : nil }) }
+    }
+
+    private func ask(_ question: PlanningQuestion, _ node: String) -> PlanningAnswer {
+        NodeID(node).flatMap { try? scenes.peers.answer(to: question, from: $0) } ?? PlanningAnswer()
+    }
+}

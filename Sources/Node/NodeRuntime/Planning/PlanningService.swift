@@ -1,0 +1,94 @@
+import Engine
+import Foundation
+import Mosaic
+import Raster
+import Scenes
+import Threads
+import Transport
+
+/// Answers the nodes that plan jobs. Batches run on threads of their own, and end when nobody asks for them.
+final class PlanningService: Sendable {
+    private struct Run {
+        var asked = ContinuousClock.now
+        var answer = PlanningAnswer(isRunning: true)
+
+        var isWanted: Bool { .now - asked < .seconds(20) }
+    }
+
+    /// With more batches, the node takes only those about its own files, and keeps no question waiting.
+    private static let maxBatches = 4
+
+    let cache: DescriptionCache
+    private let scenes: SceneLocator
+    private let threads: Int
+    private let runs = Monitor<[UInt64: Run]>([:])
+
+    init(_ scenes: SceneLocator, limits: MachineLimits) {
+        (self.scenes, threads) = (scenes, limits.threads)
+        cache = DescriptionCache(bytes: min(limits.memory / 32, 512 << 20))
+    }
+
+    /// Blocks for up to a second.
+    func answer(_ bytes: [UInt8]) -> PlanningAnswer {
+        switch try? JSONDecoder.planning.decode(PlanningQuestion.self, from: Data(bytes)) {
+        case .start(let ticket, let batch):
+            start(batch, ticket)
+            return wait(for: ticket)
+        case .poll(let ticket): return wait(for: ticket)
+        case .stamp(let paths):
+            return PlanningAnswer(
+                stamp: scenes.fence.isSet ? DiskStamp(of: paths, within: scenes.fence) : nil)
+        case .shares(let paths):
+            return PlanningAnswer(found: paths.map { (try? scenes.roots.status($0)) != nil })
+        case .reads(let files): return PlanningAnswer(found: files.map(scenes.readsLocally))
+        case nil: return PlanningAnswer()
+        }
+    }
+
+    func shutDown() { runs.change { $0 = [:] } }
+
+    private func start(_ batch: PlanningBatch, _ ticket: UInt64) {
+        let isTaken = runs.withLock { runs in
+            runs = runs.filter(\.value.isWanted)
+            let isBusy = runs.values.count { $0.answer.isRunning == true } >= Self.maxBatches
+            guard runs[ticket] == nil,
+                batch.probe.map({ !isBusy && $0.paths.allSatisfy(scenes.sees) }) ?? true
+            else { return false }
+            runs[ticket] = Run()
+            return true
+        }
+        guard isTaken else { return }
+        let thread = Thread { [self] in
+            var work = PlanningWork(threads: threads) { [runs] progress in
+                let isWanted = runs.withLock {
+                    $0[ticket]?.answer.progress = progress
+                    return $0[ticket]?.isWanted == true
+                }
+                if !isWanted { throw JobCancelled() }
+            }
+            work.cache = cache
+            // Gossip gets a processor first (setpriority(2)).
+            _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
+            // After a failure, the planning node does the batch itself and reports what it finds.
+            let answer = try? batch.answer(within: scenes.fence, signer: scenes.services, by: work)
+            runs.change { $0[ticket]?.answer = PlanningAnswer(batch: answer) }
+        }
+        (thread.name, thread.stackSize) = ("arbutus batch", 4 << 20)
+        thread.start()
+    }
+
+    private func wait(for ticket: UInt64) -> PlanningAnswer {
+        let count = runs.withLock { runs in
+            runs[ticket]?.asked = .now
+            return runs.values.count { $0.answer.isRunning == true }
+        }
+        _ = runs.wait(atMost: .seconds(count > Self.maxBatches ? 0 : 1)) {
+            $0[ticket]?.answer.isRunning == true ? nil : true
+        }
+        return runs.withLock { runs in
+            let answer = runs[ticket]?.answer ?? PlanningAnswer()
+            if answer.isRunning != true { runs[ticket] = nil }
+            return answer
+        }
+    }
+}
