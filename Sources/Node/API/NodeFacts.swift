@@ -13,6 +13,20 @@ public struct NodeFacts: Codable, Equatable, Sendable {
         }
     }
 
+    /// The use of the CPU and the network over the last minutes. The lists have the latest sample last.
+    public struct Activity: Codable, Equatable, Sendable {
+        /// The seconds between two samples.
+        public let interval: Double
+        /// The number of cores that the process kept busy.
+        public var cpu: [Double] = []
+        /// The bytes per second that came from other nodes and from servers with scenes.
+        public var received: [Int] = []
+        /// The bytes per second that went to other nodes.
+        public var sent: [Int] = []
+
+        package init(interval: Double) { self.interval = interval }
+    }
+
     public let node: String
     /// What its operator calls it; nil from a node of an older version.
     public let name: String?
@@ -48,13 +62,16 @@ public struct NodeFacts: Codable, Equatable, Sendable {
     public var drain: String?
     /// In the jobs that it coordinated.
     public let steals: [Steals]
+    /// Is nil from releases up to 0.5.0.
+    public let activity: Activity?
 
     package init(
         node: String, name: String? = nil, version: String, load: Double, cores: Int, memory: Int,
         memoryLimit: Int, slots: Int, running: Int, queued: Int, coordinates: Int, uptime: Double,
         web: String? = nil, pages: String? = nil, share: Bool? = nil, shareState: ShareState? = nil,
-        room: NodeRoom? = nil, drain: String? = nil, steals: [Steals]
+        room: NodeRoom? = nil, drain: String? = nil, activity: Activity? = nil, steals: [Steals]
     ) {
+        self.activity = activity
         self.node = node
         self.name = name
         self.version = version

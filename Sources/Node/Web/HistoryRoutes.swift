@@ -1,3 +1,4 @@
+import Engine
 import Foundation
 import HTTPTypes
 import Hummingbird
@@ -13,7 +14,10 @@ extension WebServer {
             let story = try await self.story(context)
             let styles = ["report.css", "job-time.css"].compactMap { self.files[$0] }
                 .map { String(buffer: $0.bytes) }
-            let page = ReportPage(story, styles: styles.joined(), now: Date()).html
+            var report = ReportPage(story, styles: styles.joined(), now: Date())
+            // The history is also worth having while the job runs, or while its holders are away.
+            report.conclusion = try? await self.node.files.summary(of: self.job(context))?.bottleneck?.text
+            let page = report.html
             // The page brings its styles with it, which none of this server's pages may: it is a file.
             return Response(
                 status: .ok,

@@ -6,6 +6,8 @@ struct ReportPage {
     private let story: JobStory
     private let styles: String
     private let now: Date
+    /// Says what limited the job.
+    var conclusion: String?
 
     init(_ story: JobStory, styles: String, now: Date) {
         (self.story, self.styles, self.now) = (story, styles, now)
@@ -32,6 +34,7 @@ struct ReportPage {
             <body>
             <h1>\(Self.text(title))</h1>
             <p class="soft">\(about)</p>
+            \(conclusion.map { "<p><strong>\(Self.text($0)).</strong></p>" } ?? "")
             \(time)
             <h2>History</h2>
             \(events)
@@ -126,7 +129,7 @@ struct ReportPage {
                 height: isTransfer ? 3 : height - 1, "\(tasks): \(kind), \(duration(bar.end - bar.begin))")
         }
         let busy = min(100, Int((100 * row.busy / (whole * Double(row.slots))).rounded()))
-        return "<span class=\"who\">\(text(row.name))<small>\(busy) % busy</small></span>"
+        return "<span class=\"who\">\(text(row.name))<small>\(busy) % with tasks</small></span>"
             + "<svg height=\"\(base + 4)\">\(bars.joined())</svg>"
     }
 

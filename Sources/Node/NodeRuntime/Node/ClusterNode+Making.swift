@@ -111,7 +111,8 @@ extension ClusterNode.Setup {
 
     /// What answers questions about the node and its jobs.
     func answers(
-        own: NodeID, _ shell: JobShell, _ scenes: ClusterScenes, _ endpoints: NodeEndpoints, _ loop: NodeLoop
+        own: NodeID, _ shell: JobShell, _ scenes: ClusterScenes, _ endpoints: NodeEndpoints, _ loop: NodeLoop,
+        _ tally: NodeTally
     ) throws -> NodeAnswers {
         let part = try self.part?(
             ExtensionContext(
@@ -128,12 +129,15 @@ extension ClusterNode.Setup {
             }
         ) { job in loop.lookNow { $0.jobs?.book[job] } ?? nil }
         let begin = MonotonicClock().now
+        let log = ActivityLog()
+        log.follow(tally)
         let survey = DiskSurvey(data: data, outputs: shell.parts.outputs, store: shell.parts.store)
         endpoints.web.withLock { $0.advertised = webAdvertise }
         let services = shell.parts.scenes.services
         let copies = store.map { StoreCopies($0, shell.parts, name: name) }
         return NodeAnswers(
             live: live, histories: histories, pictures: pictures, services: services, scenes: scenes,
+            planning: shell.planningService,
             copies: copies, part: part
         ) {
             let room = survey.room
@@ -149,7 +153,7 @@ extension ClusterNode.Setup {
                 web: web.isEncrypted ? nil : web.address, pages: web.isEncrypted ? web.url : web.advertised,
                 share: endpoints.share.withLock { $0 },
                 shareState: endpoints.shareState.withLock { $0 }, room: work.room,
-                drain: work.duties?.sentence(on: own),
+                drain: work.duties?.sentence(on: own), activity: log.activity,
                 steals: live.steals.sorted { $0.key < $1.key }.flatMap { victim, thieves in
                     thieves.sorted { $0.key < $1.key }.map {
                         NodeFacts.Steals(victim: "\(victim)", thief: "\($0.key)", count: $0.value)

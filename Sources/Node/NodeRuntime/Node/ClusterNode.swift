@@ -168,7 +168,7 @@ public final class ClusterNode: Sendable {
         let finder = SceneLocator(
             own: own, roots: roots, sees: setup.sees, peers: bulk, members: loop.liveMembers,
             missing: loop.missingMembers, files: files, source: source, services: services,
-            lists: { scenes.all() })
+            lists: { scenes.all() }, cluster: loop.outline(ownName: setup.name))
         engine = setup.engine(storage.fingerprint, roots)
         let room = setup.room(storage.store, engine, loop)
         let madeLog = MadeLog(journal: storage.journal.journal, room: room, logger: logger)
@@ -178,7 +178,8 @@ public final class ClusterNode: Sendable {
             limits: setup.limits, fingerprint: storage.fingerprint, scenes: finder,
             isolation: TaskIsolation(command: setup.childCommand, store: storage.store, files: files),
             ledger: try TaskLedger(folder: setup.data), room: room,
-            encode: { WireHeader.encode($0) }, logger: logger, owner: setup.owner)
+            encode: { WireHeader.encode($0) }, logger: logger, owner: setup.owner,
+            serving: ServingPriority { tally.counts.sent["scene"]?.bytes ?? 0 })
         shell = JobShell(work) { event in
             tally.note(event)
             madeLog.note(event)
@@ -188,7 +189,7 @@ public final class ClusterNode: Sendable {
         self.madeLog = madeLog
         recomputations = Recomputations(shell, folder: storage.folder.path("verify"))
         scrubber = Scrubber(shell) { job in loop.lookNow(within: .seconds(30)) { $0.jobs?.book[job] } ?? nil }
-        let answers = try setup.answers(own: own, shell, scenes, endpoints, loop)
+        let answers = try setup.answers(own: own, shell, scenes, endpoints, loop, tally)
         self.answers = answers
         items = LocalItems(
             journal: storage.journal.journal, store: storage.store, outputs: outputs, roots: roots,
@@ -225,7 +226,7 @@ public final class ClusterNode: Sendable {
         }
         loop.start(setup.node(id, startID, at: own, engine, storage.persisted), first: kept)
         if !setup.seeds.isEmpty { lookUp(SeedNames(setup.seeds), after: .zero) }
-        answers.live.start()
+        answers.live.wake()
         answers.part?.start()
         answers.scenes.disk.start { [weak shell] in shell.map { $0.pool.count > 0 } ?? false }
         if let keyAtStart { loop.post(.keys(keyAtStart)) }

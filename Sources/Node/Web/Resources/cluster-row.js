@@ -1,5 +1,6 @@
 import { h, amount, duration, nodeName, called } from './dom.js';
 import { send } from './api.js';
+import { cpuUse, networkRates } from './cluster-activity.js';
 
 /**
  * A node as `/members` describes it.
@@ -35,7 +36,8 @@ export function memberRow(member, steals, old) {
     h('td', {}, identity(member, facts)),
     h('td', { class: 'wide' }, condition(member)),
     figure('Round trip', facts && member.roundTrip ? `${(member.roundTrip * 1000).toFixed(1)} ms` : '–'),
-    figure('Load', facts ? load(facts) : '–'),
+    figure('CPU', cpuUse(facts), facts && load(facts)),
+    figure('Network', networkRates(facts)),
     figure('Memory', facts ? memory(facts) : '–'),
     figure('Work', facts ? work(facts) : '–'),
     figure('Stolen', `${steals.by(member.node)} in`, h('div', {}, `${steals.from(member.node)} out`)),
@@ -88,7 +90,7 @@ function slowness({ state, facts, roundTrip }) {
   return '';
 }
 
-const load = (facts) => [`${facts.load.toFixed(2)} / ${facts.cores}`, meter(facts.load / facts.cores)];
+const load = (facts) => h('div', { class: 'small soft' }, `load ${facts.load.toFixed(2)} / ${facts.cores}`);
 const memory = (facts) => [
   `${amount(facts.memory, 'B')} / ${amount(facts.memoryLimit, 'B')}`,
   meter(facts.memory / facts.memoryLimit),

@@ -13,17 +13,21 @@ import { count } from './job-words.js';
  * @property {number} bytesWritten
  * @property {number} [assumedNodata]
  * @property {string[]} failures
+ * @property {{ text: string }} [bottleneck]
  */
 
 /**
  * Fills a panel with the summary. The panel stays hidden for jobs of older releases, which have none.
  * @param {HTMLDetailsElement} panel
+ * @param {HTMLElement} limit Gets the sentence about what limited the job.
  * @param {string | null} job The job's id, or null while it has no files.
  */
-export async function showSummary(panel, job) {
+export async function showSummary(panel, limit, job) {
   /** @type {Summary | null} */
   const summary = job ? await ask(`/jobs/${job}/summary`).catch(() => null) : null;
   panel.hidden = !summary;
+  limit.hidden = !summary?.bottleneck;
+  limit.textContent = summary?.bottleneck ? `${summary.bottleneck.text}.` : '';
   if (!summary) return;
   const lines = [
     `${count(summary.tasks, 'task')}, ${summary.tasksReused} reused, ${summary.tasksFailed} failed`,

@@ -1,5 +1,5 @@
 // Where the time of a job went: a row for each node, with the tasks that it ran.
-import { h, fill, called, duration, know, styles } from './dom.js';
+import { h, fill, called, draw, duration, know, styles } from './dom.js';
 import { follow } from './job-story.js';
 
 const kinds = {
@@ -15,13 +15,6 @@ const steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14
 
 /** Pixels of a slot: nodes with many have thin ones. */
 const heightOf = (slots) => (slots <= 4 ? 9 : slots <= 16 ? 5 : 2);
-
-function draw(name, attributes, ...children) {
-  const element = document.createElementNS('http://www.w3.org/2000/svg', name);
-  for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
-  element.append(...children);
-  return element;
-}
 
 const brief = (seconds) => (seconds < 10 ? `${seconds.toFixed(1)} s` : duration(seconds));
 
@@ -44,8 +37,8 @@ function nodeRow(row, whole) {
   const name = /^[0-9a-f]{6}$/.test(row.name) ? called(row.node) : row.name;
   const busy = Math.min(100, Math.round((100 * row.busy) / (whole * row.slots)));
   return [
-    h('span', { class: 'who', title: row.node }, name, h('small', {}, `${busy} % busy`)),
-    draw('svg', { height: base + 4, role: 'img', 'aria-label': `${name}: ${busy} % busy` }, ...bars),
+    h('span', { class: 'who', title: row.node }, name, h('small', {}, `${busy} % with tasks`)),
+    draw('svg', { height: base + 4, role: 'img', 'aria-label': `${name}: ${busy} % with tasks` }, ...bars),
   ];
 }
 

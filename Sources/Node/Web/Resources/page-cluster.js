@@ -17,7 +17,7 @@ export function show(main) {
   const body = h('tbody', {});
   const steals = h('div', { class: 'scroll' });
   const cover = h('p', { class: 'soft small' });
-  const columns = ['Round trip', 'Load', 'Memory', 'Work', 'Stolen', 'Epoch', ''];
+  const columns = ['Round trip', 'CPU', 'Network', 'Memory', 'Work', 'Stolen', 'Epoch', ''];
   const head = h(
     'tr',
     {},

@@ -56,6 +56,7 @@ class JobPage {
   #arrange(main) {
     this.warnings = h('div', { class: 'stack', hidden: true });
     this.summary = h('details', { class: 'panel', id: 'job-summary', hidden: true });
+    this.limit = h('p', { class: 'panel', id: 'job-limit', hidden: true });
     this.doubt = h('p', { class: 'small soft', role: 'status' });
     this.coordinator = h('p', { class: 'small soft' });
     this.size = h('p', { class: 'small soft part' });
@@ -80,7 +81,7 @@ class JobPage {
       h('div', { class: 'stack' }, middle),
       h('div', { class: 'side' }, side),
     );
-    fill(main, this.head.element, h('div', { class: 'stack' }, this.progress.element, this.warnings, this.body));
+    fill(main, this.head.element, h('div', { class: 'stack' }, this.progress.element, this.limit, this.warnings, this.body));
   }
 
   async open() {
@@ -155,7 +156,7 @@ class JobPage {
       if (this.#state === 'running') this.#warn();
       this.#state = now.state;
       this.work.open = isLive;
-      showSummary(this.summary, hasMosaic(now) ? this.job : null);
+      showSummary(this.summary, this.limit, hasMosaic(now) ? this.job : null);
       this.#offer();
       fill(this.history, !isLive && part('history', this.about));
     }

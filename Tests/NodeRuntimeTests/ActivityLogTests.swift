@@ -1,0 +1,19 @@
+import API
+import Testing
+
+@testable import NodeRuntime
+
+@Suite struct ActivityLogTests {
+    @Test func totalsBecomeTheRatesOfTheLastFiveMinutes() {
+        var totals = ActivityLog.Totals()
+        let log = ActivityLog(from: totals)
+        for step in 1...70 {
+            totals.time += .seconds(5)
+            totals.cpuSeconds += 7.5
+            totals.received += 5 * step
+            log.add(totals)
+        }
+        #expect(log.activity.received == Array(11...70))
+        #expect(Set(log.activity.cpu) == [1.5] && Set(log.activity.sent) == [0])
+    }
+}
