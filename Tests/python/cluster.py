@@ -77,10 +77,11 @@ class Cluster:
                 "--memory",
                 "1GB",
             ]
+            words += options.get(number, []) if isinstance(options, dict) else options
             with open(own / "log", "wb") as log:
                 home = {**os.environ, "HOME": str(own), **(variables or {}).get(number, {})}
                 self.processes.append(
-                    subprocess.Popen([PROGRAM, "node", *words, *options], stdout=log, stderr=log, env=home)
+                    subprocess.Popen([PROGRAM, "node", *words], stdout=log, stderr=log, env=home)
                 )
 
     def __enter__(self):
