@@ -14,7 +14,7 @@ from measuring import Verdicts, run, touch_memory
 from nodes import Cluster
 from speed_up import LINK_MBITS, SpeedUp
 
-PARTS = ["transfer", "overhead", "scaling", "links", "dask", "takeover", "stopped", "wait", "idle"]
+PARTS = ["transfer", "overhead", "scaling", "links", "growth", "dask", "country", "takeover", "stopped", "wait", "idle"]
 
 
 def is_complete(status):
@@ -109,6 +109,12 @@ class ClusterBench:
 
     def links(self):
         self.speed_up.scaling(LINK_MBITS)
+
+    def growth(self):
+        self.speed_up.growth()
+
+    def country(self):
+        self.speed_up.country()
 
     def dask(self):
         self.speed_up.dask()

@@ -25,7 +25,7 @@ from pathlib import Path
 from typing import Any
 
 from scaling_inputs import WORKLOADS, make_scenes
-from scaling_machines import Machines, Node, cpu, enter_private_network, warm_memory
+from scaling_machines import Machines, Node, cpu, enter_private_network, peak_megabytes, warm_memory
 
 
 def checksums(folder: Path) -> dict[str, int]:
@@ -93,6 +93,7 @@ def measure(
     machines.throttle()
     job, samples = run_job(nodes, request)
     counters = [node.counters() for node in nodes]
+    peak = max(peak_megabytes(node.process.pid) for node in nodes)
     machines.unthrottle()
     machines.run("client", options.arbutus, "fetch", job, "--node", nodes[0].url, "--out", out, "--json")
     history = nodes[0].ask(f"/jobs/{job}/history")
@@ -123,6 +124,7 @@ def measure(
         "tasks": sum(one["tasks"] for one in counters),
         "cpu_all": sum(totals),
         "cpu_busiest": max(totals),
+        "peak_mb": peak,
         "most_mb_in": max(one["mb_in"] for one in counters),
         "most_mb_out": max(one["mb_out"] for one in counters),
         "output_mb": round(sum(path.stat().st_size for path in out.rglob("*")) / 1e6),
@@ -177,12 +179,14 @@ def main() -> int:
     with tempfile.TemporaryDirectory(dir=options.data) as scratch, warm_memory(options.warm):
         with Machines(Path(scratch) / "alone", options) as machines:
             alone, expected = run_alone(machines, request)
+        peak = machines.peak_mb
         print(f"{options.workload}, {len(request['scenes'])} scenes: arbutus run takes {alone:.2f} s of CPU")
         for count in options.nodes:
             program = options.one_node if count == 1 and options.one_node else options.arbutus
             chosen = argparse.Namespace(**{**vars(options), "arbutus": program})
             with Machines(Path(scratch) / "cluster", chosen) as machines:
                 figures, files = measure(machines, count, scenes, request)
+            figures.update(cpu_alone=alone, peak_mb_alone=peak)
             results.append(figures)
             figures["cpu_efficiency"] = alone / count / figures["cpu_busiest"]
             if options.nodes[0] == 1 and not options.quick:

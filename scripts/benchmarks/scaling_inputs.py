@@ -27,6 +27,7 @@ WORKLOADS = {
     "series": Workload(4096, 24, 1, 1, {"select": "median", "each": "month"}),
     "table": Workload(4096, 24, 1, 1, {"each": "date", "fields": "fields.geojson"}),
     "many": Workload(256, 12, 16, 16, {"select": "median"}),
+    "country": Workload(128, 100, 25, 20, {"select": "median"}),
 }
 LEFT, TOP, CRS = 399960, 5200020, "EPSG:32633"
 LOOKS = 4  # different images of a place; further dates are links to them

@@ -59,6 +59,7 @@ class Machines(contextlib.ExitStack):
         self.folder, self.options = folder, options
         self.groups: dict[str, Path] = {}
         self.namespaces: dict[str, str] = {}
+        self.peak_mb = 0
         folder.mkdir()
         self.callback(shutil.rmtree, folder)
         self.parent = self.ROOT / f"arbutus-scaling-{os.getpid()}" if os.access(self.ROOT, os.W_OK) else None
@@ -110,8 +111,12 @@ class Machines(contextlib.ExitStack):
         return process
 
     def run(self, name: str, *words: object) -> float:
-        """The CPU seconds of a command."""
+        """Returns the CPU seconds of a command, and sets `peak_mb`."""
         process = self.start(name, *words)
+        # The peak that wait4 reports would include the memory of this process.
+        while peak := peak_megabytes(process.pid):
+            self.peak_mb = peak
+            time.sleep(0.05)
         _, process.returncode, usage = os.wait4(process.pid, 0)
         if process.returncode:
             sys.exit(f"{words[1]} failed: {self.log(name)}")
@@ -137,6 +142,12 @@ class Machines(contextlib.ExitStack):
 def cpu(process: subprocess.Popen[bytes]) -> float:
     fields = Path(f"/proc/{process.pid}/stat").read_text().rsplit(")", 1)[1].split()
     return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
+
+
+def peak_megabytes(pid: int) -> int:
+    """Returns the peak resident memory of a child process, or 0 if it has ended."""
+    _, found, rest = Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")
+    return int(rest.split()[0]) // 1024 + 1 if found else 0
 
 
 class Node:

@@ -12,9 +12,16 @@ from inputs import Inputs
 from measuring import Verdicts
 
 FLOORS = {"wide": 2.0, "series": 3.5, "sheets": 3.5, "table": 4.5}
+FLOORS |= {"many": 3.5, "deep": 5.0, "deep --scenes one-node": 1.3}
 # These options of `arbutus simulate` describe the files of each workload.
 SHAPES = {"series": ["--periods", "12"], "sheets": ["--sheets", "18"], "table": ["--table"], "wide": []}
 SHARE, LINK_MBITS = 0.1, 100
+COUNTRY_FIGURES = {
+    "cpu_alone": "CPU seconds of run",
+    "peak_mb_alone": "MB of run",
+    "complete": "seconds on eight nodes",
+    "peak_mb": "MB of the largest node",
+}
 
 
 class SpeedUp:
@@ -32,7 +39,7 @@ class SpeedUp:
             self.options.arbutus,
             *more,
         ]
-        words += ["--workload", workload, "--nodes", nodes, "--data", self.options.data / "scaling"]
+        words += ["--workload", *workload.split(), "--nodes", nodes, "--data", self.options.data / "scaling"]
         runs = [last_json(words)["runs"][0] for _ in range(self.options.runs)]
         return dict(sorted(runs, key=lambda run: run["complete"])[len(runs) // 2])
 
@@ -41,13 +48,33 @@ class SpeedUp:
         print(f"\nNodes of a tenth of a core on {network}, from submission to complete")
         for workload, floor in FLOORS.items():
             if workload not in self.alone:
-                self.alone[workload] = self.measure("scaling.py", workload, 1)
+                base = self.options.one_node or self.options.arbutus
+                self.alone[workload] = self.measure("scaling.py", workload, 1, "--one-node", base)
             one = self.alone[workload]
             eight = self.measure("scaling.py", workload, 8, *(["--link", link] if link else []))
-            ratio, forecast = one["complete"] / eight["complete"], self.forecast(workload, link)
+            ratio = one["complete"] / eight["complete"]
             times = f"one node {one['complete']:.1f} s, eight {eight['complete']:.1f} s"
             self.verdicts.least(f"{workload}: {times}, speed-up", ratio, 1 if link else floor)
-            self.verdicts.most(f"  error of the forecast {forecast:.2f}", abs(forecast / ratio - 1), 0.25)
+            if workload in SHAPES:
+                forecast = self.forecast(workload, link)
+                self.verdicts.most(f"  error of the forecast {forecast:.2f}", abs(forecast / ratio - 1), 0.25)
+
+    def growth(self) -> None:
+        print("\nTime after each doubling of the nodes, as a ratio to the best time of fewer nodes")
+        for workload in FLOORS:
+            alone = self.measure("scaling.py", workload, 1)["complete"]
+            for link in ("", f" --link {LINK_MBITS}"):
+                best = alone
+                for nodes in (2, 4, 8):
+                    time = self.measure("scaling.py", workload + link, nodes)["complete"]
+                    self.verdicts.most(f"{workload}{link}: {nodes} nodes {time:.1f} s", time / best, 1.1)
+                    best = min(best, time)
+
+    def country(self) -> None:
+        print("\nGrowth from 5,000 to 50,000 scenes at full speed; 10 is linear")
+        few, many = (self.measure("scaling.py", f"country --quick --dates {dates}", 8) for dates in (10, 100))
+        for key, name in COUNTRY_FIGURES.items():
+            self.verdicts.most(f"{name}: {few[key]:.1f} and {many[key]:.1f}", many[key] / few[key], 12)
 
     def forecast(self, workload: str, link: int | None) -> float:
         """Returns the simulator's speed-up, which knows only what was measured on one node."""
