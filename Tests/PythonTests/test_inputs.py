@@ -32,7 +32,8 @@ def write_rain(folder, days, size, places=1):
         date = datetime.date(2020, 1, 1) + datetime.timedelta(days=day)
         with rasterio.open(
             folder / f"rain_{date}.tif", "w", driver="COG", count=1, height=size, width=size, dtype="uint16",
-            crs="EPSG:32633", transform=rasterio.Affine(10, 0, 500000 + day % places * 11000, 0, -10, 5200000),
+            crs="EPSG:32633",
+            transform=rasterio.Affine(10, 0, 500000 + day % places * 11000, 0, -10, 5200000),
             compress="deflate", blocksize=128,
         ) as file:  # fmt: skip
             file.write(np.random.default_rng(day).integers(1, 4000, (size, size)).astype("uint16"), 1)
