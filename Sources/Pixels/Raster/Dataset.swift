@@ -26,7 +26,7 @@ public final class Dataset {
         try access.fence.check(path, beside: endings)
         if !path.hasPrefix("/vsi") { try VirtualFile.refuseSpecial(path) }
         if mayHaveSideCars { ReadWatch.noteSideCars(of: path, endings: endings) }
-        let siblings = mayHaveSideCars ? nil : [String(cString: CPLGetFilename(path))]
+        let siblings = mayHaveSideCars ? nil : path.split(separator: "/").suffix(1).map(String.init)
         handle = try access.use {
             try ServerFile.persisting(with: path) { try Self.open(path, access, siblings) }
         }
