@@ -3,6 +3,7 @@ import Foundation
 import Mosaic
 import Raster
 import Synchronization
+import Threads
 
 /// The files of a scene by their own addresses, which its plan will have. On whose disk they lie, and with
 /// which signature a server gives them, is known here alone. Rasters are described once.
@@ -279,7 +280,7 @@ final class SceneFiles: Codable, Equatable, Sendable {
         let folder = SourceAddress.folder(of: address)
         let isBare =
             ledger.state.withLock { $0.bareFolders[folder] }
-            ?? SideCars.areAbsent(in: folder.isEmpty ? "." : folder)
+            ?? Waits.reading(folder) { SideCars.areAbsent(in: folder.isEmpty ? "." : folder) }
         ledger.state.withLock {
             $0.bareFolders[folder] = isBare
             $0.recorded?.insert(folder)

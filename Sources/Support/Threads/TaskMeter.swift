@@ -51,7 +51,7 @@ public final class TaskMeter: Sendable {
 
     private static var secondsOffCPU: Double { seconds(CLOCK_MONOTONIC) - seconds(CLOCK_THREAD_CPUTIME_ID) }
 
-    private static func seconds(_ clock: clockid_t) -> Double {
+    static func seconds(_ clock: clockid_t) -> Double {
         var time = timespec()
         clock_gettime(clock, &time)
         return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9

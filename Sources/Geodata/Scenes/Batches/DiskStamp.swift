@@ -1,5 +1,6 @@
 import Glibc
 public import Raster
+import Threads
 
 /// The state of some paths on a disk. Two nodes get the same stamp only if they see the very same files, as
 /// on a network file system; copies have other inodes and change times.
@@ -12,7 +13,7 @@ public struct DiskStamp: Codable, Equatable, Sendable {
         self.paths = paths
         for path in paths {
             var file = stat()
-            if !fence.allows(path) || stat(path, &file) != 0 { file = stat() }
+            if !fence.allows(path) || Waits.reading(path, { stat(path, &file) }) != 0 { file = stat() }
             let (written, changed) = (file.st_mtim, file.st_ctim)
             for number in [
                 Int(truncatingIfNeeded: file.st_ino), file.st_size, written.tv_sec, written.tv_nsec,

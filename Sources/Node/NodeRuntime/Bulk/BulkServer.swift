@@ -36,7 +36,7 @@ final class BulkServer: BulkReceiver, Sendable {
         guard kind == .control else { return link.close() }
         do {
             let request = try WireBulk.request([UInt8](payload))
-            threads.add { self.answer(request, stream) }
+            threads.add { Self.reading(for: request) { self.answer(request, stream) } }
         } catch {
             logger.warning("cannot read a bulk request of node \(link.peer.id): \(error)")
             link.close()
@@ -48,6 +48,16 @@ final class BulkServer: BulkReceiver, Sendable {
     func ended(_ loss: LinkLoss) {
         ended.set()
         uplink.ended(link)
+    }
+
+    /// Runs a step of an answer. A request for a scene on a disk that hangs gets no answer, as if it hung
+    /// too, but takes no thread.
+    private static func reading(for request: BulkRequest, _ step: () -> Void) {
+        switch request {
+        case .sceneStatus(let path), .sceneFolder(let path), .sceneRange(let path, _, _, _):
+            if HungReads.now.blocker(of: [path]) == nil { Waits.reading(path, step) }
+        default: step()
+        }
     }
 
     private func answer(_ request: BulkRequest, _ stream: UInt32) {
@@ -99,7 +109,7 @@ final class BulkServer: BulkReceiver, Sendable {
         let reply: BulkReply =
             item.start > 0
             ? .restFollows(length: item.length, from: item.start) : .follows(length: item.length)
-        say(reply, stream) { [self] in sendNext(of: item, request, stream) }
+        say(reply, stream) { [self] in Self.reading(for: request) { sendNext(of: item, request, stream) } }
     }
 
     /// Sends a piece, and the next one when the network takes it. No thread waits for that: peers with slow
@@ -113,7 +123,7 @@ final class BulkServer: BulkReceiver, Sendable {
         if piece.count >= UplinkWatch.minBytes { uplink.sends(over: link) }
         send(.data, stream, piece) { [self] in
             Self.frames.give(piece)
-            sendNext(of: item, request, stream)
+            Self.reading(for: request) { sendNext(of: item, request, stream) }
         }
     }
 

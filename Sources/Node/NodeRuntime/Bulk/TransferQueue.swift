@@ -6,7 +6,9 @@ package typealias TransferQueue = WorkThreads<@Sendable () -> Void>
 extension TransferQueue {
     /// - Parameter atOnce: copies at a time, at least 1.
     package convenience init(atOnce: Int) {
-        self.init("transfer", count: atOnce) { next in while let transfer = next() { transfer() } }
+        self.init("transfer", count: atOnce, replacesBlocked: true) { next in
+            while let transfer = next() { transfer() }
+        }
     }
 
     /// Drops what waits and returns when the running transfers have ended.

@@ -56,9 +56,11 @@ final class PlanningThreads: Sendable {
         state.change { if !$0.isClosed { $0.waiting.append((job, plan)) } }
     }
 
-    /// Drops what waits and returns when the running plans have ended.
+    /// Drops what waits and returns when the running plans have ended, unless a read hangs.
     func shutDown() {
         state.change { ($0.isClosed, $0.waiting) = (true, []) }
-        state.wait { $0.running.isEmpty ? () : nil }
+        while state.wait(atMost: .seconds(3), for: { $0.running.isEmpty ? true : nil }) == nil,
+            !HungReads.mayExist
+        {}
     }
 }

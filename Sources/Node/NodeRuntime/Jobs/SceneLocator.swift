@@ -83,7 +83,9 @@ struct SceneLocator: Sendable {
             // What another node lists may be another file here.
             let holders = listed[address] ?? []
             let isOwn = holders.isEmpty || holders.contains("\(own)")
-            if isOwn, sees(file), fence.allows(file), stat(file, &facts) == 0 { continue }
+            if isOwn, sees(file), fence.allows(file), Waits.reading(file, { stat(file, &facts) }) == 0 {
+                continue
+            }
             if candidates == nil { away = missing() }
             let asked = candidates ?? members().sorted()
             let first = holders.compactMap { NodeID($0) }.filter(asked.contains)
@@ -131,7 +133,7 @@ struct SceneLocator: Sendable {
     ///
     /// - Throws: `UnsharedScene`, which does not tell whether there is such a file.
     func checkShared(_ file: String) throws(UnsharedScene) {
-        if (try? roots.status(file)) != nil { return }
+        if Waits.reading(file, { try? roots.status(file) }) != nil { return }
         let away = missing()
         do { _ = try owner(of: file, among: members().sorted(), away, SharedPaths(peers)) } catch {
             throw UnsharedScene(path: file, mayCome: (error as? SceneAbsent)?.mayCome ?? false)
@@ -195,11 +197,14 @@ struct SceneLocator: Sendable {
 
     /// Returns whether this node has a planned file on its own disk.
     func readsLocally(_ file: SourceFile) -> Bool {
-        PeerAddress.file(file.address).map { sees($0) && fence.allows($0) && file.isHere } ?? false
+        PeerAddress.file(file.address).map { path in
+            sees(path) && fence.allows(path) && Waits.reading(path) { file.isHere }
+        } ?? false
     }
 
     /// Returns whether it has all of some files, and false if its disk takes long to tell.
     func findsQuickly(_ files: [SourceFile]) -> Bool {
+        guard HungReads.now.blocker(of: files.map(\.address)) == nil else { return false }
         let answer = Monitor<Bool?>(nil)
         Thread.detachNewThread {
             let found = files.allSatisfy(readsLocally)

@@ -1,5 +1,6 @@
 import Foundation
 import Mosaic
+import Threads
 
 /// The folders of this machine's disk from which jobs may read. What counts is where an address leads,
 /// through links and `..`; nothing is told of what lies outside, not even whether something does.
@@ -32,7 +33,8 @@ public struct SceneFence: Codable, Hashable, Sendable {
             return Self.isAtServer(path.hasPrefix(ServerPath.kept) ? ServerPath.plain(path) : path)
         }
         guard path.hasPrefix("/"), let place = Self.place(path) else { return false }
-        return roots.contains { root in
+        // The likely root comes first, because the disk of another one may hang.
+        return (roots.filter(path.hasPrefix) + roots).contains { root in
             guard let root = Self.place(root) else { return false }
             return root == "/" || place == root || place.hasPrefix(root + "/")
         }
@@ -73,7 +75,7 @@ public struct SceneFence: Codable, Hashable, Sendable {
     private static func place(_ path: String) -> String? {
         var (known, rest, links) = (path[...], "", 0)
         while true {
-            if let real = realpath(String(known), nil) {
+            if let real = Waits.reading(path, { realpath(String(known), nil) }) {
                 defer { free(real) }
                 let folder = String(cString: real)
                 return rest.isEmpty ? folder : (folder == "/" ? "" : folder) + rest

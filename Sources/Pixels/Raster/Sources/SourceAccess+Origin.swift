@@ -5,6 +5,12 @@ extension SourceAccess {
         return Self.server(of: address)
     }
 
+    /// Names what a read waits for: a local path, a host without any secrets, or a file of another node.
+    var sourceName: String {
+        if case .peer(let disk) = way { return "node \(disk.node) (\(address))" }
+        return PeerAddress.file(address) ?? (PeerAddress.isOnDisk(address) ? address : origin)
+    }
+
     /// Returns the host or the bucket of a URL, and an empty string for a path on a disk.
     public static func server(of address: String) -> String {
         PeerAddress.isOnDisk(address) ? "" : ServerPath.host(of: ServerFile.whole(address))

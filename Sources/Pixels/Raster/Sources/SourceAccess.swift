@@ -1,5 +1,6 @@
 public import Foundation
 import Mosaic
+import Threads
 
 /// A node whose disk others read through `PeerFileSystem`.
 public struct PeerDisk: Codable, Hashable, Sendable {
@@ -86,8 +87,10 @@ public struct SourceAccess: Codable, Hashable, Sendable {
 
     /// Runs `body`, in which GDAL reads the file, with the file's options.
     package func use<T>(_ body: () throws -> T) rethrows -> T {
-        try ReadWatch.reading(watched) {
-            try Self.$current.withValue(self) { try GDALRuntime.with(options[...], body) }
+        try Waits.reading(sourceName) {
+            try ReadWatch.reading(watched) {
+                try Self.$current.withValue(self) { try GDALRuntime.with(options[...], body) }
+            }
         }
     }
 }

@@ -1,0 +1,35 @@
+import Foundation
+import Mosaic
+import Raster
+public import Threads
+
+extension HungReads {
+    /// A disk is given up after as long as any other input.
+    private static let timeout = Duration.seconds(15 * 60)
+
+    /// Waits while reading these paths would only get another thread stuck. Unlike a read, this wait can be
+    /// cancelled.
+    ///
+    /// - Throws: `JobCancelled`; `EngineError` if the disk has hung for too long.
+    public static func wait(toRead paths: @autoclosure () -> [String], isStopped: () -> Bool) throws {
+        defer { Waits.announce(nil) }
+        while let (source, age) = now.blocker(of: paths()) {
+            if isStopped() { throw JobCancelled() }
+            guard age < timeout else {
+                throw EngineError(
+                    "a read of \(source) has hung for over 15 minutes; check its disk or mount, "
+                        + "and restart the node if the read never returns")
+            }
+            Waits.announce(.read(source: source))
+            Thread.sleep(forTimeInterval: 0.5)
+        }
+    }
+}
+
+extension MosaicPlan {
+    /// Returns the files on disks that a task reads.
+    func paths(ofTask number: Int) -> [String] {
+        (tasks[number].scenes.flatMap { scenes[$0].allBands.flatMap(\.files).map(\.address) } + sideFiles)
+            .compactMap(PeerAddress.file)
+    }
+}

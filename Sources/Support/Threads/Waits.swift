@@ -1,0 +1,135 @@
+import Foundation
+
+/// What keeps a thread from working.
+public enum Wait: Codable, Equatable, Sendable {
+    /// The source is an absolute path, a host, or another node.
+    case read(source: String)
+    case memory(bytes: Int, purpose: String)
+
+    var source: String? { if case .read(let source) = self { source } else { nil } }
+}
+
+/// Notices threads that wait for a read or for memory. A read of a hung disk cannot be interrupted, so all
+/// that others can do is to work around its thread (Stealing.md, Waiting).
+public enum Waits {
+    /// Identifies the job of this thread. An idle thread is taken to wait for what another of its job waits
+    /// for.
+    @TaskLocal static var group: ObjectIdentifier?
+
+    private static let tick = 0.5
+    /// A thread waits once it has been idle for this many ticks.
+    private static let patience = 4
+
+    private struct Observer: Sendable {
+        let report: @Sendable (Wait?) -> Void
+        var reported: Wait?
+    }
+
+    private struct Entry: Sendable {
+        var observers: [Observer] = []
+        var group: ObjectIdentifier?
+        var read: (source: String, since: ContinuousClock.Instant)?
+        var announced: Wait?
+        var cpuSeconds = 0.0
+        var idleTicks = 0
+
+        var wait: Wait? { idleTicks < patience ? nil : announced ?? read.map { .read(source: $0.source) } }
+        var needsWatching: Bool {
+            read != nil || announced != nil || observers.contains { $0.reported != nil }
+        }
+    }
+
+    private struct State: Sendable {
+        var threads: [pthread_t: Entry] = [:]
+        var isWatched = false
+    }
+
+    private static let state = Monitor(State())
+
+    /// The reads that have not returned for a while, the oldest first.
+    static var stuckReads: [(source: String, age: Duration)] {
+        state.withLock { $0.threads.values.compactMap { $0.wait?.source == nil ? nil : $0.read } }
+            .sorted { $0.since < $1.since }.map { ($0.source, .now - $0.since) }
+    }
+
+    /// Runs `body`, which reads from a source that may never answer.
+    public static func reading<Value, Failure>(_ source: String, _ body: () throws(Failure) -> Value)
+        throws(Failure) -> Value
+    {
+        var outer: String?
+        update { entry in
+            outer = entry.read?.source
+            (entry.read, entry.idleTicks) = ((source, .now), 0)
+        }
+        defer { update { entry in (entry.read, entry.idleTicks) = (outer.map { ($0, .now) }, 0) } }
+        return try body()
+    }
+
+    /// Says that the calling thread waits in a loop of its own, or with nil that it continues.
+    public static func announce(_ wait: Wait?) { update { $0.announced = wait } }
+
+    /// Runs `body`, and reports from another thread when the calling one begins or ends a wait.
+    ///
+    /// - Parameter job: any object that the threads of one job share.
+    public static func observing<Value>(
+        job: AnyObject? = nil, _ report: @escaping @Sendable (Wait?) -> Void, during body: () throws -> Value
+    ) rethrows -> Value {
+        defer { update { $0.observers.removeLast() } }
+        return try $group.withValue(job.map(ObjectIdentifier.init) ?? group) {
+            update {
+                $0.observers.append(Observer(report: report))
+                $0.idleTicks = 0
+            }
+            return try body()
+        }
+    }
+
+    private static func update(_ change: (inout Entry) -> Void) {
+        let (thread, group) = (pthread_self(), group)
+        let startsWatching = state.withLock { state in
+            var entry = state.threads[thread] ?? Entry()
+            change(&entry)
+            entry.group = group
+            state.threads[thread] = entry.needsWatching || !entry.observers.isEmpty ? entry : nil
+            return entry.needsWatching && !exchange(&state.isWatched, with: true)
+        }
+        if startsWatching { Thread.detachNewThread { while watch() {} } }
+    }
+
+    /// Looks at all threads once. Returns false if none reads or waits, so that an idle process sleeps.
+    private static func watch() -> Bool {
+        Thread.sleep(forTimeInterval: tick)
+        let reports = state.withLock { state in
+            for (thread, entry) in state.threads {
+                let seconds = cpuSeconds(of: thread)
+                let isIdle = entry.announced != nil || seconds - entry.cpuSeconds < tick / 200
+                state.threads[thread]?.cpuSeconds = seconds
+                state.threads[thread]?.idleTicks = isIdle ? entry.idleTicks + 1 : 0
+            }
+            let waiting = state.threads.filter { $1.wait != nil && $1.group != nil }.sorted {
+                $0.key < $1.key
+            }
+            var reports: [Observer] = []
+            for (thread, entry) in state.threads {
+                let wait =
+                    entry.idleTicks < patience
+                    ? nil : entry.wait ?? waiting.first { $1.group == entry.group }?.value.wait
+                for (index, observer) in entry.observers.enumerated() where observer.reported != wait {
+                    state.threads[thread]?.observers[index].reported = wait
+                    reports.append(Observer(report: observer.report, reported: wait))
+                }
+            }
+            return reports
+        }
+        for observer in reports { observer.report(observer.reported) }
+        return state.withLock { state in
+            state.isWatched = state.threads.values.contains(where: \.needsWatching)
+            return state.isWatched
+        }
+    }
+
+    private static func cpuSeconds(of thread: pthread_t) -> Double {
+        var clock = clockid_t()
+        return pthread_getcpuclockid(thread, &clock) == 0 ? TaskMeter.seconds(clock) : 0
+    }
+}

@@ -1,0 +1,44 @@
+import Foundation
+import Testing
+
+@testable import Threads
+
+@Suite struct WaitsTests {
+    @Test func aStuckThreadIsReportedReplacedAndLeftBehind() {
+        let (disk, done, seen) = (
+            DispatchSemaphore(value: 0), DispatchSemaphore(value: 0), Monitor<Wait?>(nil)
+        )
+        let threads = WorkThreads<@Sendable () -> Void>("test", count: 1, replacesBlocked: true) { next in
+            while let work = next() { work() }
+        }
+        threads.add {
+            Waits.observing { wait in
+                seen.change { $0 = wait }
+            } during: {
+                Waits.reading("archive.example") { disk.wait() }
+            }
+        }
+        threads.add { done.signal() }
+        done.wait()
+        let wait = seen.wait { $0 }
+        #expect(wait == .read(source: "archive.example"))
+        threads.close()
+        threads.wait()
+        disk.signal()
+    }
+
+    @Test func severalHungFilesBlockTheirCommonFolderAndNoOther() {
+        func blocked(by sources: [String]) -> [String] {
+            let hung = HungReads(reads: sources.map { ($0, .seconds(20)) })
+            return ["/mnt/a/1/b.tif", "/mnt/a/1", "/mnt/a/9/b.tif", "/mnt/ab/b.tif"].filter {
+                hung.blocker(of: [$0]) != nil
+            }
+        }
+        #expect(blocked(by: ["host.example"]) == [])
+        #expect(blocked(by: ["/mnt/a/1/b.tif"]) == ["/mnt/a/1/b.tif", "/mnt/a/1"])
+        #expect(
+            blocked(by: (1...4).map { "/mnt/a/\($0)/b.tif" }) == [
+                "/mnt/a/1/b.tif", "/mnt/a/1", "/mnt/a/9/b.tif",
+            ])
+    }
+}
