@@ -33,6 +33,9 @@ public final class Cores: Sendable {
     /// Runs `body`, in which a task waits: its core can be lent meanwhile.
     public func resting<T>(_ body: () throws -> T) rethrows -> T { try counting(-1, body) }
 
+    /// Frees the core of a task that waits, or takes it back. Another thread calls this for the task.
+    public func setWaiting(_ isWaiting: Bool) { state.withLock { $0.busy += isWaiting ? -1 : 1 } }
+
     private func counting<T>(_ change: Int, _ body: () throws -> T) rethrows -> T {
         state.withLock { $0.busy += change }
         defer { state.withLock { $0.busy -= change } }
@@ -52,9 +55,9 @@ public final class Cores: Sendable {
         let steps = Monitor(Steps(end: count))
         while case let begun = steps.withLock({ $0.next }), begun < count, goesOn(begun) {
             guard let own = Self.take(steps, isLent: false) else { break }
-            lend(upTo: count - own - 1) { [self, meter = TaskMeter.current] in
+            lend(upTo: count - own - 1) { [self, meter = TaskMeter.current, context = WorkContext()] in
                 while !isOverbooked(), let number = Self.take(steps, isLent: true) {
-                    if let meter { meter.measuring { step(number) } } else { step(number) }
+                    context.run { if let meter { meter.measuring { step(number) } } else { step(number) } }
                     steps.change { $0.running -= 1 }
                 }
             }
@@ -90,8 +93,13 @@ public final class Cores: Sendable {
             return (spare, state.threads)
         }
         for _ in 0..<spare {
+            guard let release = MemoryAccount.reserveForLentThread() else {
+                state.withLock { $0.busy -= 1 }
+                continue
+            }
             threads?.add { [self] in
                 work()
+                release()
                 state.withLock { $0.busy -= 1 }
             }
         }

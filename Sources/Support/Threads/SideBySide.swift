@@ -18,8 +18,8 @@ extension Array where Element: Sendable {
         let group = DispatchGroup()
         for _ in 1..<Swift.max(1, Swift.min(count, threads)) {
             group.enter()
-            let thread = Thread {
-                work()
+            let thread = Thread { [context = WorkContext()] in
+                context.run(work)
                 group.leave()
             }
             thread.stackSize = 4 << 20

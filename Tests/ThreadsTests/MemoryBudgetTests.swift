@@ -1,0 +1,79 @@
+import Foundation
+import Testing
+
+@testable import Threads
+
+private let mib = 1 << 20
+
+@Suite struct MemoryBudgetTests {
+    /// Has 100 MiB for work. Accounts and requests are given in MiB, and numbered from 0.
+    private func verdicts(
+        _ accounts: [(WorkKind, holds: Int, wants: Int)], suspended: Int? = nil, base: Int = 80
+    ) -> [MemoryLedger.Verdict] {
+        var ledger = MemoryLedger(limit: 212 * mib)
+        ledger.measured(resident: base * mib)
+        for (number, (kind, holds, wants)) in accounts.enumerated() {
+            ledger.accounts[number] = .init(kind: kind, bytes: holds * mib, isSuspended: number == suspended)
+            if wants > 0 {
+                ledger.requests.append(.init(ticket: number, account: number, bytes: wants * mib))
+            }
+        }
+        return ledger.requests.map { ledger.verdict(on: $0, hasReclaimed: true) }
+    }
+
+    @Test func smallWorkOvertakesOnlyWhatWaitsForLongWork() {
+        #expect(verdicts([(.task, 40, 0), (.preparation, 0, 90), (.task, 0, 30)]) == [.wait, .wait])
+        #expect(verdicts([(.assembly, 40, 0), (.preparation, 0, 90), (.task, 0, 30)]) == [.wait, .grant])
+    }
+
+    @Test func theYoungerOfTwoThatWaitForEachOtherStartsAgain() {
+        #expect(verdicts([(.preparation, 40, 50), (.preparation, 40, 50)]) == [.wait, .refuse(.contended)])
+        #expect(verdicts([(.preparation, 40, 10), (.preparation, 40, 50)]) == [.grant, .wait])
+    }
+
+    @Test func nothingWaitsForMemoryThatWillNeverBeReturned() {
+        #expect(verdicts([(.task, 90, 0), (.task, 0, 90)], suspended: 0) == [.grant])
+        #expect(verdicts([(.task, 0, 90)], base: 180) == [.grant])
+        #expect(verdicts([(.preparation, 0, 90)], base: 180) == [.refuse(.crowded)])
+        #expect(verdicts([(.preparation, 50, 90)]) == [.refuse(.tooLarge)])
+    }
+
+    @Test func aRefusalHasTheNumbersAndCannotBeSwallowed() {
+        let budget = MemoryBudget { 80 * mib }
+        budget.setLimit(256_000_000)
+        let error = #expect(throws: MemoryShortage.self) {
+            try MemoryAccount.run(.preparation, in: budget) {
+                try? MemoryAccount.reserve(400_000_000, for: "a model")
+            }
+        }
+        #expect(
+            error?.description
+                == "a model needs about 551 MB of memory, and the limit is 256 MB; raise `memory`")
+        #expect(budget.reserved == 0)
+    }
+
+    @Test func manyThreadsFinishWithinTheLimitAndEmptyTheCache() {
+        let memory = Monitor((used: 80 * mib, cached: 60 * mib, peak: 0))
+        let budget = MemoryBudget { memory.withLock { $0.used + $0.cached } }
+        budget.setLimit(212 * mib)
+        budget.onShortage(.idle, of: memory) { memory, _ in memory.withLock { $0.cached = 0 } }
+        let finished = Array(0..<200).mapSideBySide(threads: 12) { number in
+            try? MemoryAccount.run(number % 2 == 0 ? .task : .preparation, in: budget, isStopped: { false }) {
+                var held = 0
+                defer { memory.withLock { [held] in $0.used -= held } }
+                for bytes in [7, 13].map({ (1 + number * $0 % 50) * mib }) {
+                    try MemoryAccount.reserve(bytes, for: "work")
+                    held += bytes
+                    memory.withLock {
+                        $0.used += bytes
+                        $0.peak = max($0.peak, $0.used + $0.cached)
+                    }
+                    Thread.sleep(forTimeInterval: 0.001)
+                }
+                return true
+            }
+        }
+        let (_, cached, peak) = memory.withLock { $0 }
+        #expect(finished.allSatisfy { $0 == true } && cached == 0 && peak <= 212 * mib)
+    }
+}
