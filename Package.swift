@@ -61,7 +61,7 @@ let package = Package(
             dependencies: ["Cluster", .product(name: "SwiftProtobuf", package: "swift-protobuf")],
             exclude: ["Protos"]),
         .target(name: "Features", dependencies: ["Mosaic", "CISAL"]),
-        .target(name: "Vectors", dependencies: ["Features", "Mosaic", "Raster", "CGDAL"]),
+        .target(name: "Vectors", dependencies: ["Features", "Mosaic", "Raster", "Threads", "CGDAL"]),
         .target(name: "Archives", dependencies: ["Raster", "CGDAL"]),
         .target(name: "ObjectStorage", dependencies: ["Raster", "CGDAL"]),
         .target(name: "Gazetteer", dependencies: ["Mosaic", "Raster", "CGDAL"], swiftSettings: optimized),
@@ -86,7 +86,7 @@ let package = Package(
             name: "Web",
             dependencies: [
                 "NodeRuntime", "Cluster", "Wire", "Mosaic", "Raster", "Scenes", "Sodium", "Blobs",
-                "Transport", "Gazetteer", "API", "Engine", "Vectors",
+                "Transport", "Gazetteer", "API", "Engine", "Vectors", "Threads",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "HummingbirdTLS", package: "hummingbird"),

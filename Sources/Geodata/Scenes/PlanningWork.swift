@@ -23,7 +23,7 @@ public struct PlanningProgress: Codable, Hashable, Sendable, CustomStringConvert
 /// How scenes are planned: side by side, and with whose knowledge.
 public struct PlanningWork: Sendable {
     let threads: Int
-    let progress: @Sendable (PlanningProgress) throws -> Void
+    public let progress: @Sendable (PlanningProgress) throws -> Void
     /// Is nil if this process plans alone.
     public var helpers: (any PlanningPeers)?
     public var cache: DescriptionCache?

@@ -4,7 +4,7 @@ public import Vectors
 
 /// On whose disks the files lie that a request names by path. A node that plans a job for others needs it:
 /// the same path is another file, or none, on another machine.
-public struct SceneOwners: Equatable, Sendable {
+public struct SceneOwners: Codable, Equatable, Sendable {
     /// The disks by the addresses in the request; one that is missing here is read as it stands.
     public var nodes: [String: PeerDisk]
     /// What may be read on this machine's own disk.

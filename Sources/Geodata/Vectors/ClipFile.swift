@@ -85,7 +85,10 @@ extension Clip {
     private static func layers(of file: VectorFile, near area: Area) throws -> [VectorFile.Layer] {
         // The first polygon stays, so that a layer that lies elsewhere is told from an empty one.
         var seen: (list: PolygonList?, count: Int, corners: Int) = (nil, 1, 0)
+        var reservedCorners = 0
         return try file.layers { polygons, crs in
+            try VectorSource.reserve(100 * max(0, polygons.corners - reservedCorners))
+            reservedCorners = max(reservedCorners, polygons.corners)
             if seen.list !== polygons { seen = (polygons, 1, 0) }
             guard polygons.corners > seen.corners + usualCorners else { return }
             let transform = try crs.flatMap {

@@ -4,7 +4,7 @@ import Mosaic
 import Raster
 
 /// How much a file of fields may hold.
-public struct FieldLimit: Equatable, Sendable {
+public struct FieldLimit: Codable, Equatable, Sendable {
     var rows: Int
     var corners: Int
 
@@ -17,6 +17,7 @@ public struct FieldLimit: Equatable, Sendable {
     ///
     /// - Throws: `RasterError` past the limit.
     fileprivate mutating func take(corners: Int, of whole: FieldLimit) throws {
+        try VectorSource.reserve(400 + 32 * corners)
         (rows, self.corners) = (rows - 1, self.corners - corners)
         guard rows < 0 || self.corners < 0 else { return }
         throw RasterError(

@@ -3,6 +3,7 @@ import Features
 import Foundation
 import Mosaic
 import Raster
+import Threads
 
 /// A file with fields or a clip, opened: the one way from what a request names to its shapes. `FeatureFile`
 /// reads text and archives; GDAL reads databases, and GeoJSON of any length.
@@ -24,6 +25,13 @@ struct VectorSource {
 
     /// Bytes of an archive that is unpacked in memory; a larger one is read where it lies.
     private static let maxArchiveBytes = 16 << 20
+    /// Parsing takes about this much memory for each byte of text, beside that of the shapes.
+    private static let bytesPerTextByte = 4
+
+    /// Reserves memory for the rest of the planning.
+    static func reserve(_ bytes: Int) throws {
+        try MemoryAccount.reserve(bytes, for: "reading the clip or the fields")
+    }
 
     /// Opens a file; an address that is GeoJSON itself is the text.
     ///
@@ -32,6 +40,7 @@ struct VectorSource {
     init(_ access: SourceAccess, for option: String, choice: FeatureChoice = FeatureChoice()) throws {
         self.choice = choice
         if access.address.hasPrefix("{") {
+            try Self.reserve(Self.bytesPerTextByte * access.address.utf8.count)
             content = .text(Array(access.address.utf8))
             return
         }
@@ -79,6 +88,7 @@ struct VectorSource {
                 "it has more than \(FeatureFile.maxBytes >> 20) MiB\(kind); convert it: ogr2ogr new.gpkg FILE"
             )
         } else {
+            try Self.reserve(size)
             let bytes = try VirtualFile.read(path, called: address, limit: FeatureFile.maxBytes)
             try take(bytes, limit: FeatureFile.maxBytes * (start.starts(with: "PK".utf8) ? 2 : 1))
         }
@@ -86,11 +96,21 @@ struct VectorSource {
 
     private mutating func take(_ bytes: [UInt8], limit: Int = FeatureFile.maxBytes) throws {
         isArchive = bytes.starts(with: [0x50, 0x4B, 3, 4])
-        switch try Self.worded({ try FeatureFile.Content(bytes, limit: limit, choice: choice) }) {
-        case .text(let text, let said): (content, warnings) = (.text(text), said)
+        // The unpacked size is not known beforehand.
+        let limit = isArchive ? MemoryBudget.shared.part(oneIn: 4, upTo: limit) : limit
+        let unpacked = try MemoryAccount.holding(
+            min(limit, bytes.count * (isArchive ? 100 : 1)), for: "unpacking the file"
+        ) {
+            try Self.worded { try FeatureFile.Content(bytes, limit: limit, choice: choice) }
+        }
+        switch unpacked {
+        case .text(let text, let said):
+            try Self.reserve(Self.bytesPerTextByte * text.count)
+            (content, warnings) = (.text(text), said)
         case .maps(let all):
             content = .files(
                 try all.map { name, parts in
+                    for (_, bytes) in parts { try Self.reserve(2 * bytes.count) }
                     let file = try VectorFile.open(parts, warnings: &warnings)
                     if parts["shp"] != nil { file.title = name }
                     return file

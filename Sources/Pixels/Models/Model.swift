@@ -43,6 +43,16 @@ public struct Model: ModelEvaluator {
         if classes != nil, !givesProbabilities { signature.results = 1 }
     }
 
+    /// Estimates the memory that `init` needs beside the file. The weights of networks become doubles and are
+    /// copied, while trees take about as much as in the file.
+    public static func compilingBytes(onnx bytes: UnsafeRawBufferPointer) -> Int {
+        let nodes = (try? OnnxMessage(bytes: bytes).messages(7).last?.messages(1)) ?? []
+        let trees = nodes.filter { (try? $0.text(4).hasPrefix("TreeEnsemble")) == true }.reduce(0) {
+            $0 + $1.bytes.count
+        }
+        return trees * 7 / 4 + (bytes.count - trees) * 6
+    }
+
     /// Converters call margins and distances probabilities, too; these do not add up to 1.
     private var givesProbabilities: Bool {
         withUnsafeTemporaryAllocation(of: Float.self, capacity: results.count) { values in

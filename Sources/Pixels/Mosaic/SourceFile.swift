@@ -14,6 +14,8 @@ public struct SourceFile: Codable, Hashable, Sendable {
     public var beginning: String?
     /// Is true for a GeoTIFF on a disk whose blocks can be read without GDAL. It is not part of keys.
     public var hasRawBlocks: Bool?
+    /// The memory that decoding one block takes, if that is unusually much. It is not part of keys.
+    public var blockMemory: Int?
 
     /// - Parameter address: a signature in it is left out.
     public init(address: String, size: Int? = nil, version: String? = nil) {

@@ -1,6 +1,7 @@
 import CKernels
 import Foundation
 import Synchronization
+import Threads
 
 /// Large buffers that are used again: the system takes a page fault for each 4 KB of a new one, and the
 /// general allocator would scatter them and keep far more memory than is in use (`LargeBuffers`).
@@ -12,7 +13,9 @@ final class BufferPool: Sendable {
     private struct State {
         var free: [Int: [Buffer]] = [:]
         /// Bytes handed out and kept.
-        var held = 0
+        var held = 0 { didSet { if isCache { MemoryBudget.shared.note(blocks: held - oldValue) } } }
+        var isCache = false
+        var cutsInUse = 0
         /// Large pages that small buffers are cut from, the bytes that are left of the last, and the free
         /// cuts.
         var pages: [Buffer] = []
@@ -32,15 +35,29 @@ final class BufferPool: Sendable {
     private let limit: Int
 
     /// - Parameter limit: bytes handed out and kept together; above it nothing is kept.
-    init(limit: Int) { self.limit = limit }
+    /// - Parameter isCache: no reservation covers its memory, so it is reported to the budget.
+    init(limit: Int, isCache: Bool = false) {
+        self.limit = limit
+        state.withLock { $0.isCache = isCache }
+    }
+
+    /// Returns the buffers that nobody uses to the system.
+    func trim() {
+        state.withLock { state in
+            for buffer in state.dropFree() { buffer.bytes.deallocate() }
+            guard state.cutsInUse == 0 else { return }
+            for page in exchange(&state.pages, with: []) {
+                state.held -= page.bytes.count
+                free(page.bytes.baseAddress)
+            }
+            (state.rest, state.freeCuts) = (0, [:])
+        }
+    }
 
     /// Bytes handed out and kept.
     var held: Int { state.withLock { $0.held } }
 
-    deinit {
-        state.withLock { for page in $0.pages { free(page.bytes.baseAddress) } }
-        state.withLock { state in for buffer in state.free.values.joined() { buffer.bytes.deallocate() } }
-    }
+    deinit { trim() }
 
     /// A buffer of `byteCount` bytes or 64, aligned to 64; what it holds is left from its last use.
     func take(_ byteCount: Int) -> UnsafeMutableRawBufferPointer {
@@ -54,16 +71,20 @@ final class BufferPool: Sendable {
         return reused?.bytes ?? .allocate(byteCount: byteCount, alignment: 64)
     }
 
-    /// A part of a large page, which costs a fraction of the faults. Pages stay as long as the pool does, so
+    /// A part of a large page, which costs a fraction of the faults. Pages stay while any part is in use, so
     /// this is for many buffers of few sizes. nil for a large buffer, and where pages have their share of the
     /// limit.
     func takeCut(_ byteCount: Int) -> UnsafeMutableRawBufferPointer? {
         let (page, size) = (2 * Int(ARB_LARGE_PAGE), (byteCount + 63) / 64 * 64)
         guard size <= page / 8 else { return nil }
         return state.withLock { state -> Buffer? in
+            state.cutsInUse += 1
             if let known = state.freeCuts[byteCount]?.popLast() { return known }
             if state.rest < size {
-                guard state.held + page <= limit / 4 * 3, let start = arb_allocate_large(page) else {
+                guard state.held + page <= limit / 4 * 3, page <= MemoryBudget.shared.spare,
+                    let start = arb_allocate_large(page)
+                else {
+                    state.cutsInUse -= 1
                     return nil
                 }
                 state.pages.append(Buffer(bytes: .init(start: start, count: page)))
@@ -76,7 +97,12 @@ final class BufferPool: Sendable {
         }?.bytes
     }
 
-    func give(cut: Buffer) { state.withLock { $0.freeCuts[cut.bytes.count, default: []].append(cut) } }
+    func give(cut: Buffer) {
+        state.withLock {
+            $0.freeCuts[cut.bytes.count, default: []].append(cut)
+            $0.cutsInUse -= 1
+        }
+    }
 
     /// Takes a buffer back.
     func give(_ buffer: UnsafeMutableRawBufferPointer) {

@@ -1,6 +1,7 @@
 import CGDAL
 import Foundation
 import HTTP
+import Threads
 
 /// GDAL's process-wide set-up and the way its errors reach us.
 ///
@@ -18,7 +19,8 @@ public enum GDALRuntime {
             CPLQuietErrorHandler(kind, number, words)
         }
         for (key, value) in [
-            ("GDAL_CACHEMAX", "64"), ("GDAL_DISABLE_READDIR_ON_OPEN", "EMPTY_DIR"),
+            ("GDAL_CACHEMAX", "\(MemoryBudget.shared.part(oneIn: 16, upTo: 64 << 20) >> 20)"),
+            ("GDAL_DISABLE_READDIR_ON_OPEN", "EMPTY_DIR"),
             ("GDAL_NUM_THREADS", "1"), ("OGR_CT_FORCE_TRADITIONAL_GIS_ORDER", "YES"),
             // A server that is busy for a moment is asked again, and one that is silent is given up.
             ("GDAL_HTTP_MAX_RETRY", "5"), ("GDAL_HTTP_RETRY_DELAY", "0.5"),

@@ -83,6 +83,7 @@ extension Dataset {
             var info = try description(directory)
             let isRaw = TiffLayout.remember(self, as: info.file, directory)
             if isRaw, PeerAddress.isOnDisk(path) { info.file.hasRawBlocks = true }
+            info.file.blockMemory = blockMemory
             return info
         }
     }

@@ -1,5 +1,6 @@
 import Raster
 import Synchronization
+import Threads
 
 /// Keeps the descriptions of rasters by address and version, so that later jobs need not open them.
 public final class DescriptionCache: Sendable {
@@ -11,7 +12,12 @@ public final class DescriptionCache: Sendable {
     /// When the recent entries fill half of the room, they replace the older ones.
     private let state = Mutex((recent: Entries(), older: Entries(), bands: 0, hits: 0))
 
-    public init(bytes: Int) { maxBands = bytes / Self.bandBytes }
+    public init(bytes: Int) {
+        maxBands = bytes / Self.bandBytes
+        MemoryBudget.shared.onShortage(.idle, of: self) { cache, _ in
+            cache.state.withLock { ($0.recent, $0.older, $0.bands) = ([:], [:], 0) }
+        }
+    }
 
     /// Counts the descriptions that were taken from the cache.
     public var hits: Int { state.withLock { $0.hits } }

@@ -1,8 +1,12 @@
 import Mosaic
 import Raster
+import Threads
 
 /// Opens the files of drafts and makes scenes of them, on all threads and with the help of other nodes.
 struct SceneDescriber: Sendable {
+    /// The memory that planning takes from here to its end.
+    private static let (bytesPerScene, bytesPerFile) = (4000, 5000)
+
     let assembler: SceneAssembler
     private let rules: DescriptionRules
     private let ledger: SceneFiles.Ledger
@@ -26,6 +30,10 @@ struct SceneDescriber: Sendable {
     ///
     /// - Throws: what ends `work`.
     func scenes(of drafts: [SceneDraft], by work: PlanningWork) throws -> [Result<Scene, any Error>] {
+        let files = Set(drafts.lazy.flatMap(assembler.files)).count
+        try MemoryAccount.reserve(
+            Self.bytesPerScene * drafts.count + Self.bytesPerFile * files,
+            for: "planning \(drafts.count) scenes")
         let found = Dictionary(grouping: assembler.request.found ?? [], by: \.id)
         let step = SharedStep<SceneDraft, Scene>(
             step: .checking, items: drafts, location: { location(of: $0) },

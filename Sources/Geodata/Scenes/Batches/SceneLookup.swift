@@ -1,9 +1,12 @@
 import Foundation
 import Mosaic
+import Threads
 
 /// Finds the scenes at many places, on all threads and with the help of other nodes.
 struct SceneLookup: Sendable {
     typealias Item = (place: ScenePlace, files: SceneFiles)
+
+    private static let bytesPerScene = 5000
 
     let request: MosaicRequest
     let wishes: ReadingWishes
@@ -13,6 +16,7 @@ struct SceneLookup: Sendable {
     ///
     /// - Throws: what ends `work`.
     func find(_ items: [Item]) throws -> [Result<SceneFinder.Found, any Error>] {
+        try MemoryAccount.reserve(Self.bytesPerScene * items.count, for: "finding \(items.count) scenes")
         let step = SharedStep<Item, SceneFinder.Found>(
             step: .finding, items: items, location: { ($0.files, $0.place.path) },
             local: { try SceneLookup(request: request, wishes: wishes, work: $1).findHere($0) },

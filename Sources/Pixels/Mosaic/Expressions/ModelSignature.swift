@@ -69,6 +69,9 @@ public struct PlannedModel: Codable, Hashable, Sendable {
     /// The hash of its bytes.
     public let digest: String
     public let signature: ModelSignature
+    /// The memory that loading it takes. Is nil if that is negligible, and in the plans of releases up to
+    /// 0.5.0.
+    public var loadingBytes: Int?
 
     public init(source: String, digest: String, signature: ModelSignature) {
         (self.source, self.digest, self.signature) = (source, digest, signature)

@@ -5,7 +5,7 @@ struct PeerFetch: Sendable {
     /// A node sends at most this many bytes for one request.
     private static let maxBytes = 4 << 20
     /// The page faults of a new buffer cost more than decrypting its bytes.
-    private static let buffers = BufferPool(limit: DownloadedPiece.maxMemory)
+    private static let buffers = BufferPool(limit: DownloadedPiece.limit)
 
     let source: any PeerFileSource
     let node: String

@@ -1,5 +1,6 @@
 import CGDAL
 import Mosaic
+import Threads
 
 extension Dataset {
     /// A coarse look at the whole of a band, for what its numbers are like. Where the file has no overview,
@@ -8,6 +9,13 @@ extension Dataset {
     /// - Parameter side: no side of the sample exceeds it.
     /// - Throws: `RasterError` with GDAL's reason when the samples cannot be read.
     public func look(band number: Int, side: Int, rest: Double) throws -> BandSample {
+        guard let bytes = blockMemory else { return try lookAtPixels(band: number, side: side, rest: rest) }
+        return try MemoryAccount.holdingInTurn(bytes, for: "decoding one strip or tile of \(shownAddress)") {
+            try lookAtPixels(band: number, side: side, rest: rest)
+        }
+    }
+
+    private func lookAtPixels(band number: Int, side: Int, rest: Double) throws -> BandSample {
         let isSmall = size.columns * size.rows <= Self.smallRaster
         guard !isSmall, driver != "JP2OpenJPEG", GDALGetOverviewCount(try band(number)) == 0 else {
             return try sample(band: number, side: side, isWhole: false)

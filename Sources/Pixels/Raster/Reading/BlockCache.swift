@@ -109,8 +109,25 @@ public final class BlockCache: Sendable {
         (spill, isProbing) = (SpillFile(in: spillFolder ?? NSTemporaryDirectory()), spillFolder == nil)
         self.tidyingAbove = min(limit, tidyingAbove)
         state = Monitor(State(nextLook: min(limit, tidyingAbove)))
-        pool = BufferPool(limit: limit)
+        pool = BufferPool(limit: limit, isCache: true)
         self.isWanted = isWanted
+        MemoryBudget.shared.onShortage(.blocks, of: self) { $0.shrink(by: $1) }
+    }
+
+    /// Returns a fraction of its memory to the system, the blocks that were used longest ago first.
+    private func shrink(by fraction: Double) {
+        guard fraction > 0 else { return }
+        let goal = Int(Double(pool.held) * (1 - fraction))
+        state.withLock { evict(&$0, to: goal) }
+        pool.trim()
+    }
+
+    /// Forgets all blocks in memory, also those that are costly to decode again.
+    func removeAll() {
+        state.withLock { state in
+            for (key, entry) in state.entries { if let block = entry.block { state.forget(key, block) } }
+        }
+        pool.trim()
     }
 
     /// Blocks decoded so far; equal to the number of different blocks asked for unless the cache was too
@@ -163,6 +180,7 @@ public final class BlockCache: Sendable {
 
     /// Decodes the block under `key`, which this thread has claimed.
     private func fill(_ key: BlockKey, _ decode: () throws -> DecodedBlock) throws -> DecodedBlock {
+        MemoryBudget.shared.relieve()
         let block: DecodedBlock
         do { block = try decode() } catch {
             state.change { $0.entries[key] = nil }
@@ -178,8 +196,8 @@ public final class BlockCache: Sendable {
     }
 
     /// Forgets what nobody wants, then until a tenth of the limit is free, so that the sort is rare.
-    private func evict(_ state: inout State) {
-        let goal = limit - limit / 10
+    private func evict(_ state: inout State, to size: Int? = nil) {
+        let goal = size ?? limit - limit / 10
         // Not at each block, when all of them are wanted.
         defer {
             let growth = max(tidyingAbove / 2, state.held / 8)
@@ -203,6 +221,9 @@ public final class BlockCache: Sendable {
 
 // The blocks of cubes, which are decoded many at once.
 extension BlockCache {
+    /// Beyond this, blocks stay in memory only while the process has some to spare.
+    private static let minPinnedBytes = 24 << 20
+
     private enum Lookup {
         case ready(DecodedBlock)
         case spilled(SpilledBlock)
@@ -215,6 +236,7 @@ extension BlockCache {
     func block(_ key: BlockKey, of tile: BlockKey, waits: Bool, decode: () throws -> DecodedBlock) throws
         -> DecodedBlock?
     {
+        MemoryBudget.shared.relieve()
         let found = state.wait { state -> Lookup? in
             if let block = state.entries[key]?.block { return .ready(block) }
             if let block = state.spilled[key] { return .spilled(block) }
@@ -248,7 +270,10 @@ extension BlockCache {
 
     /// Keeps a block in memory, else on the disk. Where that is full too, its chunk is decoded again.
     func keep(_ block: DecodedBlock, as key: BlockKey) {
-        guard !hold(block, as: key, isPinned: true), let spilled = try? SpilledBlock(block, in: spill) else {
+        let mayPin = state.withLock { $0.pinned } < Self.minPinnedBytes || MemoryBudget.shared.spare > 0
+        guard !(mayPin && hold(block, as: key, isPinned: true)),
+            let spilled = try? SpilledBlock(block, in: spill)
+        else {
             return
         }
         state.withLock { state in

@@ -407,6 +407,13 @@ public final class SourceReader {
     }
 
     private func dataset(of file: SourceFile) throws -> Dataset {
+        // Each open file with large blocks keeps a buffer of that size.
+        if let bytes = file.blockMemory, datasets[file.address] == nil {
+            let others = open.values.map(\.reader.band.file).filter { $0.blockMemory != nil }
+            if MemoryBudget.shared.spare < bytes * others.count {
+                for other in others { close(other.address) }
+            }
+        }
         let dataset = try datasets[file.address] ?? sources.open(planned: file)
         datasets[file.address] = dataset
         return dataset

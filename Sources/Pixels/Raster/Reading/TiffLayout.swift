@@ -1,6 +1,7 @@
 import CGDAL
 import Mosaic
 import Synchronization
+import Threads
 
 /// All that is needed to read a deflate GeoTIFF raw, without GDAL opening it again (Reading.md, Raw blocks).
 ///
@@ -18,7 +19,7 @@ struct TiffLayout: Sendable {
     /// Blocks of a file whose layout is kept, at most: a granule has 1,849 of 256 × 256 pixels.
     private static let maxBlocks = 4096
     /// Bytes of all layouts, at most: some thousand dates.
-    private static let maxBytes = 24 << 20
+    private static let maxBytes = MemoryBudget.shared.part(oneIn: 64, upTo: 24 << 20)
     private static let cache = Mutex<(layouts: [SourceFile: TiffLayout], bytes: Int)>(([:], 0))
 
     /// nil for a file of another kind, with a mask, or with blocks that are left out or lost.
@@ -76,7 +77,7 @@ struct TiffLayout: Sendable {
 
     private static func key(_ file: SourceFile) -> SourceFile {
         var key = file
-        key.hasRawBlocks = nil
+        (key.hasRawBlocks, key.blockMemory) = (nil, nil)
         return key
     }
 

@@ -28,7 +28,8 @@ public struct RenderResources: Sendable {
     func borrow(_ wanted: Int, isCancelled: () -> Bool) -> Int {
         guard wanted > 0, seriesBytes > 0 else { return 0 }
         return cores.resting {
-            series.borrow(min(wanted, seriesBytes), within: seriesBytes, isCancelled: isCancelled)
+            series.borrow(
+                series.affordable(min(wanted, seriesBytes)), within: seriesBytes, isCancelled: isCancelled)
         }
     }
 
@@ -96,6 +97,16 @@ public final class RenderContext: Sendable {
 
     /// - Throws: `RasterError` when the file of one cannot be read.
     func models() throws -> ModelEvaluators { try (whole ?? self).loaded.get(of: plan, from: sources) }
+
+    /// Loads the models ahead of the first pixel. Rendering meets any failure again, and reports it.
+    public func loadModels() { _ = Result { try models() } }
+
+    /// Drops what can be read or allocated again. Blocks stay if other plans share the cache.
+    public func releaseMemory(withBlocks: Bool) {
+        _ = idle.withLock { exchange(&$0, with: Idle()) }
+        loaded.unload()
+        if withBlocks { cache.removeAll() }
+    }
 
     /// Hands `body` an observer that nobody else uses meanwhile.
     func withObserver<T>(_ body: (SceneObserver) throws -> T) rethrows -> T {

@@ -28,6 +28,7 @@ public final class SeriesMemory: Sendable {
                 while left >= size, let chunk = spare[size]?.popLast() {
                     chunk.bytes.deallocate()
                     left -= size
+                    MemoryBudget.shared.note(series: -size)
                 }
             }
         }
@@ -37,7 +38,10 @@ public final class SeriesMemory: Sendable {
     private let timeout: Duration
 
     /// - Parameter timeout: how long borrowers may stand still before nobody waits for them any more.
-    public init(timeout: Duration = .seconds(30)) { self.timeout = timeout }
+    public init(timeout: Duration = .seconds(30)) {
+        self.timeout = timeout
+        MemoryBudget.shared.onShortage(.blocks, of: self) { memory, _ in memory.trim() }
+    }
 
     deinit { trim() }
 
@@ -65,6 +69,13 @@ public final class SeriesMemory: Sendable {
         }
     }
 
+    /// Has caches make room for a loan, and returns how much of it the process can afford.
+    func affordable(_ bytes: Int) -> Int {
+        var held: Int { state.withLock { $0.spare.reduce($0.used) { $0 + $1.key * $1.value.count } } }
+        if held == 0, bytes > MemoryBudget.shared.spare { MemoryBudget.shared.relieve(by: bytes) }
+        return min(bytes, max(0, held + min(bytes, MemoryBudget.shared.spare)))
+    }
+
     /// A borrower got on with its work.
     func advanced() { state.withLock { $0.lastAdvance = .now } }
 
@@ -85,7 +96,9 @@ public final class SeriesMemory: Sendable {
                 // Spare chunks of other sizes make room, so that all together stay within the limit.
                 let spare = state.spare.reduce(0) { $0 + $1.key * $1.value.count }
                 if let limit { state.free(state.used + bytes + spare - limit) }
+                guard limit == nil || bytes <= MemoryBudget.shared.spare else { return nil }
                 chunk = arb_allocate_large(bytes).map { .init(bytes: .init(start: $0, count: bytes)) }
+                if chunk != nil { MemoryBudget.shared.note(series: bytes) }
             }
             if chunk != nil, limit != nil { state.used += bytes }
             return chunk

@@ -1,11 +1,14 @@
 import Blobs
 import Foundation
 import Synchronization
+import Threads
 
 /// The bytes of one answer: in the store or, where that does not take them, for a while in memory.
 final class DownloadedPiece: Sendable {
     /// Bytes of all pieces in memory, at most.
     static let maxMemory = 60 << 20
+    /// A process with little memory keeps less.
+    static let limit = MemoryBudget.shared.part(oneIn: 12, upTo: maxMemory)
     /// The oldest comes first.
     private static let inMemory = Mutex<(pieces: ArraySlice<DownloadedPiece>, bytes: Int)>(([], 0))
 
@@ -25,7 +28,7 @@ final class DownloadedPiece: Sendable {
         Self.inMemory.withLock { all in
             all.pieces.append(self)
             all.bytes += bytes.count
-            while all.bytes > Self.maxMemory, let oldest = all.pieces.popFirst() {
+            while all.bytes > Self.limit, let oldest = all.pieces.popFirst() {
                 all.bytes -= oldest.bytes.count
                 oldest.remove()
             }

@@ -8,9 +8,9 @@ public final class ServerReads: Sendable {
     public static let shared = ServerReads()
 
     /// Bytes that are fetched before they are read.
-    static let maxAhead = 24 << 20
+    static let maxAhead = DownloadedPiece.limit / 5 * 2
     /// What a process needs for all this, at most: pieces that no store takes, and answers on their way.
-    public static let maxBytes = DownloadedPiece.maxMemory + maxAhead
+    public static let maxBytes = DownloadedPiece.maxMemory / 5 * 7
 
     /// Who is going to read a part.
     private struct Reader: Equatable {

@@ -3,14 +3,21 @@ import Foundation
 import Models
 public import Mosaic
 import Synchronization
+import Threads
 
 /// Reads the files of models. Planning, tasks and the sheets of a job share what was read last.
 public enum ModelStore {
     package static let maxFileBytes = 1 << 30
     private static let maxCachedBytes = 64 << 20
 
+    private typealias Loaded = (digest: String, model: Model, loadingBytes: Int)
+
     /// The newest is last.
-    private static let cache = Mutex<[(digest: String, model: Model)]>([])
+    private static let cache = {
+        let cache = Monitor<[Loaded]>([])
+        MemoryBudget.shared.onShortage(.idle, of: cache) { cache, _ in cache.withLock { $0 = [] } }
+        return cache
+    }()
 
     /// Reads a model for a plan.
     ///
@@ -18,15 +25,18 @@ public enum ModelStore {
     public static func planned(_ name: String, at source: String, from sources: any SourceOpener) throws
         -> PlannedModel
     {
-        let (digest, model) = try read(name, at: source, from: sources)
-        return PlannedModel(source: source, digest: digest, signature: model.signature)
+        let (digest, model, bytes) = try read(name, at: source, from: sources)
+        var planned = PlannedModel(source: source, digest: digest, signature: model.signature)
+        planned.loadingBytes = bytes < 4 << 20 ? nil : bytes
+        return planned
     }
 
     /// - Throws: `RasterError`, also when a file has changed since it was planned.
     static func evaluators(of plan: MosaicPlan, from sources: any SourceOpener) throws -> ModelEvaluators {
         try (plan.rules.models ?? [:]).reduce(into: [:]) { all, entry in
             let (name, planned) = entry
-            let (digest, model) = try cached(planned.digest) ?? read(name, at: planned.source, from: sources)
+            let (digest, model, _) =
+                try cached(planned.digest) ?? read(name, at: planned.source, from: sources)
             guard digest == planned.digest, model.signature == planned.signature else {
                 throw RasterError(
                     "the file of model \(name) has changed since the job was planned; start a new job")
@@ -35,13 +45,23 @@ public enum ModelStore {
         }
     }
 
-    private static func cached(_ digest: String) -> (digest: String, model: Model)? {
+    private static func cached(_ digest: String) -> Loaded? {
         cache.withLock { $0.first { $0.digest == digest } }
     }
 
-    private static func read(_ name: String, at source: String, from sources: any SourceOpener) throws -> (
-        digest: String, model: Model
-    ) {
+    private static func read(_ name: String, at source: String, from sources: any SourceOpener) throws
+        -> Loaded
+    {
+        let purpose = "loading model \(name)"
+        return try MemoryAccount.holding(0, for: purpose) {
+            try read(name, at: source, from: sources) { try MemoryAccount.reserve($0, for: purpose) }
+        }
+    }
+
+    private static func read(
+        _ name: String, at source: String, from sources: any SourceOpener, reserve: (Int) throws -> Void
+    ) throws -> Loaded {
+        var reserved = 3 * source.utf8.count
         let start =
             "cannot use model \(name)" + (PlannedModel.isAddress(source) ? " (\(source.onOneLine))" : "")
         var bytes: [UInt8] = []
@@ -49,6 +69,9 @@ public enum ModelStore {
             let file = try sources.access(to: SourceFile(address: source))
             if !PeerAddress.isOnDisk(source) { VirtualFile.revalidate(file) }
             let size = VirtualFile.status(file)?.size ?? 0
+            // This is what a forest needs. Reserving it at once keeps two loads from waiting for each other.
+            reserved = size > maxFileBytes ? 0 : size * 11 / 4
+            try reserve(reserved)
             bytes.reserveCapacity(min(size, maxFileBytes))
             try VirtualFile.forEachPiece(of: file, bytes: 4 << 20) { piece in
                 guard max(size, bytes.count + piece.count) <= maxFileBytes else {
@@ -60,11 +83,14 @@ public enum ModelStore {
                 bytes += piece
             }
         } else {
+            try reserve(reserved)
             bytes = Array(
                 Data(base64Encoded: String(source.dropFirst(PlannedModel.inlinePrefix.count))) ?? Data())
         }
         let digest = ContentHash(of: bytes).description
         if let known = cached(digest) { return known }
+        let needed = max(reserved, bytes.count + bytes.withUnsafeBytes(Model.compilingBytes))
+        try reserve(needed - reserved)
         do {
             let model = try bytes.withUnsafeBytes(Model.init)
             cache.withLock { cache in
@@ -73,9 +99,9 @@ public enum ModelStore {
                 {
                     cache.removeFirst()
                 }
-                cache.append((digest, model))
+                cache.append((digest, model, needed))
             }
-            return (digest, model)
+            return (digest, model, needed)
         } catch { throw RasterError("\(start): \(error)") }
     }
 }
@@ -83,6 +109,8 @@ public enum ModelStore {
 /// The models of one plan, read when the first pixel needs them. A failure is not remembered.
 final class PlanModels: Sendable {
     private let loaded = Mutex<ModelEvaluators?>(nil)
+
+    func unload() { _ = loaded.withLockIfAvailable { $0 = nil } }
 
     func get(of plan: MosaicPlan, from sources: any SourceOpener) throws -> ModelEvaluators {
         try loaded.withLock { loaded in
