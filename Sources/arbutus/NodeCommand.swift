@@ -6,6 +6,7 @@ import Logging
 import Mosaic
 import NodeRuntime
 import Services
+import Threads
 import Web
 
 struct NodeCommand: ParsableCommand {
@@ -126,6 +127,7 @@ struct NodeCommand: ParsableCommand {
         let temporary = try Self.temporaryData(in: &table)
         defer { temporary?.remove() }
         let settings = try Self.settings(table)
+        MemoryBudget.shared.setLimit(settings.memory)
         let level = settings.logLevel
         let log = LogLines.queue(node: settings.name)
         defer { log.flush() }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Blobs
 import Engine
 import Mosaic
+import Threads
 
 struct PlanCommand: RequestCommand {
     static let configuration = CommandConfiguration(
@@ -30,6 +31,7 @@ struct PlanCommand: RequestCommand {
         guard try !request.printsOnly() else { return }
         let wanted = try request.validated()
         let limits = try machine.limits()
+        MemoryBudget.shared.setLimit(limits.memory)
         let found = try request.search.settled(wanted, on: cluster)
         let (plan, sources) = try JobPlanner(found.request, signer: found.signer).planned(
             threads: limits.threads, showing: .fitting(json: json))

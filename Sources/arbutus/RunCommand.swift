@@ -5,6 +5,7 @@ import Engine
 import Mosaic
 import NodeRuntime
 import Raster
+import Threads
 
 struct RunCommand: RequestCommand {
     static let configuration = CommandConfiguration(
@@ -63,6 +64,7 @@ struct RunCommand: RequestCommand {
         }
         let output = try RunOutput(json: json, jsonLines: jsonLines)
         let limits = try machine.limits()
+        MemoryBudget.shared.setLimit(limits.memory)
         if let together { return try run(wanted, into: out, meetingIn: together, limits, output) }
         guard listen == nil else {
             throw RequestError("--listen is for --together; add that, or leave it out")

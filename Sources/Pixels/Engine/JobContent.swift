@@ -41,6 +41,8 @@ public struct JobContent: Codable, Sendable {
     public static let byteLimit = 512 << 20
     /// Releases up to 0.5.0 read no larger plans, and no compact ones.
     public static let legacyByteLimit = 64 << 20
+    /// Decoding a plan or a request takes about this much memory for each of its bytes.
+    public static let memoryPerByte = 5
     /// With fewer scenes, decoding all of them takes only milliseconds.
     public static let minCompactScenes = 128
 
@@ -55,6 +57,9 @@ public struct JobContent: Codable, Sendable {
         self.owners = owners
         self.signed = signed.isEmpty ? nil : signed
     }
+
+    /// Returns the memory to reserve for decoding. Small texts reserve none, and so never wait.
+    public static func decodingMemory(bytes: Int) -> Int { bytes < 1 << 19 ? 0 : memoryPerByte * bytes }
 
     /// Returns the node on whose disk a file is stored, or nil if its address means the same everywhere.
     public func owner(of address: String) -> UInt64? {

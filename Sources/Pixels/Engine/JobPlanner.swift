@@ -3,6 +3,7 @@ import Foundation
 public import Mosaic
 public import Raster
 public import Scenes
+import Threads
 
 /// A job ready to run: what was asked, the plan made of it, and the key of each task.
 public struct RenderPlan: Sendable {
@@ -78,6 +79,8 @@ public struct JobPlanner {
     private let request: MosaicRequest
     private let owners: SceneOwners
     private let found: FoundFiles
+    /// The memory for open files and pixel samples. Scenes, models and shapes reserve their own.
+    private static let workingBytes = 12 << 20
 
     /// - Parameters:
     ///   - owners: the nodes on whose disks the request's files lie, where that is not this machine.
@@ -108,7 +111,9 @@ public struct JobPlanner {
         checkRadiometry: Bool = true, work: PlanningWork = PlanningWork(threads: MachineSize.cores)
     ) throws -> (plan: MosaicPlan, sources: PlanSources) {
         try PlanningAttempts.settled(key: \.plan, files: \.plan.addresses) {
-            try attempt(checkRadiometry: checkRadiometry, work: work)
+            try MemoryAccount.holding(Self.workingBytes, for: "planning") {
+                try attempt(checkRadiometry: checkRadiometry, work: work)
+            }
         }
     }
 

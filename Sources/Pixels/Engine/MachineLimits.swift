@@ -1,5 +1,5 @@
 /// How much of this machine a job may use.
-public struct MachineLimits: Sendable {
+public struct MachineLimits: Codable, Sendable {
     /// Worker threads, at least 1.
     public var threads: Int
     /// Bytes.

@@ -13,6 +13,10 @@ public struct MemoryNeed: Sendable {
     private let scene: Int
     /// Bytes of models, and of servers' files that are fetched before they are read.
     private let ahead: Int
+    /// Bytes that are needed only while the models and the clip are read.
+    private let loading: Int
+    /// Bytes that reading the clip takes.
+    let clip: Int
     /// What asks for less of it.
     private let remedy: String
     /// The program itself: its code, its libraries, and what the allocator keeps beyond what is asked for.
@@ -52,7 +56,12 @@ public struct MemoryNeed: Sendable {
             plan.cubeBands.map { ($0.chunks?.samples ?? 0) * $0.sample.bytes }.max().map {
                 $0 + max($0, BandChunks.tileBytes)
             } ?? 0
-        worker = max(perBlock + perTask + chunk, strip) + (8 << 20)
+        let outline = plan.outline
+        let strips =
+            (outline.scenes.flatMap { $0.allBands.compactMap(\.file.blockMemory) }
+            + plan.layers.compactMap(\.file.blockMemory)).max()
+        let source = min(max(0, strips ?? 0), 1 << 40)
+        worker = max(perBlock + perTask + chunk + source, strip) + (8 << 20)
         let deep = plan.tasks.filter(plan.readsBySweep)
         let pixels = deep.map { plan.blocks(of: $0).reduce(0) { $0 + $1.count } }.max() ?? 0
         series = memory?.wantedBytes(pixels: pixels, withSteps: !plan.sharesSteps) ?? 0
@@ -62,18 +71,32 @@ public struct MemoryNeed: Sendable {
         scene = deep.isEmpty ? 0 : plan.usedBands.count * (8 << 20)
         let models = (plan.rules.models ?? [:]).values.reduce(0) { $0 + $1.signature.bytes }
         ahead =
-            models + (plan.outline.files.contains(where: ServerRange.isAtServer) ? ServerReads.maxBytes : 0)
-        remedy =
-            strip > perBlock + perTask
-            ? "skip the picture of \(plan.grid.columns) columns with `png=false`, or choose a "
-                + "smaller area or a coarser `resolution`"
-            : chunk > perBlock + perTask
-                ? "save the cube in smaller chunks"
-                : indices > 1 ? "choose fewer indices" : "choose fewer bands"
+            models + (outline.files.contains(where: ServerRange.isAtServer) ? ServerReads.maxBytes : 0)
+        clip = 5 * (plan.rules.clip?.utf8.count ?? 0)
+        loading =
+            clip
+            + ((plan.rules.models ?? [:]).values.map {
+                max(0, min($0.loadingBytes ?? 0, 1 << 40) - $0.signature.bytes)
+            }.max() ?? 0)
+        let remedies: [(applies: Bool, text: String)] = [
+            (loading > worker, loading > 2 * clip ? "use a smaller model" : "simplify the clip"),
+            (source > worker / 2, "store the scenes in smaller tiles, band by band"),
+            (
+                strip > perBlock + perTask,
+                "skip the picture of \(plan.grid.columns) columns with `png=false`, or choose a "
+                    + "smaller area or a coarser `resolution`"
+            ),
+            (chunk > perBlock + perTask, "save the cube in smaller chunks"),
+            (indices > 1, "choose fewer indices"),
+        ]
+        remedy = remedies.first(where: \.applies)?.text ?? "choose fewer bands"
     }
 
     /// The bytes of `forWorkers` that a node needs to render or assemble the job.
-    public var minimum: Int { ahead + worker }
+    public var minimum: Int { ahead + worker + max(0, loading - Self.minCache) }
+
+    /// Returns the bytes that writing the files takes.
+    public func assembly(threads: Int) -> Int { threads * worker + clip }
 
     /// Bytes that the program itself and the smallest cache leave for workers.
     public static func forWorkers(within limits: MachineLimits) -> Int {
@@ -85,9 +108,9 @@ public struct MemoryNeed: Sendable {
     /// - Throws: `EngineError` when not one fits.
     public func threads(within limits: MachineLimits) throws -> Int {
         let fit = max(0, Self.forWorkers(within: limits) - ahead) / worker
-        guard fit >= 1 else {
+        guard minimum <= Self.forWorkers(within: limits) else {
             throw EngineError(
-                "the job needs \((Self.program + Self.minCache + ahead + worker) >> 20) MiB "
+                "the job needs \((Self.program + Self.minCache + minimum) >> 20) MiB "
                     + "of memory, and the limit is \(limits.memory >> 20) MiB; raise `memory`, or "
                     + "\(remedy)")
         }

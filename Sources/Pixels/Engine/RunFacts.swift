@@ -1,9 +1,9 @@
 import Blobs
 
 /// What the summary and `provenance.json` report about a run, beyond the results of its tasks.
-public struct RunFacts: Sendable {
+public struct RunFacts: Codable, Sendable {
     /// The node that rendered a task, and the time that it took there.
-    public struct Maker: Hashable, Sendable {
+    public struct Maker: Codable, Hashable, Sendable {
         public let node: String
         public let seconds: Double
 

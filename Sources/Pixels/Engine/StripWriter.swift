@@ -11,6 +11,7 @@ final class StripWriter: Sendable {
     private let rowBytes: Int
     private let rows: Int
     private let count: Int
+    private let file: OutputWriter
     private let state: Monitor<State>
 
     private struct State {
@@ -24,6 +25,7 @@ final class StripWriter: Sendable {
     init(blobs: TaskBlobs, index: Int, file: OutputWriter, palette: Palette?) throws {
         self.blobs = blobs
         self.index = index
+        self.file = file
         let columns = blobs.plan.grid.columns
         pixelBytes = palette == nil ? 3 : 1
         rowBytes = columns * pixelBytes
@@ -53,6 +55,8 @@ final class StripWriter: Sendable {
                     plane, stride: rowBytes, columns: rowBytes, rows: height, pixelBytes: pixelBytes,
                     into: sink)
                 try write(number, strip, sink)
+                // This frees the buffers of the file while the other images of a series are written.
+                if number == count - 1 { try file.finish() }
                 try progress(sink.count)
             } catch {
                 fail()

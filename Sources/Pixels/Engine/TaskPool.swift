@@ -3,7 +3,7 @@ import Foundation
 import Mosaic
 public import Raster
 import Synchronization
-import Threads
+public import Threads
 
 /// Worker threads that render the tasks of `run` and of nodes, in the order in which they were started.
 public final class TaskPool: Sendable {
@@ -33,6 +33,7 @@ public final class TaskPool: Sendable {
         let job: OpenJob
         let progress: @Sendable (Int) -> Void
         let report: @Sendable (Outcome) -> Void
+        let waits: @Sendable (Wait?) -> Void
         let way: OtherWay?
         let flag: StopSignal
         /// Takes it out of the pool's list.
@@ -100,14 +101,16 @@ public final class TaskPool: Sendable {
 
     /// - Parameters:
     ///   - threads: tasks that run at a time, at least 1.
-    ///   - givesWay: whether the other threads of the process have priority.
+    /// - givesWay: whether the process has other work, as a node does. Its other threads then have priority,
+    ///   and a worker that waits is replaced.
     public init(threads: Int, store: BlobStore, givesWay: Bool = true) {
         let (cores, batch) = (Cores(threads, givesWay: givesWay), HashBatch(store))
         (self.store, self.cores, self.batch) = (store, cores, batch)
-        self.threads = WorkThreads("worker", count: threads, givesWay: givesWay) { next in
+        self.threads = WorkThreads("worker", count: threads, givesWay: givesWay, replacesBlocked: givesWay) {
+            next in
             while let order = next() {
                 batch.queued.subtract(1, ordering: .sequentiallyConsistent)
-                let step = cores.working { Self.step(order, store) }
+                let step = cores.working { Self.observed(order, cores) { Self.step(order, store) } }
                 order.ended()
                 switch step {
                 case .ended(let outcome): order.report(outcome)
@@ -128,15 +131,17 @@ public final class TaskPool: Sendable {
     /// - Parameters:
     ///   - way: how else to render it, unless the store has its blob.
     ///   - progress: called with the steps done so far as the task goes on, from a worker's thread.
+    ///   - waits: called when the task begins or ends a wait for a read or for memory.
     ///   - report: called once, from a worker's thread, or at once when the pool is shut down.
     public func start(
         _ number: Int, of job: OpenJob, way: OtherWay? = nil,
         progress: @escaping @Sendable (Int) -> Void = { _ in },
+        waits: @escaping @Sendable (Wait?) -> Void = { _ in },
         report: @escaping @Sendable (Outcome) -> Void
     ) {
         let flag = StopSignal()
         let order = Order(
-            number: number, job: job, progress: progress, report: report, way: way, flag: flag,
+            number: number, job: job, progress: progress, report: report, waits: waits, way: way, flag: flag,
             ended: { [self] in
                 known.withLock { $0.removeAll { $0.flag === flag } }
                 job.ahead?.finished(number)
@@ -182,14 +187,35 @@ public final class TaskPool: Sendable {
         }
     }
 
+    /// Reports the waits of a task, and lends its core meanwhile.
+    private static func observed(_ order: Order, _ cores: Cores, _ body: () -> Step) -> Step {
+        // The value is nil once the task has ended.
+        let isWaiting = Monitor<Bool?>(false)
+        defer { if isWaiting.withLock({ exchange(&$0, with: nil) }) == true { cores.setWaiting(false) } }
+        return Waits.observing(job: order.job) { wait in
+            isWaiting.withLock { isWaiting in
+                guard isWaiting != nil, order.job.local == nil else { return }
+                if exchange(&isWaiting, with: wait != nil) != (wait != nil) { cores.setWaiting(wait != nil) }
+                if !order.flag.isSet { order.waits(wait) }
+            }
+        } during: {
+            body()
+        }
+    }
+
     private static func step(_ order: Order, _ store: BlobStore) -> Step {
-        let isStopped = { order.flag.isSet || order.job.local?.isStopped() == true }
+        let isStopped = { @Sendable in order.flag.isSet || order.job.local?.isStopped() == true }
         do {
             if let stored = try stored(order.number, of: order.job, in: store) { return .ended(stored) }
-            if let way = order.way { return .ended(try way(order.progress, isStopped)) }
-            return try order.job.withRenderer {
-                try render(order.number, of: order.job, $0, store, order.progress, isStopped: isStopped)
+            try HungReads.wait(toRead: order.job.job.plan.paths(ofTask: order.number), isStopped: isStopped)
+            return try MemoryAccount.run(.task, isStopped: isStopped) {
+                if let way = order.way { return .ended(try way(order.progress, isStopped)) }
+                return try order.job.withRenderer(isStopped: isStopped) {
+                    try render(order.number, of: order.job, $0, store, order.progress, isStopped: isStopped)
+                }
             }
+        } catch _ where isStopped() {
+            return .ended(.stopped)
         } catch let error as StoreError {
             return .ended(.noRoom("\(error)"))
         } catch {
@@ -240,6 +266,7 @@ public final class TaskPool: Sendable {
                 isCancelled: {
                     progress(steps)
                     steps += 1
+                    MemoryBudget.shared.relieve()
                     return isStopped()
                 })
         }

@@ -17,7 +17,7 @@ public final class RemoteResults: Sendable {
 
     /// A file has long runs of blocks from one node, whose link both holders share. They can only fill their
     /// own links if they read ahead into the run of the next node.
-    fileprivate let maxBytesAhead: Int
+    public let maxBytesAhead: Int
     private let source: @Sendable (_ task: Int) -> Int
 
     private let read: Read
