@@ -197,8 +197,8 @@ import Testing
         let coordinator = try #require(machine.coordinators[job(1)])
         #expect(coordinator.failures.waiting == set(0..<1))
         #expect(
-            coordinator.failures.reason(TaskID(0)).text
-                == "it needs 8589934592 bytes of memory, live nodes have 1073741824")
+            coordinator.header.reason.text.hasPrefix(
+                "waiting for a node with 8725 MB of memory; the largest has 1207 MB"))
         #expect(machine.book[job(1)]?.reign.phase == .waitingForInput)
     }
 }

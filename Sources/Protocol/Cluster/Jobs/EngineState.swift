@@ -28,6 +28,9 @@ public struct EngineState: Hashable, Sendable {
     /// Hashes of the folders whose scenes it shares; nil: unknown, or more than `maxSceneRoots`.
     public var sceneRoots: [UInt32]?
 
+    /// A node's memory limit is this much more than `memory`: the program itself, and its smallest cache.
+    public static let baseMemory = 128 << 20
+
     /// The most of these folders that a record names.
     public static let maxSceneRoots = 16
 

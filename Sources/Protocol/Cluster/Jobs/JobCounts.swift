@@ -6,7 +6,7 @@ public struct JobCounts: Equatable, Sendable {
     public private(set) var partial = 0
     public private(set) var failed = 0
     public private(set) var cancelled = 0
-    /// Running jobs by what they wait for: `turn`, `room`, `input`, `engine` or `plan`.
+    /// Running jobs by what they wait for: `turn`, `room`, `memory`, `input`, `engine` or `plan`.
     public private(set) var waiting: [String: Int] = [:]
     /// Ended jobs with outputs, by the nodes that hold these.
     private var holders: [[NodeID]: Int] = [:]
@@ -30,8 +30,13 @@ public struct JobCounts: Equatable, Sendable {
         holders[header.outputHolders] = count == 0 ? nil : count
     }
 
+    private static let causes: [JobReason.Code: String] = [
+        .noMemory: "memory", .waitingForMemory: "memory", .waitingForRead: "input", .waitingForTurn: "turn",
+    ]
+
     private static func wait(of reign: Reign) -> String? {
-        switch reign.phase {
+        if let cause = causes[reign.reason.code] { return cause }
+        return switch reign.phase {
         case .accepted: "turn"
         case .waitingForRoom: "room"
         case .waitingForInput: "input"

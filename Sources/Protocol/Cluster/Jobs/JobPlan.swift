@@ -49,6 +49,8 @@ public struct JobPlan: Sendable {
     public var partitions: [PlannedPartition] = []
     /// The memory that a node needs to assemble the job or one of its partitions.
     public var assemblyMemory = 0
+    /// The part of each task's memory that a node needs only once for all of them, such as that of models.
+    public var sharedMemory = 0
     /// What the home node of the largest sheet needs.
     public var sheetNeed = AssemblyNeed()
     /// The most bytes of memory that any of the tasks needs.
@@ -127,4 +129,9 @@ public struct JobPlan: Sendable {
 
     /// The predicted cost before `index`, for searching.
     func cost(before index: Int) -> Double { costBefore[index] }
+}
+
+extension JobPlan {
+    /// Returns the memory that a task needs beside other tasks of the job.
+    func ownMemory(of task: TaskID) -> Int { max(0, tasks[task.index].memory - sharedMemory) }
 }

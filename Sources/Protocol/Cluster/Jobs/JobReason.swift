@@ -15,7 +15,7 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         case waitingToRetry
         /// A task cannot read a file.
         case unreadable
-        /// No node has the memory that a task needs.
+        /// No node has the memory that the job needs. The tally has the limit and the need, in MB.
         case noMemory
         /// A task did not get on.
         case hung
@@ -24,6 +24,14 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         case tasksFailed, sheetsFailed
         /// A lost result was computed again, and differs from the first.
         case inputChanged
+        /// A node has the memory, but other work is using it.
+        case waitingForMemory
+        /// A disk, a server or another node does not answer a read.
+        case waitingForRead
+        /// The tasks of other users have the slots.
+        case waitingForTurn
+        /// The job killed the child process that planned or assembled it.
+        case crashed
 
         /// It tells how far the work is, and nothing hinders that.
         public var isProgress: Bool {
@@ -31,7 +39,12 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         }
 
         /// Its text says what is waited for, and that it is.
-        public var isWait: Bool { self == .waitingForNodes || self == .waitingToRetry }
+        public var isWait: Bool { self == .waitingForNodes || self == .waitingToRetry || isWaitOfNode }
+
+        /// The work waits for something that a node lacks.
+        var isWaitOfNode: Bool {
+            [.noMemory, .waitingForMemory, .waitingForRead, .waitingForTurn].contains(self)
+        }
     }
 
     /// So many of so many.
@@ -113,4 +126,16 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
 extension JobReason: ExpressibleByStringInterpolation {
     /// A reason without a code of its own.
     public init(stringLiteral text: String) { self.init(text) }
+}
+
+extension JobReason {
+    /// Says that a job needs a larger node. Both sizes are in the terms of `EngineState.memory`.
+    public static func noMemory(needed: Int, largest: Int) -> JobReason {
+        let (need, limit) = (
+            (needed + EngineState.baseMemory) / 1_000_000 + 1, (largest + EngineState.baseMemory) / 1_000_000
+        )
+        return JobReason(
+            "waiting for a node with \(need) MB of memory; the largest has \(limit) MB. "
+                + "Start one with --memory \(need)MB", code: .noMemory, tally: Tally(limit, of: need))
+    }
 }

@@ -128,7 +128,12 @@ struct Work: Sendable {
         let named: [JobPhase] = [.running, .waitingForInput, .assembling]
         guard named.contains(record.header.reign.phase), !publication.isAtWork else { return [] }
         if partitions != nil, isRendered { return record.enter(.assembling) }
-        return record.enter(scheduler.lacksInputs ? .waitingForInput : .running)
+        let (phase, wait) = (scheduler.lacksInputs ? JobPhase.waitingForInput : .running, scheduler.wait)
+        guard phase != record.header.reign.phase || wait != record.header.reign.reason else { return [] }
+        return record.change {
+            $0.reign.phase = phase
+            $0.reign.reason = wait.forHeader
+        }
     }
 
     // MARK: Workers

@@ -22,6 +22,7 @@ public struct Claims: Sendable {
         var running: [TaskID: Work] = [:]
         var secondsPerCost = 0.0
         var isSaturated = false
+        var wait = JobReason.none
         var seen: [SeenTransfer] = []
         /// Tasks that have not started, and their predicted cost.
         var queued = 0
@@ -128,6 +129,7 @@ public struct Claims: Sendable {
         silent[node] = nil
         entry.start = beat.start
         entry.sequence = beat.sequence
+        entry.wait = beat.wait
         entry.heard = now
         entry.expires = now + (fault.is.claimNeverExpires ? Span.seconds(1e6) : Self.lifetime)
         entry.owned = beat.owned

@@ -55,6 +55,8 @@ public struct Heartbeat: Hashable, Sendable {
     public var secondsPerCost: Double
     /// Its link is full: it gives nothing away.
     public var isSaturated: Bool
+    /// Says why none of its tasks makes progress, and is empty otherwise.
+    public var wait = JobReason.none
 
     /// The most unconfirmed results in one heartbeat.
     public static let resultLimit = 500

@@ -41,6 +41,18 @@ struct Scheduler: Sendable {
             && claims.open.subtracting(failures.retried).isEmpty
     }
 
+    /// Says why no task makes progress, and is empty otherwise.
+    var wait: JobReason {
+        if lacksInputs, let task = failures.waiting.union(failures.retried).ranges.first,
+            case let reason = failures.reason(TaskID(task.lower)), reason.code == .noMemory
+        {
+            return reason
+        }
+        let busy = claims.nodes.lazy.filter { !$0.value.owned.isEmpty }
+        guard busy.allSatisfy({ $0.value.wait.code.isWaitOfNode }) else { return .none }
+        return busy.min { $0.key < $1.key }?.value.wait ?? .none
+    }
+
     /// When `advance` has something to do.
     var nextDeadline: Instant? {
         [claims.nextDeadline, failures.nextDeadline, probes.nextDeadline].compactMap { $0 }.min()
@@ -123,9 +135,9 @@ struct Scheduler: Sendable {
             return
         }
         for task in claims.free.tasks where plan.tasks[task.index].memory > most {
-            let reason = "it needs \(plan.tasks[task.index].memory) bytes of memory, live nodes have \(most)"
+            let reason = JobReason.noMemory(needed: plan.tasks[task.index].memory, largest: most)
             _ = failures.failed(
-                task, on: record.me, .input(reason: JobReason(reason, code: .noMemory)), live: able, now: now)
+                task, on: record.me, .input(reason: reason), live: able, now: now)
             claims.close(TaskSet([task]))
         }
     }
@@ -210,6 +222,7 @@ struct Scheduler: Sendable {
         guard !left.isEmpty else { return [] }
         var takers: [(node: NodeID, cost: Double)] = []
         for node in willing(record, view) where speeds.usual.isFast(node, now: now) {
+            guard plan.largestMemory <= view[node]?.memory ?? 0 else { continue }
             takers.append((node, plan.cost(claims.owned(by: node))))
         }
         takers.sort { ($0.cost, $0.node) < ($1.cost, $1.node) }
@@ -355,9 +368,12 @@ struct Scheduler: Sendable {
             .reduce(nil as TaskSet?) { $0?.intersection($1) ?? $1 } ?? TaskSet()
     }
 
-    /// Nodes that could try a task: one without room claims nothing, so nothing waits for its verdict.
+    /// Nodes that could try a task: one without room or memory claims nothing, so nothing waits for its
+    /// verdict.
     private func willing(_ record: KeptRecord, _ view: PeerView) -> [NodeID] {
-        record.able(view).filter { view[$0]?.hasRoom == true }
+        let willing = record.able(view).filter { view[$0]?.hasRoom == true }
+        let large = willing.filter { plan.largestMemory <= view[$0]?.memory ?? 0 }
+        return large.isEmpty ? willing : large
     }
 
     /// Those of them that have inputs on their own disks.

@@ -17,6 +17,8 @@ public struct Share: Sendable {
         let isCopy: Bool
         /// It was taken for being costly.
         let isCostly: Bool
+        /// Is set while the task waits for a read or for memory, and so holds no slot.
+        var wait: JobReason?
     }
 
     /// What was given away, and when.
@@ -47,6 +49,8 @@ public struct Share: Sendable {
     private var order: ArraySlice<TaskID> = []
     private var isNextCostly = true
     var isSaturated = false
+    /// Since when tasks have been queued while none ran.
+    var starvedSince: Instant?
 
     init(job: JobID, of node: NodeID, run: RunID, plan digest: Digest, known plan: JobPlan?) {
         (self.job, self.node, self.run, self.digest, self.plan) = (job, node, run, digest, plan)
@@ -61,8 +65,20 @@ public struct Share: Sendable {
     /// Nothing is owned, so nothing is to be told.
     var isEmpty: Bool { queue.isEmpty && running.isEmpty && unconfirmed.isEmpty }
 
-    /// The memory that the running tasks need.
-    var memory: Int { running.keys.reduce(0) { $0 + (plan?.tasks[$1.index].memory ?? 0) } }
+    /// The running tasks that hold slots.
+    var active: [TaskID: Running] { running.filter { $0.value.wait == nil } }
+
+    /// The memory that these tasks need, without what all tasks of the job share.
+    var memory: Int { active.keys.reduce(0) { $0 + (plan?.ownMemory(of: $1) ?? 0) } }
+
+    /// What the tasks wait for, if all that run are waiting.
+    var wait: JobReason? { active.isEmpty ? running.min { $0.key < $1.key }?.value.wait : nil }
+
+    /// A task began to wait, or continues if the reason is empty.
+    mutating func waits(_ task: TaskID, for reason: JobReason, now: Instant) {
+        running[task]?.wait = reason.isEmpty ? nil : reason.cut(toBytes: Failures.reasonLimit)
+        running[task]?.changed = now
+    }
 
     /// The plan's content arrived: tasks it does not have were never ours.
     mutating func planKnown(_ plan: JobPlan) {
@@ -95,7 +111,7 @@ public struct Share: Sendable {
     /// cores busy while the link brings the inputs of cheap ones; all costly ones first would use one and
     /// then the other. Where the link is full with inputs from here, and some tasks compute longer for their
     /// bytes than others, cheap ones are what spares it most: then they go first in every slot but one.
-    mutating func next(slots: Int, fits: (PlannedTask) -> Bool) -> TaskID? {
+    mutating func next(slots: Int, fits: (_ memory: Int) -> Bool) -> TaskID? {
         guard let plan else { return nil }
         while let last = order.last, !queue.contains(last) { order.removeLast() }
         while let first = order.first, !queue.contains(first) { order.removeFirst() }
@@ -105,7 +121,7 @@ public struct Share: Sendable {
         let costlySlots = isSaturated && ownsInputs && !areAlike ? 1 : slots < 3 ? slots : slots - 1
         isNextCostly = copies.contains(costliest) || costly < costlySlots
         let task = isNextCostly ? costliest : cheapest
-        guard fits(plan.tasks[task.index]) else { return nil }
+        guard fits(plan.ownMemory(of: task)) else { return nil }
         if isNextCostly { order.removeLast() } else { order.removeFirst() }
         return task
     }
@@ -134,7 +150,9 @@ public struct Share: Sendable {
     }
 
     private func timeout(with task: TaskID) -> Span {
-        max(Self.hangsAfter, model.time(for: plan?.cost(task) ?? 0) * Self.hangsFactor)
+        max(
+            running[task]?.wait == nil ? Self.hangsAfter : BackOff.timeout,
+            model.time(for: plan?.cost(task) ?? 0) * Self.hangsFactor)
     }
 
     /// Our own stall is no time in which a task could have got on.

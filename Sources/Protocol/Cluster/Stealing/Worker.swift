@@ -4,6 +4,10 @@
 /// One node's slots, memory and shares.
 public struct Worker: Sendable {
     static let heartbeatEvery = Span.seconds(1)
+    /// A job that has had no slot for this long says why.
+    static let starvedAfter = Span.seconds(3)
+    /// Each waiting task keeps a thread, so one user may have only this many for each slot.
+    static let waitingPerSlot = 8
 
     /// What the node has to do.
     public enum Action: Equatable, Sendable {
@@ -26,8 +30,7 @@ public struct Worker: Sendable {
     private var hasRoom = true
     private var isSaturated = false
     private var sequence: UInt64 = 0
-    /// The owners that have started a task here, the latest last.
-    private var turns: [String] = []
+    private var slotTime = SlotTime()
     private var beatAt: [JobID: Instant] = [:]
     /// Tasks that earlier processes of this node died of, by plan.
     private var deadly: [Digest: TaskSet] = [:]
@@ -41,21 +44,33 @@ public struct Worker: Sendable {
     public var nextDeadline: Instant? { (Array(beatAt.values) + shares.values.compactMap(\.hangs)).min() }
 
     /// Slots without a task.
-    public var idleSlots: Int { max(0, slots - shares.values.reduce(0) { $0 + $1.running.count }) }
+    public var idleSlots: Int { max(0, slots - shares.values.reduce(0) { $0 + $1.active.count }) }
 
     /// A slot is free, and no share has a task that could start there or waits for its plan.
-    public var isDry: Bool { hasRoom && idleSlots > 0 && shares.values.allSatisfy { $0.queue.isEmpty } }
+    public var isDry: Bool {
+        hasRoom && idleSlots > 0 && shares.values.allSatisfy { $0.queue.isEmpty || isStalled($0.job) }
+    }
+
+    /// Returns whether a job may start no more tasks because of those that wait. The slots of waiting tasks
+    /// go to other jobs, since further tasks of the same job would wait as well.
+    public func isStalled(_ job: JobID) -> Bool {
+        guard let share = shares[job] else { return false }
+        func waiting(_ share: Share) -> Int { share.running.values.count { $0.wait != nil } }
+        let ofOwner = shares.values.reduce(0) { $0 + ($1.owner == share.owner ? waiting($1) : 0) }
+        return waiting(share) > 0 && share.running.count >= slots
+            || ofOwner >= Self.waitingPerSlot * max(1, slots)
+    }
 
     /// Whether an owner has nothing queued here, and fewer tasks running than another.
     func lacksWork(of owner: String) -> Bool {
         let running = running
         return hasRoom && running[owner, default: 0] < running.values.max() ?? 0
-            && shares.values.allSatisfy { $0.owner != owner || $0.queue.isEmpty }
+            && shares.values.allSatisfy { $0.owner != owner || $0.queue.isEmpty || isStalled($0.job) }
     }
 
     /// The number of tasks by their owners.
     private var running: [String: Int] {
-        shares.values.reduce(into: [:]) { $0[$1.owner, default: 0] += $1.running.count }
+        shares.values.reduce(into: [:]) { $0[$1.owner, default: 0] += $1.active.count }
     }
 
     /// What is owned of a job.
@@ -102,6 +117,12 @@ public struct Worker: Sendable {
     /// A running task got on.
     mutating func progressed(_ task: TaskID, of job: JobID, to progress: UInt32, now: Instant) {
         shares[job]?.progressed(task, to: progress, now: now)
+    }
+
+    /// A running task began to wait, or continues if the reason is empty.
+    mutating func waits(_ task: TaskID, of job: JobID, for reason: JobReason, now: Instant) -> [Action] {
+        shares[job]?.waits(task, for: reason, now: now)
+        return fill(now)
     }
 
     /// A result. Returns the time it took, if it was still ours.
@@ -180,9 +201,14 @@ public struct Worker: Sendable {
             guard let share = shares[job], let due = share.hangs, due <= now else { continue }
             for task in share.hanging(now: now) {
                 shares[job]?.lose(task)
-                let reason = JobReason(
-                    "it made no progress for over \(Int(Share.hangsAfter.seconds)) s", code: .hung)
-                actions += [.stop(job, task), .failed(job, task, plan: share.digest, reason: reason)]
+                actions.append(.stop(job, task))
+                let wait = share.running[task]?.wait
+                // A lack of memory is no failed attempt; the coordinator just grants the task again.
+                guard wait?.code != .waitingForMemory else { continue }
+                let text =
+                    wait.map { "gave up \($0)" }
+                    ?? "it made no progress for over \(Int(Share.hangsAfter.seconds)) s"
+                actions.append(.failed(job, task, plan: share.digest, reason: JobReason(text, code: .hung)))
             }
             actions += fill(now) + beat(job, now)
         }
@@ -198,23 +224,47 @@ public struct Worker: Sendable {
     /// The heartbeat that `.beat` asks for.
     mutating func heartbeat(of job: JobID, start: UInt64, holdSequence: UInt64, now: Instant) -> Heartbeat? {
         sequence += 1
-        return shares[job]?.heartbeat(start: start, sequence: sequence, holdSequence: holdSequence, now: now)
+        var beat = shares[job]?.heartbeat(
+            start: start, sequence: sequence, holdSequence: holdSequence, now: now)
+        beat?.wait = shares[job].flatMap { wait(of: $0, now: now) } ?? .none
+        return beat
+    }
+
+    private func wait(of share: Share, now: Instant) -> JobReason? {
+        guard let since = share.starvedSince, now - since >= Self.starvedAfter, !share.queue.isEmpty else {
+            return share.wait
+        }
+        if isStalled(share.job) {
+            return shares.sorted { $0.key < $1.key }.lazy.compactMap {
+                $1.owner == share.owner ? $1.wait : nil
+            }.first
+        }
+        guard idleSlots == 0 else {
+            return JobReason(
+                "waiting for memory that the tasks of other jobs are using", code: .waitingForMemory)
+        }
+        guard running.contains(where: { $0 != share.owner && $1 > 0 }) else { return nil }
+        return JobReason("waiting for its turn while the tasks of other users run", code: .waitingForTurn)
     }
 
     // MARK: Helpers
 
     /// Starts what slots and memory allow; the owner with the fewest running tasks goes first, of equals the
-    /// one who has waited longest, and then that owner's job with the fewest. A task that needs
+    /// one who has had the least time, and then that owner's job with the fewest. A task that needs
     /// more than what is free waits until others are done; alone it always starts.
     private mutating func fill(_ now: Instant) -> [Action] {
         var actions: [Action] = []
         var blocked: Set<JobID> = []
+        account(now)
+        defer { account(now) }
         while idleSlots > 0 {
-            let candidates = shares.values.filter { !$0.queue.isEmpty && !blocked.contains($0.job) }
-            let (running, turns) = (running, turns)
-            func place(_ share: Share) -> (Int, Int, Int, JobID) {
+            let candidates = shares.values.filter {
+                !$0.queue.isEmpty && !blocked.contains($0.job) && !isStalled($0.job)
+            }
+            let (running, slotTime) = (running, slotTime)
+            func place(_ share: Share) -> (Int, Double, Int, JobID) {
                 (
-                    running[share.owner] ?? 0, turns.lastIndex(of: share.owner) ?? -1, share.running.count,
+                    running[share.owner] ?? 0, slotTime[share.owner], share.running.count,
                     share.job
                 )
             }
@@ -222,7 +272,7 @@ public struct Worker: Sendable {
             else { break }
             let used = shares.values.reduce(0) { $0 + $1.memory }
             let limit = memory
-            guard let task = shares[job]?.next(slots: slots, fits: { used == 0 || $0.memory <= limit - used })
+            guard let task = shares[job]?.next(slots: slots, fits: { used == 0 || $0 <= limit - used })
             else {
                 blocked.insert(job)
                 // Other owners would take the memory again and again.
@@ -234,10 +284,21 @@ public struct Worker: Sendable {
             guard let digest = shares[job]?.digest, let isolated = shares[job]?.start(task, now: now) else {
                 break
             }
-            self.turns = turns.filter { $0 != owner && running[$0] != nil } + [owner]
             actions.append(.start(job, task, plan: digest, isolated: isolated))
         }
         return actions
+    }
+
+    private mutating func account(_ now: Instant) {
+        var uses: [String: SlotTime.Use] = [:]
+        for (job, share) in shares {
+            let hasQueue = !share.queue.isEmpty && share.plan != nil
+            uses[share.owner, default: .init()].running += share.active.values.map(\.since)
+            if hasQueue, !isStalled(job) { uses[share.owner]?.hasQueue = true }
+            let since = hasQueue && share.running.isEmpty ? share.starvedSince ?? now : nil
+            if since != share.starvedSince { shares[job]?.starvedSince = since }
+        }
+        slotTime.update(uses, now: now)
     }
 
     private mutating func beat(_ job: JobID, _ now: Instant) -> [Action] {

@@ -1,0 +1,35 @@
+/// Counts how long each user's tasks have held the slots of one node (Stealing.md, Fair shares).
+struct SlotTime: Sendable {
+    /// What a user is doing on the node.
+    struct Use: Sendable {
+        /// When each of the tasks that hold slots began.
+        var running: [Instant] = []
+        var hasQueue = false
+
+        var competes: Bool { hasQueue || !running.isEmpty }
+    }
+
+    private var seconds: [String: Double] = [:]
+    private var uses: [String: Use] = [:]
+    private var updated = Instant.zero
+
+    /// Only the differences between users mean anything.
+    subscript(owner: String) -> Double { seconds[owner] ?? 0 }
+
+    /// Charges the time since the last call, and notes what users do from now on.
+    mutating func update(_ current: [String: Use], now: Instant) {
+        let (elapsed, competing) = ((now - updated).seconds, uses.filter(\.value.competes))
+        // A user without work keeps pace with the least served one, and so saves up no claim to later time.
+        let pace = competing.values.map(\.running.count).min() ?? 0
+        for (owner, use) in uses {
+            seconds[owner, default: 0] += elapsed * Double(use.competes ? use.running.count : pace)
+        }
+        // A new user starts level with the others as they stood before their running tasks.
+        let level =
+            competing.map { owner, use in
+                self[owner] - use.running.reduce(Span.zero) { $0 + (now - $1) }.seconds
+            }.min() ?? seconds.values.min() ?? 0
+        seconds = current.reduce(into: [:]) { $0[$1.key] = seconds[$1.key] ?? level }
+        (uses, updated) = (current, now)
+    }
+}
