@@ -11,10 +11,10 @@ extension TestWorld {
             for other in alive.sorted() where other != id { deliver(.rumour(rumour, from: id, to: other)) }
         case .persist(let header, let source, _): persist(header, source, id)
         case .persistResults(let job, let plan, let results): record(results, job, plan, id)
-        case .plan(let job, let run, _) where planTrouble != nil:
+        case .plan(let job, let run, _, _) where planTrouble != nil:
             let reason = planTrouble ?? ""
             shell(id, 0.05) { $0.planFailed(job, run: run, reason: reason, now: $1) }
-        case .plan(let job, let run, _):
+        case .plan(let job, let run, _, _):
             let plan = planned
             disks[id]?.plans.insert(plan.digest)
             shell(id, 0.05) { $0.planned(job, run: run, plan, now: $1) }

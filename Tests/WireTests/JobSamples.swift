@@ -20,6 +20,7 @@ extension Samples {
         reign.plan = maybe { $0.digest() }
         reign.fingerprint = maybe { $0.digest() }
         reign.reason = reason()
+        reign.deaths = PhaseDeaths([reign.revision % 3, 0, reign.revision % 2])
         reign.sheets = maybe { SheetTally(ended: $0.number(300), count: 300 + $0.number(65_000)) }
         let sheet = maybe {
             SheetOrigin(
@@ -66,7 +67,7 @@ extension Samples {
     mutating func heartbeat() -> Heartbeat {
         let owned = tasks().union(TaskSet(some(4) { $0.task() }))
         let starts = owned.ranges.prefix(areExtreme ? Heartbeat.runningLimit : 16).map(\.lower)
-        return Heartbeat(
+        var beat = Heartbeat(
             start: word(), sequence: counter(100_000), owned: owned,
             running: starts.map {
                 RunningTask(
@@ -77,6 +78,8 @@ extension Samples {
             },
             unconfirmed: results(Heartbeat.resultLimit), holdSequence: counter(10_000),
             secondsPerCost: speed(), isSaturated: flag())
+        if beat.isSaturated { beat.wait = JobReason("waiting for /mnt/a.tif", code: .waitingForRead) }
+        return beat
     }
 
     mutating func answer() -> UserAnswer {

@@ -113,6 +113,7 @@ extension ProtoReign {
         if let known = ProtoCause(reign.reason) { cause = known }
         sheetCount = UInt32(clamping: reign.sheets?.count ?? 0)
         sheetsEnded = UInt32(clamping: reign.sheets?.ended ?? 0)
+        if !reign.deaths.isEmpty { deaths = reign.deaths.counts }
     }
 }
 
@@ -125,6 +126,7 @@ extension Reign {
         phase = try proto.phase.core()
         reason = try JobReason(proto.reason, proto.cause, "reign.cause")
         try Field.count(Int(proto.sheetCount), most: SheetOrigin.maxCount, "reign.sheetCount")
+        deaths = PhaseDeaths(proto.deaths)
         if proto.sheetCount > 0 {
             sheets = SheetTally(ended: Int(proto.sheetsEnded), count: Int(proto.sheetCount))
         }

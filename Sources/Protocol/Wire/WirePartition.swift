@@ -14,6 +14,7 @@ extension ProtoPartitionOrder {
         let sorted = order.sources.sorted { $0.key < $1.key }
         (sources, held) = (sorted.map(\.key.short), sorted.map { Data($0.value) })
         if let node = order.replica { replica = node.short }
+        isolated = order.isIsolated
     }
 
     func core() throws(WireError) -> PartitionOrder {
@@ -27,10 +28,12 @@ extension ProtoPartitionOrder {
         for (node, tasks) in zip(sources, held) {
             holders[NodeID(short: node)] = try Field.tasks(tasks, "assemble.held")
         }
-        return PartitionOrder(
+        var order = PartitionOrder(
             plan: try Field.digest(plan, "assemble.plan"), number: Int(number), count: Int(count),
             missing: try Field.tasks(missing, "assemble.missing"), sources: holders,
             replica: hasReplica ? NodeID(short: replica) : nil)
+        order.isIsolated = isolated
+        return order
     }
 }
 
@@ -39,16 +42,18 @@ extension ProtoPartitionReport {
         self.init()
         self.key = Data(key)
         guard let failure else { return }
+        fatal = failure.isFatal
         (self.failure, lost, unreachable) = (
             failure.reason.sentence, Data(failure.lost), Data(failure.unreachable)
         )
     }
 
     func core() throws(WireError) -> JobMessage.Report {
-        let details = PartitionFailure(
+        var details = PartitionFailure(
             reason: try Field.text(failure, most: WireLimit.sentence, "partition.failure"),
             lost: try Field.tasks(lost, "partition.lost"),
             unreachable: try Field.tasks(unreachable, "partition.unreachable"))
+        details.isFatal = fatal
         return .partition(key: try Field.digest(key, "partition.key"), hasFailure ? details : nil)
     }
 }

@@ -34,6 +34,7 @@ extension ProtoHeartbeat {
         holdSequence = beat.holdSequence
         secondsPerCost = beat.secondsPerCost
         saturated = beat.isSaturated
+        if let cause = ProtoCause(beat.wait) { (wait, waitCause) = (beat.wait.text.sentence, cause) }
     }
 }
 
@@ -64,6 +65,9 @@ extension Heartbeat {
             holdSequence: proto.holdSequence,
             secondsPerCost: try Field.speed(proto.secondsPerCost, "heartbeat.secondsPerCost"),
             isSaturated: proto.saturated)
+        wait = try JobReason(
+            Field.text(proto.wait, most: WireLimit.sentence, "heartbeat.wait"), proto.waitCause,
+            "heartbeat.waitCause")
         if let flaw = flaw(count: WireLimit.tasks) { throw .refused("heartbeat", flaw) }
     }
 }

@@ -38,6 +38,8 @@ public struct Coordinator: Sendable {
     /// The job may be planned; others wait in the book (Jobs.md, Overload).
     var hasTurn = false
     var succession = Succession()
+    /// Is set once planning has found this node too small.
+    var shortage: PlanningShortage?
     /// The protocol fault that is switched on: for tests only.
     var fault: DeliberateFault? {
         get { record.fault }
@@ -96,6 +98,7 @@ public struct Coordinator: Sendable {
         case .accepted, .planning, .working: break
         }
         actions += record.advance(view, done: done, now: now)
+        if let ended = endIfTooLarge(view, now: now) { return actions + ended }
         actions += succession.advance(
             &record, isGranting: isGranting, betterNodes: betterNodes(view), view, now: now)
         if case .accepted(let inherited) = phase {
@@ -128,7 +131,11 @@ public struct Coordinator: Sendable {
     // MARK: Helpers of all phases
 
     private func betterNodes(_ view: PeerView) -> [NodeID] {
-        if case .working(let work) = phase { work.betterAssemblers(view) } else { [] }
+        if case .working(let work) = phase {
+            work.betterAssemblers(view)
+        } else {
+            largerPlanners(view).filter { view.isAlive($0.id) && $0.takesRoles }.map(\.id)
+        }
     }
 
     private var isSharing: Bool {
@@ -260,11 +267,15 @@ public struct Coordinator: Sendable {
         guard let print = pinned else { return record.enter(.waitingForEngine) }
         guard view.own.fingerprint == print, view.own.takesRoles else { return [] }
         phase = .planning(inherited, engine: print)
+        shortage = nil
         let actions = record.change {
             $0.reign.fingerprint = print
             $0.reign.phase = .planning
         }
-        return actions + [.plan(job, header.state.run, fingerprint: print)]
+        return actions + [
+            .plan(
+                job, header.state.run, fingerprint: print, isolated: header.reign.deaths.isolates(.planning))
+        ]
     }
 
     /// Every disk with the plan may be gone for good, so the run does not wait for ever; a resume, when one
@@ -315,9 +326,9 @@ public struct Coordinator: Sendable {
         return plan.fingerprint == print && run == header.state.run
     }
 
-    /// The request is not planned yet: how far that is, or what it waits for.
+    /// Planning or assembly says how far it is, or what it waits for.
     mutating func planWaits(_ reason: JobReason, run: RunID) -> [JobAction] {
-        guard case .planning = phase, run == header.state.run else { return [] }
+        guard isPlanning || header.reign.phase == .assembling, run == header.state.run else { return [] }
         return record.change { $0.reign.reason = reason.forHeader }
     }
 

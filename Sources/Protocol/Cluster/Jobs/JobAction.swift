@@ -18,7 +18,7 @@ public enum JobAction: Equatable, Sendable {
     /// Plan the job's request for this engine; then `planned` or `planFailed`, and `planWaits` before it is
     /// tried again. If the request's content is not here, it is asked of the others for a quarter of an hour
     /// first.
-    case plan(JobID, RunID, fingerprint: Digest)
+    case plan(JobID, RunID, fingerprint: Digest, isolated: Bool = false)
     /// Get a plan's content from one of these or anyone, trying until the job ends; then `planKnown`.
     case fetchPlan(JobID, Digest, from: [NodeID])
     /// Run a task; then `finished` or `failed`, and `progressed` meanwhile.
@@ -74,6 +74,8 @@ public struct Assembly: Equatable, Sendable {
     public var partitions: [JobHeader] = []
     /// The sheets that have files, if the job's own outputs are their overview.
     public var sheets: [JobHeader] = []
+    /// Whether a child process has to write the files.
+    public var isIsolated = false
 
     public init(plan: Digest) { self.plan = plan }
 

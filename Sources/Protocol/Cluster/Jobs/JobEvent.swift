@@ -20,10 +20,17 @@ public enum JobEvent: Equatable, Sendable {
     case persisted(JobHeader, plan: JobPlan?)
     case persistFailed(JobHeader, reason: String)
     case planned(JobID, RunID, JobPlan)
+    /// Planning or assembly reports its progress, or what it waits for.
     case planWaits(JobID, RunID, reason: JobReason)
     case planFailed(JobID, RunID, reason: String)
+    /// Planning needs a node with this much `EngineState.memory`.
+    case planNeedsMemory(JobID, RunID, bytes: Int, reason: String)
+    /// The child process that planned or assembled the job has died.
+    case childDied(JobID, RunID, reason: String)
     case planKnown(JobID, JobPlan, blobs: [TaskResult])
     case progressed(JobID, TaskID, to: UInt32)
+    /// A task waits for a read or for memory. An empty reason says that it continues.
+    case taskWaits(JobID, TaskID, JobReason)
     case finished(JobID, plan: Digest, TaskResult)
     case failed(JobID, plan: Digest, TaskID, FailureKind)
     case foundNoRoom(JobID, TaskID)
@@ -58,7 +65,8 @@ public enum JobEvent: Equatable, Sendable {
             .failed(let id, _, _, _), .foundNoRoom(let id, _), .pulled(let id, _, _, _, _),
             .lostBlob(let id, _, _), .assembled(let id, _, _, _), .assemblyFailed(let id, _, _),
             .outputsStored(let id, _), .contentsKept(let id, _, _), .sheetPrepared(let id, _, _, _),
-            .outputsLost(let id, _), .dated(let id, _):
+            .outputsLost(let id, _), .dated(let id, _), .taskWaits(let id, _, _),
+            .planNeedsMemory(let id, _, _, _), .childDied(let id, _, _):
             id
         case .persisted(let header, _), .persistFailed(let header, _): header.id
         }

@@ -28,6 +28,8 @@ public struct Reign: Hashable, Sendable {
     public var fingerprint: Digest?
     /// How far the plan's sheets are, once they are handed out.
     public var sheets: SheetTally?
+    /// Passes from term to term, and from run to run.
+    public var deaths = PhaseDeaths()
 
     /// The start of `term`.
     public init(term: Term) { self.term = term }
@@ -130,7 +132,8 @@ public struct JobHeader: Hashable, Sendable {
         let nodes = 2 * 2 + 8 * (reign.keepers.count + outputHolders.count)
         let sheets = (sheet == nil ? 2 : 66) + (reign.sheets == nil ? 0 : 10)
         return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
-            + (dates == nil ? 0 : JobDates.encodedSize) + (owner.isEmpty ? 0 : 2 + owner.utf8.count)
+            + (reign.deaths.isEmpty ? 0 : 5) + (dates == nil ? 0 : JobDates.encodedSize)
+            + (owner.isEmpty ? 0 : 2 + owner.utf8.count)
     }
 
     /// Nil, or why a peer's header is refused (S11).
@@ -170,6 +173,7 @@ public struct JobHeader: Hashable, Sendable {
             (result.sheet, result.owner) = (other.sheet, other.owner)
         } else if !reign.isNewer(than: other.reign) {
             result.reign.sheets = reign.sheets ?? other.reign.sheets
+            result.reign.deaths = reign.deaths.merged(with: other.reign.deaths)
             result.reign.reason = .fuller(reign.reason, other.reign.reason)
         }
         if request == other.request {

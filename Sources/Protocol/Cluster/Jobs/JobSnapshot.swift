@@ -86,6 +86,6 @@ extension Coordinator {
 extension Worker {
     /// Tasks that run on this node, and that wait here, of all jobs.
     public var load: (running: Int, queued: Int) {
-        shares.values.reduce((0, 0)) { ($0.0 + $1.running.count, $0.1 + $1.queue.count) }
+        shares.values.reduce((0, 0)) { ($0.0 + $1.active.count, $0.1 + $1.queue.count) }
     }
 }

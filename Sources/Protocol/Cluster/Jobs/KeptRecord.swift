@@ -47,6 +47,7 @@ struct KeptRecord: Sendable {
         let isShared = old.reign.phase != .planning || plan != nil && plan == old.reign.plan
         new.reign.plan = isShared ? old.reign.plan : nil
         new.reign.fingerprint = old.reign.fingerprint
+        new.reign.deaths = old.reign.deaths
         new.reign.sheets = isShared ? old.reign.sheets : nil
         self.init(of: new, start: start, hasObjectStore: hasObjectStore, now: now)
         keepers = Keepers(job: new.id, known: new.reign.keepers, now: now)

@@ -123,6 +123,8 @@ extension NodeJobs {
         if header.term.node != me {
             backoff.takes(from: header.term.node, start: header.term.start, now: now)
         }
+        var header = header
+        if !view.hasStopped(header.term.node) { header.reign.deaths.add(in: header.reign.phase) }
         return takeOver(header, now)
     }
 

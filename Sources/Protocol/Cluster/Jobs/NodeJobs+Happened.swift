@@ -26,6 +26,12 @@ extension NodeJobs {
             return planFailed(id, run: run, reason: reason, now: now)
         case .planKnown(let id, let plan, let blobs): return planKnown(id, plan, blobs: blobs, now: now)
         case .progressed(let id, let task, let progress): progressed(id, task, to: progress, now: now)
+        case .taskWaits(let id, let task, let reason):
+            return work(worker.waits(task, of: id, for: reason, now: now), now)
+        case .planNeedsMemory(let id, let run, let bytes, let reason):
+            return coordinate(id, now) { $0.planNeedsMemory(bytes, reason: reason, run: run, $1, now: now) }
+        case .childDied(let id, let run, let reason):
+            return coordinate(id, now) { coordinator, _ in coordinator.childDied(reason, run: run) }
         case .finished(let id, let plan, let result): return finished(id, plan: plan, result, now: now)
         case .failed(let id, let plan, let task, let kind):
             return failed(id, plan: plan, task, kind, now: now)

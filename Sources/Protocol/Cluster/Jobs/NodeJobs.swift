@@ -343,7 +343,8 @@ public struct NodeJobs: Sendable {
         for step in steps {
             switch step {
             case .start(let id, let task, let plan, let isolated):
-                actions.append(.start(id, task, plan: plan, isolated: isolated))
+                let isDeadly = coordinators[id]?.header.reign.deaths.isolates(.running) == true
+                actions.append(.start(id, task, plan: plan, isolated: isolated || isDeadly))
             case .stop(let id, let task): actions.append(.stop(id, task))
             case .failed(let id, let task, let plan, let reason):
                 guard let header = book[id] else { continue }
@@ -429,7 +430,8 @@ public struct NodeJobs: Sendable {
         let jobs = watches.keys.sorted() + coordinators.keys.sorted()
         return jobs.sorted().compactMap { id in
             guard let header = book[id], header.isLive, header.reign.fingerprint == print,
-                working.contains(header.reign.phase), !header.waitsForSheets, !isBusyAtHome(with: header)
+                working.contains(header.reign.phase), !header.waitsForSheets, !isBusyAtHome(with: header),
+                !worker.isStalled(id)
             else { return nil }
             let coordinator = header.term.node
             let answers = view.mayAnswer(coordinator) ? coordinator : nil

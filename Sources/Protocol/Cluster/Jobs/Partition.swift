@@ -25,6 +25,8 @@ public struct PartitionOrder: Equatable, Sendable {
     public let sources: [NodeID: TaskSet]
     /// The node that shall hold the files as well.
     public let replica: NodeID?
+    /// Whether a child process has to write the files.
+    public var isIsolated = false
 
     public init(
         plan: Digest, number: Int, count: Int, missing: TaskSet, sources: [NodeID: TaskSet], replica: NodeID?
@@ -46,6 +48,8 @@ public struct PartitionFailure: Equatable, Sendable {
     public var lost: TaskSet
     /// The results whose holders could not be reached.
     public var unreachable: TaskSet
+    /// The child process died, so no other node should try.
+    public var isFatal = false
 
     public init(reason: String, lost: TaskSet = TaskSet(), unreachable: TaskSet = TaskSet()) {
         (self.reason, self.lost, self.unreachable) = (reason, lost, unreachable)

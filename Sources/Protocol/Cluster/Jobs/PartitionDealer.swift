@@ -10,6 +10,8 @@ struct PartitionDealer: Sendable {
 
     private struct Assignment {
         let home: NodeID
+        /// Identifies the process of the home node.
+        let start: UInt64?
         let order: PartitionOrder
         var sent: Instant?
         var heard: Instant
@@ -81,16 +83,24 @@ struct PartitionDealer: Sendable {
         }
     }
 
-    /// Returns the orders to send now.
-    mutating func deal(_ results: PlanResults, givenUp: TaskSet, _ view: PeerView, now: Instant) -> [(
+    /// Returns the orders to send now, and counts the home nodes that have died.
+    mutating func deal(
+        _ results: PlanResults, givenUp: TaskSet, deaths: inout PhaseDeaths, _ view: PeerView, now: Instant
+    ) -> [(
         order: PartitionOrder, home: NodeID
     )] {
         var orders: [(PartitionOrder, NodeID)] = []
+        var dead: Set<NodeID> = []
         let available = results.available.union(givenUp)
         for (index, partition) in plan.partitions.enumerated() where states[index].finished == nil {
             let missing = partition.tasks.intersection(givenUp)
             for old in states[index].assignments {
-                let isAlive = view.mayAnswer(old.home) && now - old.heard < Self.silence
+                let isAlive =
+                    view.mayAnswer(old.home) && now - old.heard < Self.silence
+                    && view[old.home]?.start == old.start
+                if !isAlive, !view.hasStopped(old.home), dead.insert(old.home).inserted {
+                    deaths.add(in: .assembling)
+                }
                 if !isAlive { states[index].failures[old.home, default: 0] += 1 }
                 if !isAlive || old.order.missing != missing {
                     states[index].assignments.removeAll { $0.home == old.home }
@@ -104,7 +114,9 @@ struct PartitionDealer: Sendable {
             for (place, own) in states[index].assignments.enumerated()
             where own.sent.map({ now - $0 >= Self.repeatEvery }) ?? true {
                 states[index].assignments[place].sent = now
-                orders.append((own.order, own.home))
+                var order = own.order
+                order.isIsolated = deaths.isolatesPartitions
+                orders.append((order, own.home))
             }
         }
         return orders
@@ -129,6 +141,7 @@ struct PartitionDealer: Sendable {
             else { continue }
             states[index].assignments[place].heard = now
             guard let failure else { break }
+            if failure.isFatal { return .giveUp }
             let order = states[index].assignments.remove(at: place).order
             states[index].failures[node, default: 0] += 1
             if !failure.lost.isEmpty || !failure.unreachable.isEmpty {
@@ -193,7 +206,10 @@ struct PartitionDealer: Sendable {
             states[index].retryAt = now + Work.reviewEvery
             return
         }
-        let twin = homes.count >= 2 * states.count ? homes[1] : nil
+        // One of two or three nodes has a good part of a whole mosaic, so it fetches less than a replica
+        // would be.
+        let holdsMuch = (2...3).contains(homes.count) && partition.tasks == plan.all
+        let twin = homes.count >= 2 * states.count || holdsMuch ? homes[1] : nil
         let others = view.replicaNodes(besides: [home], bytes: partition.bytes).map(\.id).filter(view.isAlive)
         let replica = twin ?? others.min { (placed[$0] ?? 0, $0) < (placed[$1] ?? 0, $1) }
         if let replica { placed[replica, default: 0] += partition.bytes }
@@ -201,7 +217,8 @@ struct PartitionDealer: Sendable {
             let order = PartitionOrder(
                 plan: plan.digest, number: index + 1, count: states.count, missing: missing, sources: sources,
                 replica: partner)
-            states[index].assignments.append(Assignment(home: node, order: order, heard: now))
+            states[index].assignments.append(
+                Assignment(home: node, start: view[node]?.start, order: order, heard: now))
         }
     }
 }

@@ -30,6 +30,8 @@ public struct Peer: Hashable, Sendable {
     public var supportsPartitions = true
     /// See `EngineState.freeBytes`.
     public var freeBytes = Int.max
+    /// It is dead, and announced that itself.
+    var hasShutDown = false
     /// It is a guest, and the view has a node that is none.
     public internal(set) var onlyRenders = false
 
@@ -135,6 +137,10 @@ public struct PeerView: Equatable, Sendable {
     public func isSameStart(_ id: NodeID, _ start: UInt64) -> Bool {
         mayAnswer(id) && self[id]?.start == start
     }
+
+    /// Returns whether a node has said that it stops. A node that has restarted since counts as having
+    /// crashed.
+    func hasStopped(_ id: NodeID) -> Bool { self[id].map { $0.hasShutDown || $0.standing == .left } ?? false }
 
     /// Whether a copy there counts: the node may answer, and is no guest beside other nodes.
     func isReliable(_ id: NodeID) -> Bool { mayAnswer(id) && self[id]?.onlyRenders == false }

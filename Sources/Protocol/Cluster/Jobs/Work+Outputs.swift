@@ -90,8 +90,12 @@ extension Work {
         scheduler.claims.close(assembled)
         scheduler.claims.reopen(before.subtracting(assembled).subtracting(results.available))
         if assembly?.partitions.map(\.id) != partitions?.finished?.map(\.id) { publication.discard() }
-        let orders = partitions?.deal(results, givenUp: scheduler.failures.poison, view, now: now) ?? []
-        return actions + orders.map { record.send(.order(.assemble($0.order)), to: $0.home) }
+        var deaths = record.header.reign.deaths
+        let orders =
+            partitions?.deal(results, givenUp: scheduler.failures.poison, deaths: &deaths, view, now: now)
+            ?? []
+        return actions + record.change { $0.reign.deaths = deaths }
+            + orders.map { record.send(.order(.assemble($0.order)), to: $0.home) }
     }
 
     /// A home node is still at work, or has failed. Results that it could not read are computed again.
@@ -104,7 +108,8 @@ extension Work {
         else { return [] }
         switch outcome {
         case .nothing: return []
-        case .giveUp: return fail(JobReason(failure.reason), &record)
+        case .giveUp:
+            return fail(JobReason(failure.reason, code: failure.isFatal ? .crashed : .other), &record)
         case .retry(let order):
             var actions: [JobAction] = []
             for (source, tasks) in order.sources.sorted(by: { $0.key < $1.key }) {
@@ -226,6 +231,7 @@ extension Work {
                 (new.makers, new.partitions, new.sheets) = (
                     results.makers, partitions?.finished ?? [], sheets?.finished ?? []
                 )
+                new.isIsolated = record.header.reign.deaths.isolates(.assembling)
                 assembly = new
                 actions.append(.assemble(record.header.id, record.header.state.run, new))
             case .replicate(let outputs, let node):

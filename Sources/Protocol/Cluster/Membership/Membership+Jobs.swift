@@ -15,7 +15,10 @@ extension Membership {
     /// Everyone that jobs may deal with, ourselves among them.
     var view: PeerView {
         let others = table.rows.map {
-            Peer(id: $0.id, start: $0.record.start, standing: $0.standing, engine: $0.record.claim.engine)
+            var peer = Peer(
+                id: $0.id, start: $0.record.start, standing: $0.standing, engine: $0.record.claim.engine)
+            peer.hasShutDown = $0.hasShutDown
+            return peer
         }
         var peers = others + [Peer(id: me, start: start, standing: .alive, engine: engine)]
         if configuration.fault.is.guestsTakeRoles { for at in peers.indices { peers[at].isGuest = false } }

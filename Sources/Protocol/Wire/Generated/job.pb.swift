@@ -448,74 +448,95 @@ nonisolated struct ProtoSheetOrigin: Sendable {
 }
 
 /// What the coordinator of one term says; a higher term replaces it as a whole.
-nonisolated struct ProtoReign: Sendable {
+nonisolated struct ProtoReign: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var term: ProtoTerm {
-    get {_term ?? ProtoTerm()}
-    set {_term = newValue}
+    get {_storage._term ?? ProtoTerm()}
+    set {_uniqueStorage()._term = newValue}
   }
   /// Returns true if `term` has been explicitly set.
-  var hasTerm: Bool {self._term != nil}
+  var hasTerm: Bool {_storage._term != nil}
   /// Clears the value of `term`. Subsequent reads from it will return its default value.
-  mutating func clearTerm() {self._term = nil}
+  mutating func clearTerm() {_uniqueStorage()._term = nil}
 
   /// Counts the changes inside the term.
-  var revision: UInt32 = 0
+  var revision: UInt32 {
+    get {_storage._revision}
+    set {_uniqueStorage()._revision = newValue}
+  }
 
   /// At most two.
-  var keepers: [UInt64] = []
+  var keepers: [UInt64] {
+    get {_storage._keepers}
+    set {_uniqueStorage()._keepers = newValue}
+  }
 
-  var phase: ProtoJobPhase = .unspecified
+  var phase: ProtoJobPhase {
+    get {_storage._phase}
+    set {_uniqueStorage()._phase = newValue}
+  }
 
   /// The plan's digest, once there is one.
   var plan: Data {
-    get {_plan ?? Data()}
-    set {_plan = newValue}
+    get {_storage._plan ?? Data()}
+    set {_uniqueStorage()._plan = newValue}
   }
   /// Returns true if `plan` has been explicitly set.
-  var hasPlan: Bool {self._plan != nil}
+  var hasPlan: Bool {_storage._plan != nil}
   /// Clears the value of `plan`. Subsequent reads from it will return its default value.
-  mutating func clearPlan() {self._plan = nil}
+  mutating func clearPlan() {_uniqueStorage()._plan = nil}
 
   /// The engine fingerprint to which the job is pinned.
   var fingerprint: Data {
-    get {_fingerprint ?? Data()}
-    set {_fingerprint = newValue}
+    get {_storage._fingerprint ?? Data()}
+    set {_uniqueStorage()._fingerprint = newValue}
   }
   /// Returns true if `fingerprint` has been explicitly set.
-  var hasFingerprint: Bool {self._fingerprint != nil}
+  var hasFingerprint: Bool {_storage._fingerprint != nil}
   /// Clears the value of `fingerprint`. Subsequent reads from it will return its default value.
-  mutating func clearFingerprint() {self._fingerprint = nil}
+  mutating func clearFingerprint() {_uniqueStorage()._fingerprint = nil}
 
   /// What the phase waits for, in a sentence; at most 1024 bytes.
-  var reason: String = String()
+  var reason: String {
+    get {_storage._reason}
+    set {_uniqueStorage()._reason = newValue}
+  }
 
   /// How many sheets the plan has, once they are handed out, and how many of them have ended.
-  var sheetCount: UInt32 = 0
+  var sheetCount: UInt32 {
+    get {_storage._sheetCount}
+    set {_uniqueStorage()._sheetCount = newValue}
+  }
 
-  var sheetsEnded: UInt32 = 0
+  var sheetsEnded: UInt32 {
+    get {_storage._sheetsEnded}
+    set {_uniqueStorage()._sheetsEnded = newValue}
+  }
 
   /// Of `reason`.
   var cause: ProtoCause {
-    get {_cause ?? ProtoCause()}
-    set {_cause = newValue}
+    get {_storage._cause ?? ProtoCause()}
+    set {_uniqueStorage()._cause = newValue}
   }
   /// Returns true if `cause` has been explicitly set.
-  var hasCause: Bool {self._cause != nil}
+  var hasCause: Bool {_storage._cause != nil}
   /// Clears the value of `cause`. Subsequent reads from it will return its default value.
-  mutating func clearCause() {self._cause = nil}
+  mutating func clearCause() {_uniqueStorage()._cause = nil}
+
+  /// The nodes that died in planning, rendering and assembly; empty if none did.
+  var deaths: [UInt32] {
+    get {_storage._deaths}
+    set {_uniqueStorage()._deaths = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _term: ProtoTerm? = nil
-  fileprivate var _plan: Data? = nil
-  fileprivate var _fingerprint: Data? = nil
-  fileprivate var _cause: ProtoCause? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// How a job stands: its run and that run's manifest. This order alone decides the state.
@@ -1108,6 +1129,9 @@ nonisolated struct ProtoPartitionOrder: Sendable {
   /// Clears the value of `replica`. Subsequent reads from it will return its default value.
   mutating func clearReplica() {self._replica = nil}
 
+  /// A child process has to write the files.
+  var isolated: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -1136,6 +1160,9 @@ nonisolated struct ProtoPartitionReport: Sendable {
   var lost: Data = Data()
 
   var unreachable: Data = Data()
+
+  /// The child process died.
+  var fatal: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1332,56 +1359,94 @@ nonisolated struct ProtoHoldings: Sendable {
 }
 
 /// Worker → coordinator, each second and after a change of hands: all that it owns of the job.
-nonisolated struct ProtoHeartbeat: Sendable {
+nonisolated struct ProtoHeartbeat: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var plan: Data = Data()
+  var plan: Data {
+    get {_storage._plan}
+    set {_uniqueStorage()._plan = newValue}
+  }
 
   var start: UInt64 {
-    get {_start ?? 0}
-    set {_start = newValue}
+    get {_storage._start ?? 0}
+    set {_uniqueStorage()._start = newValue}
   }
   /// Returns true if `start` has been explicitly set.
-  var hasStart: Bool {self._start != nil}
+  var hasStart: Bool {_storage._start != nil}
   /// Clears the value of `start`. Subsequent reads from it will return its default value.
-  mutating func clearStart() {self._start = nil}
+  mutating func clearStart() {_uniqueStorage()._start = nil}
 
-  var sequence: UInt64 = 0
+  var sequence: UInt64 {
+    get {_storage._sequence}
+    set {_uniqueStorage()._sequence = newValue}
+  }
 
   /// A set of tasks.
-  var owned: Data = Data()
+  var owned: Data {
+    get {_storage._owned}
+    set {_uniqueStorage()._owned = newValue}
+  }
 
   /// At most 1024.
-  var running: [ProtoRunningTask] = []
+  var running: [ProtoRunningTask] {
+    get {_storage._running}
+    set {_uniqueStorage()._running = newValue}
+  }
 
   /// What it gave away within the last two seconds; at most 64.
-  var gave: [ProtoTransfer] = []
+  var gave: [ProtoTransfer] {
+    get {_storage._gave}
+    set {_uniqueStorage()._gave = newValue}
+  }
 
   /// Results that were not confirmed; at most 500.
   var unconfirmed: ProtoResults {
-    get {_unconfirmed ?? ProtoResults()}
-    set {_unconfirmed = newValue}
+    get {_storage._unconfirmed ?? ProtoResults()}
+    set {_uniqueStorage()._unconfirmed = newValue}
   }
   /// Returns true if `unconfirmed` has been explicitly set.
-  var hasUnconfirmed: Bool {self._unconfirmed != nil}
+  var hasUnconfirmed: Bool {_storage._unconfirmed != nil}
   /// Clears the value of `unconfirmed`. Subsequent reads from it will return its default value.
-  mutating func clearUnconfirmed() {self._unconfirmed = nil}
+  mutating func clearUnconfirmed() {_uniqueStorage()._unconfirmed = nil}
 
-  var holdSequence: UInt64 = 0
+  var holdSequence: UInt64 {
+    get {_storage._holdSequence}
+    set {_uniqueStorage()._holdSequence = newValue}
+  }
 
   /// Measured; 0 before the first measurement.
-  var secondsPerCost: Double = 0
+  var secondsPerCost: Double {
+    get {_storage._secondsPerCost}
+    set {_uniqueStorage()._secondsPerCost = newValue}
+  }
 
-  var saturated: Bool = false
+  var saturated: Bool {
+    get {_storage._saturated}
+    set {_uniqueStorage()._saturated = newValue}
+  }
+
+  /// Why none of the tasks makes progress; empty otherwise.
+  var wait: String {
+    get {_storage._wait}
+    set {_uniqueStorage()._wait = newValue}
+  }
+
+  var waitCause: ProtoCause {
+    get {_storage._waitCause ?? ProtoCause()}
+    set {_uniqueStorage()._waitCause = newValue}
+  }
+  /// Returns true if `waitCause` has been explicitly set.
+  var hasWaitCause: Bool {_storage._waitCause != nil}
+  /// Clears the value of `waitCause`. Subsequent reads from it will return its default value.
+  mutating func clearWaitCause() {_uniqueStorage()._waitCause = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _start: UInt64? = nil
-  fileprivate var _unconfirmed: ProtoResults? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct ProtoRunningTask: Sendable {
@@ -2064,78 +2129,139 @@ nonisolated extension ProtoSheetOrigin: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoReign: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Reign"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}revision\0\u{1}keepers\0\u{1}phase\0\u{1}plan\0\u{1}fingerprint\0\u{1}reason\0\u{3}sheet_count\0\u{3}sheets_ended\0\u{1}cause\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{1}revision\0\u{1}keepers\0\u{1}phase\0\u{1}plan\0\u{1}fingerprint\0\u{1}reason\0\u{3}sheet_count\0\u{3}sheets_ended\0\u{1}cause\0\u{1}deaths\0")
+
+  fileprivate class _StorageClass {
+    var _term: ProtoTerm? = nil
+    var _revision: UInt32 = 0
+    var _keepers: [UInt64] = []
+    var _phase: ProtoJobPhase = .unspecified
+    var _plan: Data? = nil
+    var _fingerprint: Data? = nil
+    var _reason: String = String()
+    var _sheetCount: UInt32 = 0
+    var _sheetsEnded: UInt32 = 0
+    var _cause: ProtoCause? = nil
+    var _deaths: [UInt32] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _term = source._term
+      _revision = source._revision
+      _keepers = source._keepers
+      _phase = source._phase
+      _plan = source._plan
+      _fingerprint = source._fingerprint
+      _reason = source._reason
+      _sheetCount = source._sheetCount
+      _sheetsEnded = source._sheetsEnded
+      _cause = source._cause
+      _deaths = source._deaths
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._term) }()
-      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.revision) }()
-      case 3: try { try decoder.decodeRepeatedFixed64Field(value: &self.keepers) }()
-      case 4: try { try decoder.decodeSingularEnumField(value: &self.phase) }()
-      case 5: try { try decoder.decodeSingularBytesField(value: &self._plan) }()
-      case 6: try { try decoder.decodeSingularBytesField(value: &self._fingerprint) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.reason) }()
-      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.sheetCount) }()
-      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.sheetsEnded) }()
-      case 10: try { try decoder.decodeSingularMessageField(value: &self._cause) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._term) }()
+        case 2: try { try decoder.decodeSingularUInt32Field(value: &_storage._revision) }()
+        case 3: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._keepers) }()
+        case 4: try { try decoder.decodeSingularEnumField(value: &_storage._phase) }()
+        case 5: try { try decoder.decodeSingularBytesField(value: &_storage._plan) }()
+        case 6: try { try decoder.decodeSingularBytesField(value: &_storage._fingerprint) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._reason) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._sheetCount) }()
+        case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._sheetsEnded) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._cause) }()
+        case 11: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._deaths) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._term {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if self.revision != 0 {
-      try visitor.visitSingularUInt32Field(value: self.revision, fieldNumber: 2)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._term {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._revision != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._revision, fieldNumber: 2)
+      }
+      if !_storage._keepers.isEmpty {
+        try visitor.visitPackedFixed64Field(value: _storage._keepers, fieldNumber: 3)
+      }
+      if _storage._phase != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._phase, fieldNumber: 4)
+      }
+      try { if let v = _storage._plan {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._fingerprint {
+        try visitor.visitSingularBytesField(value: v, fieldNumber: 6)
+      } }()
+      if !_storage._reason.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._reason, fieldNumber: 7)
+      }
+      if _storage._sheetCount != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._sheetCount, fieldNumber: 8)
+      }
+      if _storage._sheetsEnded != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._sheetsEnded, fieldNumber: 9)
+      }
+      try { if let v = _storage._cause {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      if !_storage._deaths.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._deaths, fieldNumber: 11)
+      }
     }
-    if !self.keepers.isEmpty {
-      try visitor.visitPackedFixed64Field(value: self.keepers, fieldNumber: 3)
-    }
-    if self.phase != .unspecified {
-      try visitor.visitSingularEnumField(value: self.phase, fieldNumber: 4)
-    }
-    try { if let v = self._plan {
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._fingerprint {
-      try visitor.visitSingularBytesField(value: v, fieldNumber: 6)
-    } }()
-    if !self.reason.isEmpty {
-      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 7)
-    }
-    if self.sheetCount != 0 {
-      try visitor.visitSingularUInt32Field(value: self.sheetCount, fieldNumber: 8)
-    }
-    if self.sheetsEnded != 0 {
-      try visitor.visitSingularUInt32Field(value: self.sheetsEnded, fieldNumber: 9)
-    }
-    try { if let v = self._cause {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: ProtoReign, rhs: ProtoReign) -> Bool {
-    if lhs._term != rhs._term {return false}
-    if lhs.revision != rhs.revision {return false}
-    if lhs.keepers != rhs.keepers {return false}
-    if lhs.phase != rhs.phase {return false}
-    if lhs._plan != rhs._plan {return false}
-    if lhs._fingerprint != rhs._fingerprint {return false}
-    if lhs.reason != rhs.reason {return false}
-    if lhs.sheetCount != rhs.sheetCount {return false}
-    if lhs.sheetsEnded != rhs.sheetsEnded {return false}
-    if lhs._cause != rhs._cause {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._term != rhs_storage._term {return false}
+        if _storage._revision != rhs_storage._revision {return false}
+        if _storage._keepers != rhs_storage._keepers {return false}
+        if _storage._phase != rhs_storage._phase {return false}
+        if _storage._plan != rhs_storage._plan {return false}
+        if _storage._fingerprint != rhs_storage._fingerprint {return false}
+        if _storage._reason != rhs_storage._reason {return false}
+        if _storage._sheetCount != rhs_storage._sheetCount {return false}
+        if _storage._sheetsEnded != rhs_storage._sheetsEnded {return false}
+        if _storage._cause != rhs_storage._cause {return false}
+        if _storage._deaths != rhs_storage._deaths {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3064,7 +3190,7 @@ nonisolated extension ProtoJobMessage: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoPartitionOrder: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PartitionOrder"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plan\0\u{1}number\0\u{1}count\0\u{1}missing\0\u{1}sources\0\u{1}held\0\u{1}replica\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plan\0\u{1}number\0\u{1}count\0\u{1}missing\0\u{1}sources\0\u{1}held\0\u{1}replica\0\u{1}isolated\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3079,6 +3205,7 @@ nonisolated extension ProtoPartitionOrder: SwiftProtobuf.Message, SwiftProtobuf.
       case 5: try { try decoder.decodeRepeatedFixed64Field(value: &self.sources) }()
       case 6: try { try decoder.decodeRepeatedBytesField(value: &self.held) }()
       case 7: try { try decoder.decodeSingularFixed64Field(value: &self._replica) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.isolated) }()
       default: break
       }
     }
@@ -3110,6 +3237,9 @@ nonisolated extension ProtoPartitionOrder: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._replica {
       try visitor.visitSingularFixed64Field(value: v, fieldNumber: 7)
     } }()
+    if self.isolated != false {
+      try visitor.visitSingularBoolField(value: self.isolated, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3121,6 +3251,7 @@ nonisolated extension ProtoPartitionOrder: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.sources != rhs.sources {return false}
     if lhs.held != rhs.held {return false}
     if lhs._replica != rhs._replica {return false}
+    if lhs.isolated != rhs.isolated {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3128,7 +3259,7 @@ nonisolated extension ProtoPartitionOrder: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoPartitionReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PartitionReport"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}failure\0\u{1}lost\0\u{1}unreachable\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}failure\0\u{1}lost\0\u{1}unreachable\0\u{1}fatal\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3140,6 +3271,7 @@ nonisolated extension ProtoPartitionReport: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularStringField(value: &self._failure) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.lost) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.unreachable) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.fatal) }()
       default: break
       }
     }
@@ -3162,6 +3294,9 @@ nonisolated extension ProtoPartitionReport: SwiftProtobuf.Message, SwiftProtobuf
     if !self.unreachable.isEmpty {
       try visitor.visitSingularBytesField(value: self.unreachable, fieldNumber: 4)
     }
+    if self.fatal != false {
+      try visitor.visitSingularBoolField(value: self.fatal, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3170,6 +3305,7 @@ nonisolated extension ProtoPartitionReport: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._failure != rhs._failure {return false}
     if lhs.lost != rhs.lost {return false}
     if lhs.unreachable != rhs.unreachable {return false}
+    if lhs.fatal != rhs.fatal {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3549,78 +3685,146 @@ nonisolated extension ProtoHoldings: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoHeartbeat: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Heartbeat"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plan\0\u{1}start\0\u{1}sequence\0\u{1}owned\0\u{1}running\0\u{1}gave\0\u{1}unconfirmed\0\u{3}hold_sequence\0\u{3}seconds_per_cost\0\u{1}saturated\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}plan\0\u{1}start\0\u{1}sequence\0\u{1}owned\0\u{1}running\0\u{1}gave\0\u{1}unconfirmed\0\u{3}hold_sequence\0\u{3}seconds_per_cost\0\u{1}saturated\0\u{1}wait\0\u{3}wait_cause\0")
+
+  fileprivate class _StorageClass {
+    var _plan: Data = Data()
+    var _start: UInt64? = nil
+    var _sequence: UInt64 = 0
+    var _owned: Data = Data()
+    var _running: [ProtoRunningTask] = []
+    var _gave: [ProtoTransfer] = []
+    var _unconfirmed: ProtoResults? = nil
+    var _holdSequence: UInt64 = 0
+    var _secondsPerCost: Double = 0
+    var _saturated: Bool = false
+    var _wait: String = String()
+    var _waitCause: ProtoCause? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _plan = source._plan
+      _start = source._start
+      _sequence = source._sequence
+      _owned = source._owned
+      _running = source._running
+      _gave = source._gave
+      _unconfirmed = source._unconfirmed
+      _holdSequence = source._holdSequence
+      _secondsPerCost = source._secondsPerCost
+      _saturated = source._saturated
+      _wait = source._wait
+      _waitCause = source._waitCause
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.plan) }()
-      case 2: try { try decoder.decodeSingularFixed64Field(value: &self._start) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.sequence) }()
-      case 4: try { try decoder.decodeSingularBytesField(value: &self.owned) }()
-      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.running) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.gave) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._unconfirmed) }()
-      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.holdSequence) }()
-      case 9: try { try decoder.decodeSingularDoubleField(value: &self.secondsPerCost) }()
-      case 10: try { try decoder.decodeSingularBoolField(value: &self.saturated) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._plan) }()
+        case 2: try { try decoder.decodeSingularFixed64Field(value: &_storage._start) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._sequence) }()
+        case 4: try { try decoder.decodeSingularBytesField(value: &_storage._owned) }()
+        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._running) }()
+        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._gave) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._unconfirmed) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._holdSequence) }()
+        case 9: try { try decoder.decodeSingularDoubleField(value: &_storage._secondsPerCost) }()
+        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._saturated) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._wait) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._waitCause) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.plan.isEmpty {
-      try visitor.visitSingularBytesField(value: self.plan, fieldNumber: 1)
-    }
-    try { if let v = self._start {
-      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 2)
-    } }()
-    if self.sequence != 0 {
-      try visitor.visitSingularUInt64Field(value: self.sequence, fieldNumber: 3)
-    }
-    if !self.owned.isEmpty {
-      try visitor.visitSingularBytesField(value: self.owned, fieldNumber: 4)
-    }
-    if !self.running.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.running, fieldNumber: 5)
-    }
-    if !self.gave.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.gave, fieldNumber: 6)
-    }
-    try { if let v = self._unconfirmed {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    } }()
-    if self.holdSequence != 0 {
-      try visitor.visitSingularUInt64Field(value: self.holdSequence, fieldNumber: 8)
-    }
-    if self.secondsPerCost.bitPattern != 0 {
-      try visitor.visitSingularDoubleField(value: self.secondsPerCost, fieldNumber: 9)
-    }
-    if self.saturated != false {
-      try visitor.visitSingularBoolField(value: self.saturated, fieldNumber: 10)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._plan.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._plan, fieldNumber: 1)
+      }
+      try { if let v = _storage._start {
+        try visitor.visitSingularFixed64Field(value: v, fieldNumber: 2)
+      } }()
+      if _storage._sequence != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._sequence, fieldNumber: 3)
+      }
+      if !_storage._owned.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._owned, fieldNumber: 4)
+      }
+      if !_storage._running.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._running, fieldNumber: 5)
+      }
+      if !_storage._gave.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._gave, fieldNumber: 6)
+      }
+      try { if let v = _storage._unconfirmed {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      if _storage._holdSequence != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._holdSequence, fieldNumber: 8)
+      }
+      if _storage._secondsPerCost.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._secondsPerCost, fieldNumber: 9)
+      }
+      if _storage._saturated != false {
+        try visitor.visitSingularBoolField(value: _storage._saturated, fieldNumber: 10)
+      }
+      if !_storage._wait.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._wait, fieldNumber: 11)
+      }
+      try { if let v = _storage._waitCause {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: ProtoHeartbeat, rhs: ProtoHeartbeat) -> Bool {
-    if lhs.plan != rhs.plan {return false}
-    if lhs._start != rhs._start {return false}
-    if lhs.sequence != rhs.sequence {return false}
-    if lhs.owned != rhs.owned {return false}
-    if lhs.running != rhs.running {return false}
-    if lhs.gave != rhs.gave {return false}
-    if lhs._unconfirmed != rhs._unconfirmed {return false}
-    if lhs.holdSequence != rhs.holdSequence {return false}
-    if lhs.secondsPerCost != rhs.secondsPerCost {return false}
-    if lhs.saturated != rhs.saturated {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._plan != rhs_storage._plan {return false}
+        if _storage._start != rhs_storage._start {return false}
+        if _storage._sequence != rhs_storage._sequence {return false}
+        if _storage._owned != rhs_storage._owned {return false}
+        if _storage._running != rhs_storage._running {return false}
+        if _storage._gave != rhs_storage._gave {return false}
+        if _storage._unconfirmed != rhs_storage._unconfirmed {return false}
+        if _storage._holdSequence != rhs_storage._holdSequence {return false}
+        if _storage._secondsPerCost != rhs_storage._secondsPerCost {return false}
+        if _storage._saturated != rhs_storage._saturated {return false}
+        if _storage._wait != rhs_storage._wait {return false}
+        if _storage._waitCause != rhs_storage._waitCause {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,0 +1,47 @@
+// Handles jobs that are too large for their coordinator, and jobs that kill the process that works on them
+// (Jobs.md, Jobs that kill nodes).
+
+extension Coordinator {
+    /// Records that planning needs more memory than this node has.
+    struct PlanningShortage: Sendable {
+        let bytes: Int
+        let reason: String
+        let since: Instant
+    }
+
+    var isPlanning: Bool { if case .planning = phase { true } else { false } }
+
+    /// Hands the job to a larger node, waits for one that is away, or fails the job.
+    mutating func planNeedsMemory(_ bytes: Int, reason: String, run: RunID, _ view: PeerView, now: Instant)
+        -> [JobAction]
+    {
+        guard isPlanning, run == header.state.run else { return [] }
+        shortage = PlanningShortage(bytes: bytes, reason: reason, since: now)
+        if let ended = endIfTooLarge(view, now: now) { return ended }
+        let wait = JobReason("waiting for a node with more memory: \(reason)", code: .noMemory)
+        return planWaits(wait, run: run) + advance(view, now: now)
+    }
+
+    /// Returns the members that have the memory that planning lacks here, absent ones included.
+    func largerPlanners(_ view: PeerView) -> [Peer] {
+        guard isPlanning, let shortage else { return [] }
+        return view.peers.filter {
+            $0.standing != .left && !$0.onlyRenders && $0.fingerprint == header.reign.fingerprint
+                && $0.memory >= shortage.bytes && $0.memory > view.own.memory
+        }
+    }
+
+    /// Returns nil if the job can still be planned.
+    mutating func endIfTooLarge(_ view: PeerView, now: Instant) -> [JobAction]? {
+        guard isPlanning, let shortage, largerPlanners(view).isEmpty || now - shortage.since >= Self.planFor
+        else { return nil }
+        return end(.partial(done: 0, outputs: nil), note: JobReason(shortage.reason, code: .noMemory))
+    }
+
+    /// The job has killed its child process too, so it is not tried again.
+    mutating func childDied(_ reason: String, run: RunID) -> [JobAction] {
+        guard isPlanning || isGranting, run == header.state.run else { return [] }
+        return end(
+            .partial(done: done?.done.count ?? 0, outputs: nil), note: JobReason(reason, code: .crashed))
+    }
+}
