@@ -232,7 +232,7 @@ extension Checks {
         case .foundNoRoom(let id, let task): ended(id, task, machine, time)
         case .submit, .request(.resume, _, _, _), .keepEnded, .drain, .contentsKept, .sheetPrepared, .restore,
             .died, .persistFailed, .planned,
-            .planWaits,
+            .planWaits, .taskWaits, .planNeedsMemory, .childDied,
             .planFailed, .planKnown, .progressed, .pulled, .lostBlob, .assembled, .assemblyFailed,
             .partitionAssembled, .partitionFailed,
             .outputsStored, .outputsLost, .dated, .saturated, .linkMeasured, .engineChanged:

@@ -84,7 +84,7 @@ extension Checks {
         for id in jobIDs {
             guard let leader = watch.leaders[id], leader.running != nil, let header = jobs.book[id],
                 header.isLive, header.reign.fingerprint == own.fingerprint, own.hasRoom,
-                !jobs.isBusyAtHome(with: header)
+                !jobs.isBusyAtHome(with: header), !jobs.worker.isStalled(id)
             else { continue }
             // Beside other nodes, an engine that only guests have counts as missing.
             if own.onlyRenders, header.reign.phase == .waitingForEngine { continue }

@@ -63,6 +63,19 @@ extension Draw {
         }
     }
 
+    mutating func deadlyJobs() {
+        for (number, job) in jobs.enumerated() {
+            let until = job.at + chance.span(from: .seconds(1), to: .seconds(60))
+            add(.zero, .trouble(job: number, task: chance.below(job.tasks.count), .blocks(until: until)))
+            // One or two deaths are like machines that are lost by chance, and the job survives them.
+            let times = chance.chance(0.5) ? 1000 : 1 + chance.below(2)
+            add(
+                .zero,
+                .trouble(
+                    job: number, task: 0, chance.chance(0.5) ? .killsPlanning(times) : .killsAssembly(times)))
+        }
+    }
+
     mutating func messages() {
         let kinds = MessageKind.allCases.shuffled(using: &chance)
         var at = chance.span(from: .zero, to: .seconds(5))

@@ -58,10 +58,12 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case years
     /// The files of jobs are assembled in partitions, on several nodes.
     case homes
+    /// Jobs kill the processes that plan or assemble them, and reads hang.
+    case deadlyJobs
 
     /// What is deleted is looked at no longer, and the others change the whole run: these happen less often.
     private static let rare: [ScheduleKind] = [
-        .deletions, .drains, .replacements, .sheets, .guests, .years, .homes,
+        .deletions, .drains, .replacements, .sheets, .guests, .years, .homes, .deadlyJobs,
     ]
 
     /// These change how the run is set up, which no list of faults can say.
@@ -104,6 +106,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
         case .sheets, .homes: break  // `RunOptions.cut`
         case .guests: draw.guests()
         case .years: draw.years()
+        case .deadlyJobs: draw.deadlyJobs()
         }
         return draw.faults
     }

@@ -225,12 +225,15 @@ extension TaskTrouble {
         case .crashes(let times): ["crashes", "\(times)"]
         case .rots(let times): ["rots", "\(times)"]
         case .lacksInput(let until): ["lacksInput", until.text]
+        case .blocks(let until): ["blocks", until.text]
+        case .killsPlanning(let times): ["killsPlanning", "\(times)"]
+        case .killsAssembly(let times): ["killsAssembly", "\(times)"]
         }
     }
 
     fileprivate init?(name: String, _ number: String) {
-        if name == "lacksInput", let until = Span(text: number) {
-            self = .lacksInput(until: until)
+        if ["lacksInput", "blocks"].contains(name), let until = Span(text: number) {
+            self = name == "blocks" ? .blocks(until: until) : .lacksInput(until: until)
             return
         }
         guard let count = Int(number) else { return nil }
@@ -240,6 +243,8 @@ extension TaskTrouble {
         case "failsOn": self = .failsOn(count)
         case "crashes": self = .crashes(count)
         case "rots": self = .rots(count)
+        case "killsPlanning": self = .killsPlanning(count)
+        case "killsAssembly": self = .killsAssembly(count)
         default: return nil
         }
     }

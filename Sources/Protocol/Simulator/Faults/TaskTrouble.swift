@@ -17,6 +17,12 @@ public enum TaskTrouble: Equatable, Sendable {
     case rots(Int)
     /// Its input cannot be had before this moment of the run.
     case lacksInput(until: Span)
+    /// Its read does not return before this moment of the run.
+    case blocks(until: Span)
+    /// So many processes die when they plan its job. Only the trouble of task 0 counts.
+    case killsPlanning(Int)
+    /// So many processes die when they assemble its job. Only the trouble of task 0 counts.
+    case killsAssembly(Int)
 }
 
 /// A part in a job.

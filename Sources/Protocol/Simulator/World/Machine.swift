@@ -45,6 +45,7 @@ final class Machine {
     var supportsPartitions = true
     /// The free space that it reports.
     var freeBytes = Int.max
+    var memory = Int.max
     /// What is added to the clock's origin when the next process starts.
     var clockJump: Int64 = 0
     /// Seconds that a task of one second takes here: 1 / speed.

@@ -19,6 +19,8 @@ public struct Workload: Equatable, Sendable {
     /// The seconds of a core of speed 1 that planning takes, where `DataCosts` are given.
     public var planningSeconds = 0.0
     public var owner = ""
+    /// The memory that planning, each task and assembly need.
+    public var memory = 0
 
     /// Tasks of so many seconds on a core of speed 1, known to the planner.
     public init(at: Span, machine: Int, costs: [Double]) {
@@ -42,7 +44,7 @@ public struct Workload: Equatable, Sendable {
             let task = tasks[position]
             return PlannedTask(
                 key: Digest(0x6B_65_79, number, UInt64(position), engine.words.1), cost: task.predicted,
-                inputBytes: task.inputBytes, resultBytes: task.resultBytes)
+                inputBytes: task.inputBytes, resultBytes: task.resultBytes, memory: memory)
         }
         let cut = (0..<(sheet == 0 ? sheets : 0)).map {
             PlannedSheet(number: $0 + 1, key: Digest(engine.words.1, number, UInt64($0), 0x73_68_74))
@@ -54,6 +56,7 @@ public struct Workload: Equatable, Sendable {
                 InputGroup(provider: $0, readers: [], bytes: planned.map(\.inputBytes))
             },
             sheets: cut)
+        plan.assemblyMemory = memory
         plan.partitions = (0..<periods).map { period in
             let own = TaskSet(period * plan.count / periods, (period + 1) * plan.count / periods)
             return PlannedPartition(tasks: own, bytes: plan.resultBytes(own))

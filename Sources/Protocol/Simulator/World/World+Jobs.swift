@@ -69,7 +69,8 @@ extension World {
         case .persistResults(_, let plan, let results):
             if !machine.disk.isFull { machine.work.done[plan, default: []] += results }
             checks.facts(results, of: plan, self)
-        case .plan(let id, let run, let engine): plan(id, run, engine, machine)
+        case .plan(let id, let run, let engine, let isolated):
+            plan(id, run, engine, isolated: isolated, machine)
         case .fetchPlan(let id, let digest, _): fetch(digest, id, machine)
         case .start(let id, let task, let plan, let isolated):
             start(task, id, plan, isolated: isolated, machine)
@@ -96,7 +97,7 @@ extension World {
 
     /// Plans once the request is here; its content is fetched from whoever has it, for a quarter of an hour.
     private func plan(
-        _ id: JobID, _ run: RunID, _ engine: Digest, _ machine: Machine, timeout: Int = 1800
+        _ id: JobID, _ run: RunID, _ engine: Digest, isolated: Bool, _ machine: Machine, timeout: Int = 1800
     ) {
         guard let request = machine.node.jobs?.book[id]?.request else { return }
         let number = Workload.number(of: request)
@@ -107,11 +108,21 @@ extension World {
                     return world.deliver(machine, .job(.planFailed(id, run, reason: reason)))
                 }
                 return world.work(machine, after: .milliseconds(500)) {
-                    $0.plan(id, run, engine, $1, timeout: timeout - 1)
+                    $0.plan(id, run, engine, isolated: isolated, $1, timeout: timeout - 1)
                 }
             }
             guard world.checks.options.jobs.indices.contains(number) else { return }
             let job = world.checks.options.jobs[number]
+            guard job.memory <= machine.memory else {
+                return world.deliver(
+                    machine, .job(.planNeedsMemory(id, run, bytes: job.memory, reason: "its model is large")))
+            }
+            if world.dies(
+                in: .planning, ofJob: number, isolated: isolated, machine,
+                .childDied(id, run, reason: "planning crashed"))
+            {
+                return
+            }
             let holders = job.inputsAt.map { [world.machines[$0 % world.machines.count].identity.id] } ?? []
             let plan = job.plan(of: request, engine: engine, inputHolders: holders)
             (world.plans[plan.digest], world.planOwners[plan.digest]) = (plan, id)

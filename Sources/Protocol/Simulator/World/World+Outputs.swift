@@ -11,6 +11,12 @@ extension World {
             return checks.fail("S5", "node \(machine.identity.id) assembles \(id) without \(task)", time)
         }
         springAmbushes(id)
+        if dies(
+            in: .assembling, ofJob: Workload.number(of: plan.digest), isolated: assembly.isIsolated, machine,
+            .childDied(id, run, reason: "assembly crashed"))
+        {
+            return
+        }
         let rotten = wanted.tasks.filter {
             blobs[$0].map { machine.work.rotten.contains($0.digest) } ?? false
         }
@@ -36,6 +42,14 @@ extension World {
 
     func assemble(_ order: PartitionOrder, as origin: SheetOrigin, _ machine: Machine) {
         guard let plan = plans[order.plan] else { preconditionFailure("no plan \(order.plan)") }
+        var death = PartitionFailure(reason: "assembly crashed")
+        death.isFatal = true
+        if dies(
+            in: .assembling, ofJob: Workload.number(of: plan.digest), isolated: order.isIsolated, machine,
+            .partitionFailed(origin, death))
+        {
+            return
+        }
         let partition = plan.partitions[order.number - 1]
         var failure = PartitionFailure(reason: "cannot read a result, or write a file")
         var (blobs, counts) = ([TaskID: Digest](), [Int: Int]())

@@ -18,6 +18,9 @@ extension World {
     func start(_ task: TaskID, _ id: JobID, _ plan: Digest, isolated: Bool, _ machine: Machine) {
         let key = Workbench.Key(plan: plan, task: task)
         checks.taskRuns += 1
+        if plans[plan]?.tasks[task.index].memory ?? 0 > machine.memory {
+            checks.fail("S11", "node \(machine.identity.id) starts task \(task) without its memory", time)
+        }
         machine.bench.starts += 1
         let number = machine.bench.starts
         machine.bench.executions[key] = Workbench.Execution(number: number, job: id, isolated: isolated)
@@ -46,9 +49,34 @@ extension World {
     }
 
     private func inputsAreHere(_ key: Workbench.Key, _ number: Int, _ machine: Machine) {
+        let name = TaskName(job: Workload.number(of: key.plan), task: position(of: key))
+        if case .blocks(let until) = troubles[name], time < until.nanoseconds {
+            return block(key, number, machine, for: Span(nanoseconds: until.nanoseconds - time) + .seconds(3))
+        }
         machine.bench.executions[key]?.state = .waiting
         machine.bench.waiting.append(key)
         compute(machine)
+    }
+
+    /// A read hangs. The shell notices that after two seconds.
+    private func block(_ key: Workbench.Key, _ number: Int, _ machine: Machine, for span: Span) {
+        machine.bench.executions[key]?.isHanging = true
+        for (delay, reason) in [
+            (.seconds(2), JobReason("waiting for a disk", code: .waitingForRead)), (span, JobReason.none),
+        ] {
+            work(machine, after: delay) { world, machine in
+                guard let execution = machine.bench.executions[key], execution.number == number else {
+                    return
+                }
+                if reason.isEmpty {
+                    machine.bench.executions[key]?.isHanging = false
+                    world.progress(key, number, machine, 1)
+                    world.inputsAreHere(key, number, machine)
+                }
+                world.checks.watch.slotsChanged[machine.index] = world.time
+                world.deliver(machine, .job(.taskWaits(execution.job, key.task, reason)))
+            }
+        }
     }
 
     /// Gives free cores to tasks that wait for one.
@@ -147,7 +175,8 @@ extension World {
         case .rots(let times) where times > 0:
             troubles[name] = .rots(times - 1)
             return .rottenBlob
-        case .hangs, .failsOn, .lacksInput, .crashes, .rots, nil: return .blob
+        case .hangs, .failsOn, .lacksInput, .crashes, .rots, .blocks, .killsPlanning, .killsAssembly, nil:
+            return .blob
         }
     }
 }

@@ -88,7 +88,7 @@ extension World {
         let machine = machines[index]
         var engine = EngineState(
             fingerprint: Workload.engine(machine.engine), slots: checks.options.slots,
-            hasRoom: !machine.disk.isFull)
+            memory: machine.memory, hasRoom: !machine.disk.isFull)
         engine.isGuest = machine.isGuest
         (engine.supportsPartitions, engine.freeBytes) = (machine.supportsPartitions, machine.freeBytes)
         return engine

@@ -1,0 +1,101 @@
+import Cluster
+import Testing
+
+@testable import Simulator
+
+/// Jobs that are deadly, too large, stuck or greedy, beside the nodes and users that they must not harm.
+@Suite struct ProtectionTests {
+    @Test(
+        arguments: [OutputShape.onePiece, .oneFile, .series],
+        [TaskTrouble.killsPlanning(1000), .killsAssembly(1000)])
+    func aJobThatKillsItsChildProcessTooFails(shape: OutputShape, trouble: TaskTrouble) throws {
+        let job = Scenario(shape, seed: 1)
+        job.world.strike(.trouble(job: 0, task: 0, trouble))
+        var (down, deaths) = (Set<Int>(), 0)
+        try job.run {
+            let now = Set(job.world.machines.filter { !$0.isRunning }.map(\.index))
+            deaths += now.subtracting(exchange(&down, with: now)).count
+            return job.header?.isLive == false
+        }
+        #expect(job.header?.reason.code == .crashed)
+        // Home nodes assemble at the same time, so each may die once under each of two coordinators.
+        let isSerial = shape == .onePiece || trouble == .killsPlanning(1000)
+        #expect(isSerial ? deaths == 2 : deaths <= 2 * 6, "\(deaths)")
+    }
+
+    @Test(arguments: [JobPhase.planning, .running, .assembling], [false, true])
+    func restartsAndLostMachinesDoNotFailAJob(phase: JobPhase, isAnnounced: Bool) throws {
+        let job = Scenario(.onePiece, seed: 2)
+        for _ in 0..<3 {
+            try job.run { job.coordinator != nil && job.header?.reign.phase == phase }
+            let index = try #require(job.coordinator).index
+            job.world.strike(isAnnounced ? .farewell(index, .restarting) : .crash(index))
+            try job.run { job.coordinator.map { $0.index != index } == true }
+            if isAnnounced { job.world.strike(.start(index)) }
+        }
+        try job.runToCompletion()
+        if isAnnounced || phase != .planning {
+            #expect(job.header?.reign.deaths.isolates(phase) == !isAnnounced)
+        }
+    }
+
+    private func unequalNodes(_ shape: OutputShape, largest: Int) -> Scenario {
+        let job = Scenario(shape, seed: 3) { $0.jobs[0].memory = 500 }
+        for index in 0..<6 {
+            job.world.machines[index].memory = index >= 4 ? largest : 100
+            job.install(on: index, engine: 1, supportsPartitions: true)
+        }
+        return job
+    }
+
+    @Test(arguments: OutputShape.allCases) func smallNodesLeaveAJobToTheLargeOnes(shape: OutputShape) throws {
+        try unequalNodes(shape, largest: 1000).runToCompletion()
+    }
+
+    @Test func aFailingTaskDoesNotWaitForTheVerdictOfSmallNodes() throws {
+        let job = unequalNodes(.onePiece, largest: 1000)
+        job.world.strike(.trouble(job: 0, task: 5, .isPoison))
+        try job.run { job.header?.reason.code == .tasksFailed }
+    }
+
+    @Test func aJobThatNoNodeCanPlanFailsAtOnce() throws {
+        let job = unequalNodes(.onePiece, largest: 400)
+        try job.run { job.header?.isLive == false }
+        #expect(job.header?.reason.code == .noMemory && job.world.time < 10_000_000_000)
+    }
+
+    private func twoUsers(nodes: Int, slots: Int, _ first: [Double], _ second: [Double]) -> Scenario {
+        Scenario(.onePiece, seed: 4) {
+            ($0.nodes, $0.slots, $0.cores) = (nodes, slots, slots)
+            $0.jobs = [
+                Workload(at: .seconds(12), machine: 0, costs: second),
+                Workload(at: .seconds(8), machine: nodes - 1, costs: first),
+            ]
+            ($0.jobs[0].owner, $0.jobs[1].owner) = ("second", "first")
+        }
+    }
+
+    @Test(arguments: [1, 3]) func tasksThatWaitGiveTheirSlotsToOtherJobs(nodes: Int) throws {
+        let job = twoUsers(nodes: nodes, slots: 2, Array(repeating: 1, count: 24), [1, 1, 1, 1])
+        for task in 0..<24 { job.world.strike(.trouble(job: 1, task: task, .blocks(until: .seconds(300)))) }
+        try job.runToCompletion()
+        #expect(job.world.time < 20_000_000_000)
+        try job.run { job.books[0][Workload.id(1)]?.reason.code == .waitingForRead }
+        #expect(job.world.machines.allSatisfy { $0.bench.executions.count <= 2 })
+        try job.run { job.books[0][Workload.id(1)]?.isComplete == true }
+    }
+
+    @Test(arguments: [1, 3], [1, 3]) func usersGetEqualTimeThoughTheirTasksDifferAHundredfold(
+        nodes: Int, slots: Int
+    ) throws {
+        let cores = nodes * slots
+        let job = twoUsers(
+            nodes: nodes, slots: slots, Array(repeating: 20, count: 40 * cores),
+            Array(repeating: 0.2, count: 500 * cores))
+        try job.run { job.header?.reason.code == .waitingForTurn }
+        try job.runToCompletion()
+        // Alone, the second job takes 100 s. A long task that has begun is not interrupted.
+        let seconds = Double(job.world.time) / 1e9 - 12
+        #expect((170...235).contains(seconds), "\(seconds)")
+    }
+}
