@@ -2,31 +2,48 @@ import Engine
 import Foundation
 import Mosaic
 import Raster
+import Scenes
+import Threads
 
-/// What goes between a node and the child process that renders one task for it: messages with raw bytes
-/// behind them, over a socket that only the two have.
+/// What goes between a node and the child process that plans, renders or assembles for it: messages with raw
+/// bytes behind them, over a socket that only the two have.
 final class ChildChannel: Sendable {
     /// What a node tells the child.
     enum Order: Codable {
+        /// Comes first. Is nil if the node has no limit.
+        case memoryLimit(Int?)
         /// Render this; the job's content follows raw.
         case render(Work)
+        case plan(PlanningOrder)
+        /// The job's content follows raw.
+        case assemble(AssemblyWork, store: String)
         /// The answers to the child's questions; bytes of a range follow raw.
         case status(Status?)
         case names([String])
         case bytes
         case access(SourceAccess)
+        case isOpen(Bool)
+        case signed(SignedAddress)
         case refused(RasterError)
     }
 
     /// What the child tells the node.
     enum Report: Codable {
         case progress(Int)
+        case planning(PlanningProgress)
+        case waits(Wait?)
+        case isOpen(catalogue: String)
+        case sign(FoundFile, isRefused: Bool)
+        case readResult(task: Int, Range<Int>)
         case status(node: String, path: String)
         case list(node: String, path: String)
         case read(node: String, path: String, version: UInt64, offset: Int, count: Int)
         case access(SourceFile, insteadOf: SourceAccess?)
-        /// The blob is in the store.
+        /// The blob is in the store, or the plan follows raw.
         case finished
+        case written(AssemblyWork.Written)
+        case missing(tasks: [Int])
+        case shortage(MemoryShortage)
         case unreadable([RasterError])
         case failed(String)
         case noRoom(String)
@@ -56,6 +73,7 @@ final class ChildChannel: Sendable {
     private static let maxBytes = JobContent.byteLimit + (32 << 20)
 
     private let socket: Int32
+    private let sending = NSLock()
 
     init(socket: Int32) { self.socket = socket }
 
@@ -63,9 +81,11 @@ final class ChildChannel: Sendable {
 
     /// - Throws: `Ended` when nobody listens any more.
     func send<M: Encodable>(_ message: M, _ bytes: [UInt8] = []) throws {
-        let text = Array(try JSONEncoder().encode(message))
-        try write(Self.size(text.count) + Self.size(bytes.count) + text)
-        try write(bytes)
+        let text = Array(try JSONEncoder.planning.encode(message))
+        try sending.withLock {
+            try write(Self.size(text.count) + Self.size(bytes.count) + text)
+            try write(bytes)
+        }
     }
 
     /// The next message; nil when none came in time.
@@ -80,7 +100,7 @@ final class ChildChannel: Sendable {
         let text = try read(sizes[0])
         let bytes = try read(sizes[1])
         guard
-            let message = try? JSONDecoder().decode(M.self, from: Data(text))
+            let message = try? JSONDecoder.planning.decode(M.self, from: Data(text))
         else { throw Ended() }
         return (message, bytes)
     }
@@ -116,5 +136,16 @@ final class ChildChannel: Sendable {
         }
         guard isWhole else { throw Ended() }
         return bytes
+    }
+}
+
+extension ChildChannel.Status {
+    init(_ status: PeerFileStatus) {
+        self.init(
+            size: status.size, modified: status.modified, isFolder: status.isFolder, version: status.version)
+    }
+
+    var known: PeerFileStatus {
+        PeerFileStatus(size: size, modified: modified, isFolder: isFolder, version: version)
     }
 }

@@ -28,16 +28,24 @@ struct ChildProcess {
         defer { posix_spawn_file_actions_destroy(&actions) }
         posix_spawn_file_actions_adddup2(&actions, input, 0)
         posix_spawn_file_actions_adddup2(&actions, 2, 1)
+        // The node ignores or blocks the signals that it handles itself, and the child must not inherit that.
+        var (attributes, none, stops) = (posix_spawnattr_t(), sigset_t(), sigset_t())
+        posix_spawnattr_init(&attributes)
+        defer { posix_spawnattr_destroy(&attributes) }
+        for signal in [SIGTERM, SIGINT] { sigaddset(&stops, signal) }
+        posix_spawnattr_setsigmask(&attributes, &none)
+        posix_spawnattr_setsigdefault(&attributes, &stops)
+        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
         let words = command.map { strdup($0) }
         // A trace of its stack would take longer than the task; what it died of, its end tells.
         let own = ProcessInfo.processInfo.environment.merging(["SWIFT_BACKTRACE": "enable=no"]) { $1 }
         let environment = own.map { strdup("\($0.key)=\($0.value)") }
         defer { for text in words + environment { free(text) } }
         var id: pid_t = 0
-        let code = posix_spawn(&id, command[0], &actions, nil, words + [nil], environment + [nil])
+        let code = posix_spawn(&id, command[0], &actions, &attributes, words + [nil], environment + [nil])
         guard code == 0 else {
             throw RuntimeError(
-                "cannot start \(command[0]) for a task that crashed earlier workers: "
+                "cannot start \(command[0]) for work that crashed earlier processes: "
                     + "\(String(cString: strerror(code))); check the installation and the machine's "
                     + "memory")
         }
@@ -45,6 +53,13 @@ struct ChildProcess {
     }
 
     func kill() { Foundation.kill(id, SIGKILL) }
+
+    /// Keeps the process from running while `body` does.
+    func paused(_ body: () throws -> Void) rethrows {
+        Foundation.kill(id, SIGSTOP)
+        defer { Foundation.kill(id, SIGCONT) }
+        try body()
+    }
 
     /// Waits for the end.
     func wait() -> Ending {

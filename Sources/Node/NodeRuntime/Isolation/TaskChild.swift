@@ -3,101 +3,111 @@ import Engine
 import Foundation
 import Mosaic
 import Raster
+import Scenes
 import Threads
 
-/// The child process that renders one task: `arbutus render-task`, which only a node starts.
-public enum TaskChild {
-    /// Takes the order from the socket that is standard input, renders, and reports.
+/// The child process that renders a task, plans or assembles: `arbutus render-task`, which only a node
+/// starts.
+public struct TaskChild: Sendable {
+    private typealias Ending = (report: ChildChannel.Report, bytes: [UInt8])
+
+    private let channel: ChildChannel
+    private let parent: ParentFiles
+
+    /// Takes the order from the socket that is standard input, does it, and reports.
     ///
     /// - Throws: `RuntimeError` when no node has started this process.
     public static func run() throws {
         let channel = ChildChannel(socket: 0)
         do {
-            guard let (order, content) = try channel.next(ChildChannel.Order.self),
-                case .render(let work) = order
+            guard case .memoryLimit(let limit) = try channel.next(ChildChannel.Order.self)?.0,
+                let (order, content) = try channel.next(ChildChannel.Order.self)
             else { throw ChildChannel.Ended() }
-            let files = ParentFiles(channel)
-            let source = PeerFileSystem.begin(files)
+            if let limit { MemoryBudget.shared.setLimit(limit) }
+            tieToParent()
+            let child = TaskChild(channel: channel, parent: ParentFiles(channel))
+            let source = PeerFileSystem.begin(child.parent)
             defer { PeerFileSystem.end(source) }
-            try channel.send(report(work, content, channel, files))
+            let ending = Waits.observing(
+                job: channel, { child.tell(.waits($0)) }, during: { child.perform(order, content) })
+            try channel.send(ending.report, ending.bytes)
         } catch is ChildChannel.Ended {
             throw RuntimeError("render-task is internal to arbutus node; start a node instead")
         }
     }
 
-    private static func report(
-        _ work: ChildChannel.Work, _ content: [UInt8], _ channel: ChildChannel, _ files: ParentFiles
-    ) -> ChildChannel.Report {
-        do {
-            let job = try JobContent(reading: content).job
-            let store = try BlobStore(folder: work.store, limit: .max)
-            Downloads.keep(in: work.store)
-            let open = OpenJob(
-                job, cacheBytes: work.cacheBytes, sources: files,
-                resources: RenderResources(seriesBytes: work.cacheBytes, spillFolder: work.store),
-                runTag: work.runTag)
-            guard job.plan.tasks.indices.contains(work.task) else {
-                return .failed("the plan has no task \(work.task)")
-            }
-            let outcome = try TaskPool.renderOnce(work.task, of: open, into: store) { blocks in
-                // A node that is gone needs no blob.
-                do { try channel.send(ChildChannel.Report.progress(blocks)) } catch { exit(1) }
-            }
-            return switch outcome {
-            case .finished: .finished
-            case .unreadable(let errors, _): .unreadable(errors)
-            case .failed(let reason): .failed(reason)
-            case .noRoom(let reason): .noRoom(reason)
-            case .stopped: .failed("stopped")
-            }
-        } catch {
-            return .failed("\(error)")
+    /// Ends this process when the node is gone, and makes it the first choice of the kernel's OOM killer.
+    private static func tieToParent() {
+        let score = open("/proc/self/oom_score_adj", O_WRONLY)
+        write(score, "1000", 4)
+        close(score)
+        Thread.detachNewThread {
+            var socket = pollfd(fd: 0, events: 0, revents: 0)
+            while poll(&socket, 1, -1) < 0 {}
+            _exit(1)
         }
     }
-}
 
-/// Peers' files, and the ways to all others, by way of the node that started this process.
-private final class ParentFiles: PeerFileSource, SourceOpener, Sendable {
-    private let channel: ChildChannel
-    private let lock = NSLock()
+    private func tell(_ report: ChildChannel.Report) { do { try channel.send(report) } catch { _exit(1) } }
 
-    init(_ channel: ChildChannel) { self.channel = channel }
-
-    func status(node: String, path: String) throws -> PeerFileStatus? {
-        guard case .status(let status) = try ask(.status(node: node, path: path)).0 else { throw mixedUp }
-        return status?.known
+    private func perform(_ order: ChildChannel.Order, _ content: [UInt8]) -> Ending {
+        do {
+            switch order {
+            case .render(let work):
+                return (
+                    try MemoryAccount.run(.task) { try render(work, JobContent(reading: content).job) }, []
+                )
+            case .plan(let order): return (.finished, try plan(order))
+            case .assemble(let work, let store):
+                let written = try work.run(
+                    JobContent(reading: content).job, store: BlobStore(folder: store, limit: .max),
+                    stop: { false }, source: { _ in 0 }, read: { $2 = try parent.result(ofTask: $0, $1) })
+                return (.written(written), [])
+            default: throw ChildChannel.Ended()
+            }
+        } catch {
+            return switch error {
+            case let error as RasterError: (.unreadable([error]), [])
+            case let missing as MissingBlobs: (.missing(tasks: missing.tasks), [])
+            case let shortage as MemoryShortage: (.shortage(shortage), [])
+            case is StoreError: (.noRoom("\(error)"), [])
+            default: (.failed("\(error)"), [])
+            }
+        }
     }
 
-    func read(
-        node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
-    ) throws -> Int {
-        let question = ChildChannel.Report.read(
-            node: node, path: path, version: version, offset: offset, count: target.count)
-        let (order, bytes) = try ask(question)
-        guard case .bytes = order else { throw mixedUp }
-        return bytes.copyBytes(to: target)
-    }
-
-    func list(node: String, path: String) throws -> [String] {
-        guard case .names(let names) = try ask(.list(node: node, path: path)).0 else { throw mixedUp }
-        return names
-    }
-
-    func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
-        guard case .access(var access) = try ask(.access(file, insteadOf: former)).0 else { throw mixedUp }
+    private func plan(_ order: PlanningOrder) throws -> [UInt8] {
+        var order = order
         // The number of the node's own source of files means nothing here.
-        if case .peer(let disk) = access.way { access.way = .peer(PeerDisk(node: disk.node)) }
-        return access
+        order.disks.nodes = order.disks.nodes.mapValues { PeerDisk(node: $0.node) }
+        guard !order.request.wantsSearch else {
+            _ = try order.request.searchedArea(order.disks)
+            return []
+        }
+        let content = try order.content(signer: parent, work: PlanningWork { tell(.planning($0)) })
+        TaskHold.wait(in: "planning")
+        return try content.bytes()
     }
 
-    private var mixedUp: RuntimeError { RuntimeError("the node answered a different question") }
-
-    private func ask(_ question: ChildChannel.Report) throws -> (ChildChannel.Order, [UInt8]) {
-        try lock.withLock {
-            try channel.send(question)
-            guard let answer = try channel.next(ChildChannel.Order.self) else { throw ChildChannel.Ended() }
-            if case .refused(let error) = answer.0 { throw error }
-            return answer
+    private func render(_ work: ChildChannel.Work, _ job: RenderPlan) throws -> ChildChannel.Report {
+        let store = try BlobStore(folder: work.store, limit: .max)
+        Downloads.keep(in: work.store)
+        let open = OpenJob(
+            job, cacheBytes: work.cacheBytes, sources: parent,
+            resources: RenderResources(seriesBytes: work.cacheBytes, spillFolder: work.store),
+            runTag: work.runTag)
+        guard job.plan.tasks.indices.contains(work.task) else {
+            return .failed("the plan has no task \(work.task)")
+        }
+        return
+            switch try TaskPool.renderOnce(
+                work.task, of: open, into: store, progress: { tell(.progress($0)) })
+        {
+        case .finished: .finished
+        case .unreadable(let errors, _): .unreadable(errors)
+        case .failed(let reason): .failed(reason)
+        case .noRoom(let reason): .noRoom(reason)
+        case .stopped: .failed("stopped")
         }
     }
 }

@@ -1,0 +1,128 @@
+import Engine
+import Foundation
+import Raster
+import Threads
+
+/// Says that a child process ended without finishing its work.
+struct ChildDeath: Error, CustomStringConvertible {
+    let description: String
+    /// Is false if somebody asked the process to stop, as a service manager does in a restart.
+    var isCrash = true
+}
+
+/// The node's side of one child process: it answers questions about peers' files, and charges the child's
+/// memory to the account of the calling thread.
+final class ChildSession {
+    /// The child is measured every 10 ms, and is not expected to grow by more than this meanwhile.
+    private static let margin = 24 << 20
+    /// The child's own limit leaves this much to the node. Their code is the same memory.
+    private static let nodeBytes = 32 << 20
+    private static let purpose = "a separate process"
+
+    private let channel: ChildChannel
+    private let child: ChildProcess
+    private let files: any PeerFileSource
+    private var reserved: Int
+    private var hasEnded = false
+
+    /// - Throws: `RuntimeError` if the child cannot be started; `MemoryShortage`.
+    init(_ command: [String], files: any PeerFileSource) throws {
+        (self.files, reserved) = (files, 2 * Self.margin)
+        try MemoryAccount.reserve(reserved, for: Self.purpose)
+        var ends: [Int32] = [-1, -1]
+        guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
+            throw RuntimeError(
+                "cannot create a socket for a child process: \(String(cString: strerror(errno)))")
+        }
+        defer { close(ends[1]) }
+        do { child = try ChildProcess(command, input: ends[1]) } catch {
+            close(ends[0])
+            throw error
+        }
+        channel = ChildChannel(socket: ends[0])
+    }
+
+    deinit {
+        if !hasEnded { _ = end() }
+        channel.close()
+    }
+
+    /// Gives the child its work, and passes its reports to `handle` until that returns a value.
+    ///
+    /// - Throws: `ChildDeath`; `JobCancelled`; `MemoryShortage`; what `handle` throws.
+    func run<Value>(
+        _ order: ChildChannel.Order, _ content: [UInt8] = [], isStopped: () -> Bool,
+        handle: (ChildChannel.Report, [UInt8]) throws -> Value?
+    ) throws -> Value {
+        let budget = MemoryBudget.shared
+        defer { Waits.announce(nil) }
+        do {
+            try channel.send(ChildChannel.Order.memoryLimit(budget.limit.map { $0 - Self.nodeBytes }))
+            try channel.send(order, content)
+            while !isStopped() {
+                try followMemory()
+                guard let (report, bytes) = try channel.next(ChildChannel.Report.self, within: 10) else {
+                    continue
+                }
+                switch report {
+                case .waits(let wait): Waits.announce(wait)
+                case .shortage(var shortage):
+                    let limit = budget.limit ?? shortage.limit
+                    (shortage.needed, shortage.limit) = (shortage.needed + limit - shortage.limit, limit)
+                    throw shortage
+                case .status(let node, let path):
+                    try answer {
+                        let status = try files.status(node: node, path: path)
+                        return (.status(status.map(ChildChannel.Status.init)), [])
+                    }
+                case .list(let node, let path):
+                    try answer { (.names(try files.list(node: node, path: path)), []) }
+                case .read(let node, let path, let version, let offset, let count):
+                    try answer {
+                        let bytes = try [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+                            filled = try files.read(
+                                node: node, path: path, version: version, offset: offset,
+                                into: .init(start: buffer.baseAddress, count: count))
+                        }
+                        return (.bytes, bytes)
+                    }
+                default: if let value = try handle(report, bytes) { return value }
+                }
+            }
+            throw JobCancelled()
+        } catch is ChildChannel.Ended {
+            let ending = end()
+            throw ChildDeath(
+                description: "\(ending)",
+                isCrash: ![SIGTERM, SIGINT, SIGHUP].contains { ending == .killed(signal: $0) })
+        }
+    }
+
+    /// Sends the child the result of `body`, or its error.
+    func answer(_ body: () throws -> (ChildChannel.Order, [UInt8])) throws {
+        switch Result(catching: body) {
+        case .success(let (order, bytes)): try channel.send(order, bytes)
+        case .failure(let error): try channel.send(ChildChannel.Order.refused(RasterError(error)))
+        }
+    }
+
+    private func followMemory() throws {
+        guard let limit = MemoryBudget.shared.limit else { return }
+        let (resident, capacity) = (
+            ResidentMemory.bytes(ofProcess: "\(child.id)"), MemoryBudget.shared.capacity
+        )
+        guard resident.all <= limit - Self.nodeBytes + limit / 8 else {
+            throw ChildDeath(description: "it outgrew the node's memory limit of \(limit / 1_000_000) MB")
+        }
+        guard reserved < min(resident.unshared + Self.margin, capacity - (1 << 20)) else { return }
+        let wanted = min(resident.unshared + 2 * Self.margin, capacity)
+        try child.paused { try MemoryAccount.reserve(wanted - reserved, for: Self.purpose) }
+        reserved = wanted
+    }
+
+    private func end() -> ChildProcess.Ending {
+        hasEnded = true
+        child.kill()
+        return child.wait()
+    }
+}

@@ -1,0 +1,67 @@
+import Engine
+import Foundation
+import Mosaic
+import Raster
+import Scenes
+
+/// Peers' files, and the ways to all others, by way of the node that started this process.
+final class ParentFiles: PeerFileSource, SourceOpener, FileSigner {
+    private let channel: ChildChannel
+    private let lock = NSLock()
+
+    init(_ channel: ChildChannel) { self.channel = channel }
+
+    func status(node: String, path: String) throws -> PeerFileStatus? {
+        guard case .status(let status) = try ask(.status(node: node, path: path)).0 else { throw mixedUp }
+        return status?.known
+    }
+
+    func read(
+        node: String, path: String, version: UInt64, offset: Int, into target: UnsafeMutableRawBufferPointer
+    ) throws -> Int {
+        let question = ChildChannel.Report.read(
+            node: node, path: path, version: version, offset: offset, count: target.count)
+        let (order, bytes) = try ask(question)
+        guard case .bytes = order else { throw mixedUp }
+        return bytes.copyBytes(to: target)
+    }
+
+    func list(node: String, path: String) throws -> [String] {
+        guard case .names(let names) = try ask(.list(node: node, path: path)).0 else { throw mixedUp }
+        return names
+    }
+
+    func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
+        guard case .access(var access) = try ask(.access(file, insteadOf: former)).0 else { throw mixedUp }
+        // The number of the node's own source of files means nothing here.
+        if case .peer(let disk) = access.way { access.way = .peer(PeerDisk(node: disk.node)) }
+        return access
+    }
+
+    func isOpen(_ stac: String) -> Bool {
+        if case .isOpen(true) = try? ask(.isOpen(catalogue: stac)).0 { true } else { false }
+    }
+
+    func sign(_ file: FoundFile, isRefused: Bool) throws -> SignedAddress {
+        guard case .signed(let url) = try ask(.sign(file, isRefused: isRefused)).0 else { throw mixedUp }
+        return url
+    }
+
+    /// Returns a range of a task's result that another node holds.
+    func result(ofTask task: Int, _ range: Range<Int>) throws -> [UInt8] {
+        do { return try ask(.readResult(task: task, range)).1 } catch is RasterError {
+            throw MissingBlobs(tasks: [task])
+        }
+    }
+
+    private var mixedUp: RuntimeError { RuntimeError("the node answered a different question") }
+
+    private func ask(_ question: ChildChannel.Report) throws -> (ChildChannel.Order, [UInt8]) {
+        try lock.withLock {
+            try channel.send(question)
+            guard let answer = try channel.next(ChildChannel.Order.self) else { throw ChildChannel.Ended() }
+            if case .refused(let error) = answer.0 { throw error }
+            return answer
+        }
+    }
+}
