@@ -38,9 +38,12 @@ extension JobPlan {
     ///
     /// - Parameters:
     ///   - digest: of the content's bytes.
+    ///   - size: their number.
     ///   - places: those of the content, as this node sees them.
-    init(_ content: JobContent, _ job: RenderPlan, digest: Digest, places: [InputPlaces.Place]) {
+    init(_ content: JobContent, _ job: RenderPlan, digest: Digest, size: Int = 0, places: [InputPlaces.Place])
+    {
         let estimates = content.estimates(of: job)
+        let shared = job.memoryNeed.minimum - job.memoryNeed.worker + JobContent.decodingMemory(bytes: size)
         let groups = places.enumerated().map { number, place in
             InputGroup(
                 provider: NodeID(short: place.provider), readers: place.readers.map(NodeID.init(short:)),
@@ -49,7 +52,7 @@ extension JobPlan {
         let tasks = zip(job.keys, estimates).map { key, estimate in
             PlannedTask(
                 key: Digest(key), cost: estimate.cost, inputBytes: estimate.inputBytes,
-                resultBytes: estimate.resultBytes, memory: estimate.memory)
+                resultBytes: estimate.resultBytes, memory: min(estimate.memory, 1 << 42) + shared)
         }
         self.init(
             digest: digest, fingerprint: Digest(of: Array(content.fingerprint.utf8)), tasks: tasks,
@@ -62,7 +65,7 @@ extension JobPlan {
                     PlannedSheet(number: sheet.number, key: $0, readers: readers)
                 }
             })
-        assemblyMemory = job.memoryNeed.minimum
+        (sharedMemory, assemblyMemory) = (shared, shared + job.memoryNeed.worker)
         partitions = OutputPartition.all(of: job).map {
             PlannedPartition(tasks: TaskSet($0.tasks(in: job.plan).map(TaskID.init)), bytes: $0.bytes)
         }

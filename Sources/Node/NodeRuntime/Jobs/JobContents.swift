@@ -6,6 +6,7 @@ import Journals
 import Mosaic
 import Sodium
 import Synchronization
+import Threads
 import Wire
 
 /// Requests and plans by their digests: in the journal, and those in use in memory.
@@ -19,7 +20,8 @@ final class JobContents: Sendable {
         let readsPeers: Bool
 
         /// - Parameter scenes: looks for the files that the plan does not know to be on this node.
-        init(_ content: JobContent, _ digest: Digest, _ scenes: SceneLocator? = nil) {
+        /// - Parameter size: the bytes of the encoded plan.
+        init(_ content: JobContent, _ digest: Digest, size: Int = 0, _ scenes: SceneLocator? = nil) {
             (self.content, engine) = (content, content.job)
             var (places, lacksFiles) = (content.inputPlaces.places, false)
             for (number, place) in places.enumerated() {
@@ -32,7 +34,9 @@ final class JobContents: Sendable {
                     lacksFiles = true
                 }
             }
-            (plan, readsPeers) = (JobPlan(content, engine, digest: digest, places: places), lacksFiles)
+            (plan, readsPeers) = (
+                JobPlan(content, engine, digest: digest, size: size, places: places), lacksFiles
+            )
         }
     }
 
@@ -52,6 +56,7 @@ final class JobContents: Sendable {
 
         private var plans: [Digest: (plan: Known, used: Int)] = [:]
         private var uses = 0
+        private var added = ContinuousClock.now
 
         subscript(digest: Digest) -> Known? {
             mutating get {
@@ -61,10 +66,17 @@ final class JobContents: Sendable {
             }
         }
 
+        /// Drops the plans that no job needs. The latest one may belong to a job that does not name it yet.
+        mutating func forget(except needed: Set<Digest>) {
+            plans = plans.filter {
+                needed.contains($0.key) || $0.value.used == uses && .now - added < .seconds(5)
+            }
+        }
+
         /// Takes a plan, in the place of the one that was not needed for the longest time.
         mutating func add(_ plan: Known, _ digest: Digest) {
             uses += 1
-            plans[digest] = (plan, uses)
+            (plans[digest], added) = ((plan, uses), .now)
             var scenes = 0
             for (rank, entry) in plans.sorted(by: { $0.value.used > $1.value.used }).enumerated() {
                 scenes += entry.value.plan.content.plan.scenes.count
@@ -106,7 +118,9 @@ final class JobContents: Sendable {
         var failure = "no node is known to have it"
         for node in nodes {
             do {
-                let bytes = try peers.bytes(.content(digest), from: node, limit: JobContent.byteLimit)
+                let bytes = try peers.bytes(
+                    .content(digest), from: node,
+                    limit: min(JobContent.byteLimit, MemoryBudget.shared.capacity / JobContent.memoryPerByte))
                 guard Digest(of: bytes) == digest else {
                     failure = "node \(node) sent different content"
                     continue
@@ -124,9 +138,16 @@ final class JobContents: Sendable {
     /// - Throws: a sentence when nobody has it, or it is none that this program makes.
     func plan(_ digest: Digest, of job: JobID, from nodes: [NodeID] = []) throws -> Known {
         if let found = known.withLock({ $0[digest] }) { return found }
-        let content = try JobContent(reading: bytes(digest, of: job, from: nodes))
-        return remember(content, digest)
+        let bytes = try bytes(digest, of: job, from: nodes)
+        return try MemoryAccount.holding(
+            JobContent.decodingMemory(bytes: bytes.count), for: "reading the plan"
+        ) {
+            remember(try JobContent(reading: bytes), digest, size: bytes.count)
+        }
     }
+
+    /// Frees the memory of all other plans, which stay in the journal.
+    func forgetPlans(except needed: Set<Digest>) { known.withLock { $0.forget(except: needed) } }
 
     /// The same to show a job, which a node can do when its journal is full or broken, too.
     ///
@@ -150,6 +171,8 @@ final class JobContents: Sendable {
     /// - Throws: `RuntimeError` if other nodes would refuse it for its size.
     func keep(_ content: JobContent, of job: JobID, isCompactAllowed: Bool = false) throws -> Known {
         let count = content.plan.scenes.count
+        try MemoryAccount.reserve(
+            count * (isCompactAllowed ? 4000 : 20000), for: "storing the plan of \(count) scenes")
         let content = isCompactAllowed && count >= JobContent.minCompactScenes ? content.compacted() : content
         let (bytes, limit) = (
             try content.bytes(), isCompactAllowed ? JobContent.byteLimit : JobContent.legacyByteLimit
@@ -162,11 +185,11 @@ final class JobContents: Sendable {
                         ? "" : "upgrade or remove the nodes of release 0.5.0 and earlier, or ")
                     + "split the job by area or dates")
         }
-        return remember(content, try keep(bytes, of: job))
+        return remember(content, try keep(bytes, of: job), size: bytes.count)
     }
 
-    private func remember(_ content: JobContent, _ digest: Digest) -> Known {
-        let found = Known(content, digest, scenes)
+    private func remember(_ content: JobContent, _ digest: Digest, size: Int) -> Known {
+        let found = Known(content, digest, size: size, scenes)
         known.withLock { $0.add(found, digest) }
         return found
     }

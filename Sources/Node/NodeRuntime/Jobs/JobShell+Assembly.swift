@@ -24,11 +24,11 @@ extension JobShell {
             if let owner = parts.owner {
                 return owner.finish(known.content.job(reading: try parts.scenes.opener(of: known)))
             }
-            let assembler = try JobAssembler(
-                job: known.engine, store: parts.store, limits: parts.limits, into: work
-            ) { signal.isSet }
-            TaskHold.wait(in: "assembly")
-            let manifest = try write(assembly, with: assembler, facts(of: job, run, assembly), into: work)
+            let manifest = try observed(job, run) {
+                try write(assembly, facts(of: job, run, assembly), into: work) {
+                    try write($0, of: known, into: work, isolated: assembly.isIsolated, signal)
+                }
+            }
             TaskHold.wait(in: "outputs")
             let digest = try parts.outputs.publish(manifest, of: job, from: work)
             if isDeleted(job) { removeOutputs(of: job) }
@@ -38,7 +38,9 @@ extension JobShell {
         } catch let lost as MissingBlobs {
             for task in lost.tasks { answer(.lostBlob(job, plan: assembly.plan, TaskID(task))) }
             answer(.assemblyFailed(job, run, reason: "\(lost)"))
-        } catch is JobCancelled {
+        } catch let death as ChildDeath where death.isCrash {
+            report(death, while: "writing the files") { .childDied(job, run, reason: $0) }
+        } catch _ where signal.isSet {
             parts.logger.info("assembly of job \(job) was cancelled")
         } catch {
             // The job waits for room, here or elsewhere, and fails of nothing else.
@@ -55,34 +57,57 @@ extension JobShell {
         do {
             guard !signal.isSet else { throw JobCancelled() }
             try parts.outputs.checkIsThere()
-            let job = try contents.plan(order.plan, of: origin.whole, from: parts.scenes.members()).engine
-            let partitions = OutputPartition.all(of: job)
-            guard partitions.count == order.count, order.missing.upper <= job.keys.count else {
+            let known = try contents.plan(order.plan, of: origin.whole, from: parts.scenes.members())
+            let partitions = OutputPartition.all(of: known.engine)
+            guard partitions.count == order.count, order.missing.upper <= known.engine.keys.count else {
                 throw RuntimeError("the plan of job \(origin.whole) has no such partition")
             }
-            let assembler = try JobAssembler(
-                job: job, store: parts.store, limits: parts.limits, into: work, bypassingCache: true
-            ) { signal.isSet }
-            TaskHold.wait(in: "partition")
-            let remote = RemoteResults(
-                memory: MemoryNeed.forWorkers(within: parts.limits) / 4 / parts.limits.threads,
-                source: { sources.source(of: TaskID($0)) },
-                read: { try sources.read($1, of: TaskID($0), key: job.keys[$0], into: &$2) })
             let manifest = OutputManifest(
-                files: try assembler.assemble(
-                    partitions[order.number - 1], givenUp: order.missing.tasks.map(\.index), remote: remote))
+                files: try write(
+                    .partition(index: order.number - 1, givenUp: order.missing.tasks.map(\.index)), of: known,
+                    into: work, isolated: order.isIsolated, signal, from: sources
+                ).files)
             let outputs = Digest(manifest.digest)
             try parts.outputs.publish(manifest, of: origin.partitionID(outputs: outputs), from: work)
             answer(.partitionAssembled(origin, outputs: outputs))
+        } catch let death as ChildDeath where death.isCrash {
+            report(death, while: "writing the files") {
+                var failure = PartitionFailure(reason: $0)
+                failure.isFatal = true
+                return .partitionFailed(origin, failure)
+            }
         } catch let missing as MissingBlobs {
             answer(.partitionFailed(origin, sources.failure(missing)))
         } catch {
-            if !(error is JobCancelled) {
+            if !signal.isSet {
                 parts.logger.warning(
                     "cannot assemble partition \(order.number) of job \(origin.whole): \(error)")
                 noteRoom(after: error)
             }
             answer(.partitionFailed(origin, PartitionFailure(reason: "\(error)")))
+        }
+    }
+
+    private func write(
+        _ kind: AssemblyWork.Kind, of known: JobContents.Known, into folder: String, isolated: Bool,
+        _ signal: StopSignal, from sources: ResultSources? = nil
+    ) throws -> AssemblyWork.Written {
+        let work = AssemblyWork(kind: kind, folder: folder, limits: parts.limits)
+        let stop = { @Sendable in signal.isSet }
+        let read: RemoteResults.Read = { task, range, buffer in
+            guard let sources else { throw MissingBlobs(tasks: [task]) }
+            try sources.read(range, of: TaskID(task), key: known.engine.keys[task], into: &buffer)
+        }
+        return try MemoryAccount.run(.assembly, isStopped: stop) {
+            guard isolated else {
+                return try work.run(
+                    known.engine, store: parts.store, stop: stop,
+                    source: { sources?.source(of: TaskID($0)) ?? 0 }, read: read)
+            }
+            parts.logger.warning(
+                "writing files in a separate process, because two nodes died while writing them")
+            return try parts.isolation.assemble(
+                work, content: contents.bytes(known.plan.digest) ?? [], read: read, isStopped: stop)
         }
     }
 
@@ -112,7 +137,8 @@ extension JobShell {
     }
 
     private func write(
-        _ assembly: Assembly, with assembler: JobAssembler, _ facts: RunFacts, into work: String
+        _ assembly: Assembly, _ facts: RunFacts, into work: String,
+        by writer: (AssemblyWork.Kind) throws -> AssemblyWork.Written
     ) throws -> OutputManifest {
         let failures = Dictionary(
             uniqueKeysWithValues: assembly.failures.map {
@@ -129,16 +155,14 @@ extension JobShell {
                 record: try JSONDecoder().decode(PartitionRecord.self, from: Data(bytes))
             )
         }
-        var (files, summary) =
-            try records.isEmpty
-            ? assembler.assemble(givenUp: failures, facts)
-            : assembler.join(records.map(\.record), givenUp: failures, facts)
+        let written = try writer(.outputs(records: records.map(\.record), failures: failures, facts))
+        guard var summary = written.summary else { throw RuntimeError("the assembly gave no summary") }
         summary.output = ""
         (summary.failures, summary.warnings) = (
             summary.failures.map(\.withoutSecrets), summary.warnings.map(\.withoutSecrets)
         )
         var manifest = OutputManifest(
-            files: files, summary: String(decoding: try JSONEncoder().encode(summary), as: UTF8.self))
+            files: written.files, summary: String(decoding: try JSONEncoder().encode(summary), as: UTF8.self))
         guard !records.isEmpty else { return manifest }
         manifest.partitions = records.reduce(into: [:]) { places, own in
             for file in own.record.files { places[file.name] = own.outputs }

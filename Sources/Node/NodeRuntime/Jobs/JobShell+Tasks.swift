@@ -6,6 +6,7 @@ import Logging
 import Mosaic
 import Raster
 import Synchronization
+import Threads
 
 // Tasks on this node's workers.
 
@@ -14,8 +15,22 @@ extension JobShell {
     ///
     /// - Parameter isolated: in a child process, because processes died of it.
     func start(_ task: TaskID, _ job: JobID, _ plan: Digest, isolated: Bool) {
+        guard contents.plan(inMemory: plan) == nil, state.withLock({ $0[job]?.open?.plan }) != plan else {
+            return startNow(task, job, plan, isolated: isolated)
+        }
+        // Reading the plan again may wait for memory, which the protocol's thread must never do.
+        let signal = stopSignal(of: job)
+        transfers.add { if !signal.isSet { self.startNow(task, job, plan, isolated: isolated) } }
+    }
+
+    private func startNow(_ task: TaskID, _ job: JobID, _ plan: Digest, isolated: Bool) {
         let open: OpenJob
-        do { open = try openJob(job, plan) } catch {
+        do { open = try openJob(job, plan) } catch let shortage as MemoryShortage
+            where shortage.kind == .contended
+        {
+            // The task goes back without a failed attempt.
+            return answer(.foundNoRoom(job, task))
+        } catch {
             return answer(.failed(job, plan: plan, task, .error(reason: "\(error)")))
         }
         let pulse = Pulse(every: .seconds(1))
@@ -27,6 +42,8 @@ extension JobShell {
             if blocks == 0, !isolated { parts.ledger.begin(name) }
             parts.serving?.giveWay()
             if pulse.isDue() { answer(.progressed(job, task, to: UInt32(clamping: blocks + 1))) }
+        } waits: { [self] in
+            answer(.taskWaits(job, task, reason(for: $0)))
         } report: { [self] outcome in
             parts.ledger.end(name)
             report(outcome, task, job, plan)

@@ -78,7 +78,7 @@ final class JobShell: Sendable {
     /// Each job has one of these, so that what is written of it keeps its order. Together they wait for one
     /// sync of the disk.
     private let disks = (0..<16).map { DispatchQueue(label: "arbutus journal \($0)") }
-    private let planning = PlanningThreads()
+    let planning = PlanningThreads()
     let assembling = DispatchQueue(label: "arbutus assembly")
     let transfers: TransferQueue
     /// The results of tables are so small that the round trip limits their rate, unless many are under way.
@@ -108,6 +108,9 @@ final class JobShell: Sendable {
         transfers = TransferQueue(atOnce: 4)
         sizes = OutputSizes(own: parts.own, outputs: parts.outputs, peers: parts.peers)
         contents.written.withLock { $0 = { [weak self] in self?.eraseAgain($0) } }
+        MemoryBudget.shared.onShortage(.idle, of: self) { shell, _ in
+            shell.contents.forgetPlans(except: Set(shell.livePlans.values))
+        }
     }
 
     /// Carries out an action without waiting.
@@ -125,12 +128,12 @@ final class JobShell: Sendable {
             disk(of: job).asyncAfter(deadline: .now() + UnsavedResults.maxSeconds) { [weak self] in
                 self?.persistResults(of: job)
             }
-        case .plan(let job, let run, let fingerprint):
+        case .plan(let job, let run, let fingerprint, let isolated):
             let number = state.withLock { state in
                 state[job, default: Work()].planning += 1
                 return state[job]?.planning
             }
-            planning.start(job) { self.plan(job, run, fingerprint, number: number) }
+            planning.start(job) { self.plan(job, run, fingerprint, number: number, isolated: isolated) }
         case .fetchPlan(let job, let digest, let nodes): fetchPlan(digest, job, nodes, attempt: 0)
         case .start(let job, let task, let plan, let isolated): start(task, job, plan, isolated: isolated)
         case .stop(let job, let task): stop(task, job)
@@ -232,96 +235,6 @@ final class JobShell: Sendable {
     }
 
     // MARK: Plans
-
-    /// - Parameters:
-    ///   - number: of the attempt.
-    ///   - waits: of all attempts together.
-    private func plan(
-        _ job: JobID, _ run: RunID, _ fingerprint: Digest, number: Int?,
-        waits: PlanningWaits = PlanningWaits()
-    ) {
-        // While it plans, the job may become another's, with another request.
-        let isWanted = { @Sendable in
-            !self.isClosing.isSet && self.state.withLock { $0[job]?.planning == number }
-        }
-        guard isWanted() else { return }
-        let began = ContinuousClock.now
-        var asked = SceneOwners()
-        let reports = PlanningReports()
-        do {
-            guard fingerprint == Digest(of: Array(parts.fingerprint.utf8)) else {
-                throw RuntimeError("this node has a different engine from the one that the job is pinned to")
-            }
-            guard let digest = state.withLock({ $0[job]?.request }) else {
-                throw RuntimeError("this node does not have the request of job \(job); submit it again")
-            }
-            // Who took the job over may not have its request yet.
-            let bytes =
-                try contents.bytes(digest)
-                ?? contents.bytes(digest, of: job, from: parts.scenes.members())
-            let request = try JSONDecoder().decode(MosaicRequest.self, from: Data(bytes))
-            let work = work(on: job, run, reports, isWanted)
-            let content =
-                try parts.owner?.plan(fingerprint: parts.fingerprint, isWanted: isWanted)
-                ?? sheetContent(request, of: job)
-                ?? cutIfNeeded(self.content(of: job, request, work, asking: &asked), of: job)
-            TaskHold.wait(in: "planning")
-            // The processes of `run` that work together are all of one release.
-            let isCompactAllowed = parts.owner != nil || parts.scenes.cluster()?.readsCompactPlans == true
-            let known = try contents.keep(content, of: job, isCompactAllowed: isCompactAllowed)
-            if isWanted() { post(.planned(job, run, known.plan)) }
-        } catch {
-            guard isWanted() else { return }
-            var waits = waits
-            guard parts.scenes.mayPass(error, asking: asked, since: began),
-                let reason = waits.wait(after: error, reached: reports.count)
-            else { return post(.planFailed(job, run, reason: "\(error)")) }
-            post(.planWaits(job, run, reason: reason))
-            DispatchQueue.global().asyncAfter(deadline: .now() + 2) { [waits] in
-                self.planning.start(job) {
-                    self.plan(job, run, fingerprint, number: number, waits: waits)
-                }
-            }
-        }
-    }
-
-    /// Plans on all cores, says how far it is when that takes long, and ends when nobody wants the plan.
-    private func work(
-        on job: JobID, _ run: RunID, _ reports: PlanningReports, _ isWanted: @escaping @Sendable () -> Bool
-    ) -> PlanningWork {
-        PlanningWork(threads: parts.limits.threads) { [post] progress in
-            guard isWanted() else { throw JobCancelled() }
-            reports.advanced(to: progress)
-            if reports.isDue() { post(.planWaits(job, run, reason: JobReason(progress))) }
-        }
-    }
-
-    /// Finds a request's scenes and plans it.
-    ///
-    /// - Parameter asked: gets the nodes on whose disks the scenes lie, also when it fails.
-    private func content(
-        of job: JobID, _ request: MosaicRequest, _ work: PlanningWork, asking asked: inout SceneOwners
-    ) throws -> JobContent {
-        let since = state.withLock { $0[job]?.since }
-        asked = try parts.scenes.owners(of: request, since: since)
-        let settled = try settled(request, of: job, asked, since: since)
-        if settled.hasListedScenes { asked = try parts.scenes.owners(of: settled, since: since) }
-        let helpers = PeerPlanning(parts.scenes)
-        var work = work
-        (work.helpers, work.cache) = (helpers, planningService.cache)
-        let (plan, sources) = try JobPlanner(
-            settled, owners: asked, signer: parts.scenes.services
-        ).planned(work: work)
-        let owners = try plan.owners(own: "\(parts.own)", sources.places)
-        let ids = Dictionary(uniqueKeysWithValues: Set(owners.values).map { ($0, NodeID($0)?.short) })
-        var content = JobContent(
-            request: settled, plan: plan, fingerprint: parts.fingerprint,
-            owners: owners.compactMapValues { ids[$0] ?? nil }, signed: sources.places.signed)
-        guard plan.tasks.count > 1 else { return content }
-        content.inputs = InputPlaces(of: content, readers: helpers.readers)
-        parts.scenes.warnOfUnshared(content.inputPlaces, logger: parts.logger)
-        return content
-    }
 
     private func fetchPlan(_ digest: Digest, _ job: JobID, _ nodes: [NodeID], attempt: Int) {
         transfers.add {

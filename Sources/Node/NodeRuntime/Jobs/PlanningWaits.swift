@@ -3,6 +3,7 @@ import Engine
 import Foundation
 import Raster
 import Scenes
+import Threads
 
 /// How long the attempts at one plan wait for what they cannot read. A wait counts from its fault, and begins
 /// anew when planning has come further since.
@@ -22,6 +23,11 @@ struct PlanningWaits {
     mutating func wait(after error: any Error, reached: Int, now: ContinuousClock.Instant = .now)
         -> JobReason?
     {
+        if let shortage = error as? MemoryShortage {
+            // The jobs whose plans take the memory will end, however long that takes.
+            return JobReason(
+                "waiting for memory that other jobs use, for \(shortage.purpose)", code: .waitingForMemory)
+        }
         let reached = reached + ((error as? ScenesUnlisted)?.listed ?? 0)
         if reached > furthest { (limits, furthest) = ([:], reached) }
         let isScene = error is SceneAbsent || error is ScenesUnlisted || error is RasterError

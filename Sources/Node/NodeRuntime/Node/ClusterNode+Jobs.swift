@@ -7,6 +7,7 @@ import Logging
 public import Mosaic
 import Scenes
 import Synchronization
+import Threads
 
 // What users ask of a node; any node answers for every job.
 
@@ -39,10 +40,28 @@ extension ClusterNode: JobService {
     }
 
     /// Refuses an unknown product, and a word in a formula that the scenes on this node's disk have no band
-    /// for, at once and not as a failed job.
+    /// for, at once and not as a failed job. The check is left to planning if it would wait for a disk or for
+    /// memory.
     private func checkWords(_ request: MosaicRequest) async throws {
-        try await questions.blocking { [shell] in
-            try SceneResolver(request: request, owners: shell.parts.scenes.ownDisk).checkWords()
+        guard HungReads.now.blocker(of: request.scenes) == nil else { return }
+        try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
+            let pending = Monitor(Optional(continuation))
+            let finish = { @Sendable (result: Result<Void, any Error>) -> Void in
+                pending.withLock { $0.take() }?.resume(with: result)
+            }
+            asking.add { [shell] in
+                let result = Waits.observing(job: pending) { _ in
+                    finish(.success(()))
+                } during: {
+                    Result {
+                        try MemoryAccount.run(.preparation, isStopped: { true }) {
+                            try SceneResolver(request: request, owners: shell.parts.scenes.ownDisk)
+                                .checkWords()
+                        }
+                    }
+                }
+                finish(result.flatMapError { $0 is MemoryShortage ? .success(()) : .failure($0) })
+            }
         }
     }
 

@@ -26,10 +26,15 @@ final class PlanningService: Sendable {
     init(_ scenes: SceneLocator, limits: MachineLimits) {
         (self.scenes, threads) = (scenes, limits.threads)
         cache = DescriptionCache(bytes: min(limits.memory / 32, 512 << 20))
+        // Otherwise the first job waits for the profiles to be parsed, on its coordinator and again on the
+        // others.
+        DispatchQueue.global().async { _ = Product.builtIn }
     }
 
     /// Blocks for up to a second.
     func answer(_ bytes: [UInt8]) -> PlanningAnswer {
+        // Any question may lead to the disk that hangs, and the asker can do without the answer.
+        guard HungReads.now.blocker(of: ["/"]) == nil else { return PlanningAnswer() }
         switch try? JSONDecoder.planning.decode(PlanningQuestion.self, from: Data(bytes)) {
         case .start(let ticket, let batch):
             start(batch, ticket)
@@ -39,7 +44,8 @@ final class PlanningService: Sendable {
             return PlanningAnswer(
                 stamp: scenes.fence.isSet ? DiskStamp(of: paths, within: scenes.fence) : nil)
         case .shares(let paths):
-            return PlanningAnswer(found: paths.map { (try? scenes.roots.status($0)) != nil })
+            return PlanningAnswer(
+                found: paths.map { path in Waits.reading(path) { (try? scenes.roots.status(path)) != nil } })
         case .reads(let files): return PlanningAnswer(found: files.map(scenes.readsLocally))
         case nil: return PlanningAnswer()
         }
@@ -70,7 +76,9 @@ final class PlanningService: Sendable {
             // Gossip gets a processor first (setpriority(2)).
             _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
             // After a failure, the planning node does the batch itself and reports what it finds.
-            let answer = try? batch.answer(within: scenes.fence, signer: scenes.services, by: work)
+            let answer = try? MemoryAccount.run(.preparation, isStopped: { true }) {
+                try batch.answer(within: scenes.fence, signer: scenes.services, by: work)
+            }
             runs.change { $0[ticket]?.answer = PlanningAnswer(batch: answer) }
         }
         (thread.name, thread.stackSize) = ("arbutus batch", 4 << 20)
