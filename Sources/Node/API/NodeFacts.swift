@@ -27,6 +27,16 @@ public struct NodeFacts: Codable, Equatable, Sendable {
         package init(interval: Double) { self.interval = interval }
     }
 
+    /// A path or a host that has not answered a read for ten seconds or more.
+    public struct HungRead: Codable, Equatable, Sendable {
+        public let source: String
+        /// The age of the oldest read.
+        public let seconds: Int
+        public var threads = 1
+
+        package init(source: String, seconds: Int) { (self.source, self.seconds) = (source, seconds) }
+    }
+
     public let node: String
     /// What its operator calls it; nil from a node of an older version.
     public let name: String?
@@ -64,14 +74,18 @@ public struct NodeFacts: Codable, Equatable, Sendable {
     public let steals: [Steals]
     /// Is nil from releases up to 0.5.0.
     public let activity: Activity?
+    /// Is nil from releases up to 0.5.0.
+    public let hungReads: [HungRead]?
 
     package init(
         node: String, name: String? = nil, version: String, load: Double, cores: Int, memory: Int,
         memoryLimit: Int, slots: Int, running: Int, queued: Int, coordinates: Int, uptime: Double,
         web: String? = nil, pages: String? = nil, share: Bool? = nil, shareState: ShareState? = nil,
-        room: NodeRoom? = nil, drain: String? = nil, activity: Activity? = nil, steals: [Steals]
+        room: NodeRoom? = nil, drain: String? = nil, activity: Activity? = nil, hungReads: [HungRead]? = nil,
+        steals: [Steals]
     ) {
         self.activity = activity
+        self.hungReads = hungReads
         self.node = node
         self.name = name
         self.version = version

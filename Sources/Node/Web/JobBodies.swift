@@ -1,8 +1,10 @@
+import Engine
 import Foundation
 import HTTPTypes
 import Hummingbird
 import Mosaic
 import NodeRuntime
+import Threads
 
 extension WebServer {
     /// Values of a clip that is written as an object: more do not fit into its 4 MiB.
@@ -15,12 +17,26 @@ extension WebServer {
     /// - Throws: `Problem` when it is too large or cannot be read.
     func jobBody<Body: Decodable & Sendable>(_ type: Body.Type, of request: Request) async throws -> Body {
         let bytes = try await collect(request, within: .job)
-        return try await node.questions.blocking {
+        return try await decoding(JobContent.decodingMemory(bytes: bytes.count + 16 * JsonSize(bytes).values))
+        {
             // What is no JSON, the decoder names.
             for (name, value) in (try? Json(bytes))?["inputs"]?.fields ?? [] { try Self.check(name, value) }
             do { return try JSONDecoder().decode(type, from: Data(bytes)) } catch {
                 throw Problem(.badRequest, "invalid request body: \(JSONFlaw.sentence(error))")
             }
+        }
+    }
+
+    /// Decodes a body on a thread that may block, as soon as there is memory for it.
+    func decoding<Value: Sendable>(_ bytes: Int, _ decode: @escaping @Sendable () throws -> Value)
+        async throws -> Value
+    {
+        do {
+            return try await node.questions.blocking {
+                try MemoryAccount.holding(bytes, for: "reading the request", decode)
+            }
+        } catch let shortage as MemoryShortage {
+            throw Problem(shortage.kind == .tooLarge ? .contentTooLarge : .serviceUnavailable, "\(shortage)")
         }
     }
 

@@ -47,10 +47,12 @@ final class MemberCache: Sendable {
             }
         }
         let own = views.first { $0.isSelf }?.address
-        let areNew = state.withLock { state in due.contains { state.heard[$0] == nil } }
+        let areStale = state.withLock { state in
+            due.contains { state.heard[$0].map { .now - $0.asked > Self.every * 2 } ?? true }
+        }
         let asking = Task { await self.ask(due) }
-        if areNew {
-            // The first look waits a moment, so that it is not empty.
+        if areStale {
+            // The first look after a pause waits a moment, so that it is neither empty nor outdated.
             let timeout = Task { try await Task.sleep(for: .milliseconds(400)) }
             Task {
                 _ = await asking.value

@@ -15,9 +15,17 @@ extension MemberReport {
         isDraining = engine?.isDraining == true ? true : nil
         isGuest = view.engine?.isGuest == true ? true : nil
         hasShutDown = view.standing == .dead ? view.hasShutDown : nil
-        why = (isGuest == nil ? "" : "guest; ") + Self.reason(view, facts)
+        why =
+            (isGuest == nil ? "" : "guest; ") + Self.reason(view, facts)
+            + Self.hang(view.standing == .alive ? facts?.hungReads ?? [] : [])
         self.roundTrip = view.isSelf ? nil : roundTrip
         self.facts = facts
+    }
+
+    private static func hang(_ reads: [NodeFacts.HungRead]) -> String {
+        guard let first = reads.first else { return "" }
+        return "; a read of \(first.source) has hung for \(duration(Double(first.seconds)))"
+            + (reads.count > 1 ? " (and \(reads.count - 1) more)" : "")
     }
 
     private static func reason(_ view: MemberView, _ facts: NodeFacts?) -> String {

@@ -1,3 +1,4 @@
+import API
 import Blobs
 import Cluster
 import Foundation
@@ -5,6 +6,7 @@ import HTTPTypes
 import Hummingbird
 import NodeRuntime
 import Raster
+import Threads
 
 // For those who watch over nodes: /readyz and /metrics.
 
@@ -69,6 +71,12 @@ enum Metrics {
         page.add(
             "arbutus_store_limit_bytes", .gauge, "Size limit of the cache, without results in use.",
             Double(node.store.limit))
+        page.add(
+            "arbutus_hung_reads", .gauge, "Reads that have not returned for 10 s, by path or host.",
+            NodeFacts.hungSources.map { ([("source", $0.source)], Double($0.threads)) })
+        page.add(
+            "arbutus_memory_reserved_bytes", .gauge, "Memory that running work has reserved.",
+            Double(MemoryBudget.shared.reserved))
         addProcess(process, to: &page)
         return page.text
     }
@@ -104,7 +112,9 @@ enum Metrics {
         )
         page.add(
             "arbutus_jobs_waiting", .gauge, "Running jobs that wait, by what they wait for.", by: "reason",
-            ["turn": 0, "room": 0, "input": 0, "engine": 0, "plan": 0].merging(node.waiting) { $1 })
+            ["turn": 0, "room": 0, "memory": 0, "input": 0, "engine": 0, "plan": 0].merging(node.waiting) {
+                $1
+            })
         page.add(
             "arbutus_jobs_by_role", .gauge, "Running jobs in which this node has a role.", by: "role",
             ["coordinator": node.coordinates, "keeper": node.keeps])

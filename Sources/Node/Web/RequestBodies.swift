@@ -3,6 +3,7 @@ import Hummingbird
 import Mosaic
 import NIOCore
 import Synchronization
+import Threads
 
 /// How large the body of a request may be (Limits.md, Requests).
 package struct BodyLimit: Sendable {
@@ -23,7 +24,10 @@ package struct BodyLimit: Sendable {
 final class RequestBodies: Sendable {
     /// Bytes that are arriving at a time. Small bodies have a budget of their own, because anybody may send
     /// them, and must not keep jobs out.
-    private static let budgets = [64 << 20, 256 << 20]
+    private static let budgets = [
+        MemoryBudget.shared.part(oneIn: 32, upTo: 64 << 20),
+        MemoryBudget.shared.part(oneIn: 8, upTo: 256 << 20),
+    ]
     /// What ordinary requests stay below; it is not counted.
     private static let free = 64 << 10
     private let held = Mutex([0, 0])
@@ -34,6 +38,13 @@ final class RequestBodies: Sendable {
         let announced = request.headers[.contentLength].flatMap { Int($0) } ?? 0
         guard announced <= limit.bytes else { throw tooLarge }
         let kind = limit.bytes > BodyLimit.usual.bytes ? 1 : 0
+        guard announced <= Self.budgets[kind] else {
+            throw Problem(
+                .contentTooLarge,
+                "the body has \(announced >> 20) MiB, "
+                    + "and this node's memory allows \(Self.budgets[kind] >> 20) MiB; "
+                    + "give the paths of large files, or use a larger node")
+        }
         var (bytes, counted) = ([UInt8](), 0)
         defer { held.withLock { $0[kind] -= counted } }
         for try await piece in request.body {

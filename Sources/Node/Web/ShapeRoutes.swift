@@ -1,6 +1,5 @@
 import Hummingbird
 import Mosaic
-import NIOPosix
 import Raster
 import Vectors
 
@@ -36,7 +35,7 @@ extension WebServer {
     ) async throws -> Response {
         let bytes = try await collect(request, within: .file(bytes: MosaicRequest.largestFields))
         do {
-            return try Self.json(try await NIOThreadPool.singleton.runIfActive { try read(bytes) })
+            return try Self.json(try await decoding(0) { try read(bytes) })
         } catch let error as RasterError {
             throw Problem(.badRequest, "cannot read the file: \(error)")
         }

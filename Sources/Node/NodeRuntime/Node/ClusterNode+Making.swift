@@ -146,7 +146,7 @@ extension ClusterNode.Setup {
             return NodeFacts(
                 node: "\(own)", name: name.isEmpty ? nil : name, version: ArbutusVersion.string,
                 load: NodeFacts.machineLoad,
-                cores: MachineSize.cores, memory: NodeFacts.residentBytes,
+                cores: MachineSize.cores, memory: ResidentMemory.bytes(),
                 memoryLimit: limits.memory, slots: limits.threads, running: work.running,
                 queued: work.queued, coordinates: work.coordinates,
                 uptime: (MonotonicClock().now - begin).seconds.rounded(),
@@ -154,6 +154,7 @@ extension ClusterNode.Setup {
                 share: endpoints.share.withLock { $0 },
                 shareState: endpoints.shareState.withLock { $0 }, room: work.room,
                 drain: work.duties?.sentence(on: own), activity: log.activity,
+                hungReads: NodeFacts.hungSources,
                 steals: live.steals.sorted { $0.key < $1.key }.flatMap { victim, thieves in
                     thieves.sorted { $0.key < $1.key }.map {
                         NodeFacts.Steals(victim: "\(victim)", thief: "\($0.key)", count: $0.value)

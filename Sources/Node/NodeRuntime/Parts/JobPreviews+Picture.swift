@@ -26,7 +26,9 @@ extension JobPreviews {
                         let request = try finder.settled(wanted).request
                         let owners = try finder.owners(of: request)
                         let made = try JobPlanner(request, owners: owners, signer: finder.services).planned()
-                        return try Backdrop.png(made.plan, of: request, from: made.sources)
+                        return try MemoryAccount.holding(
+                            MemoryNeed(made.plan, png: true).worker, for: "drawing the preview"
+                        ) { try Backdrop.png(made.plan, of: request, from: made.sources) }
                     })
             }
         }

@@ -5,6 +5,7 @@ import Foundation
 import Mosaic
 import Raster
 import Synchronization
+import Threads
 import Wire
 
 /// Map tiles and pixel values of the mosaics on this node: of finished ones from their COG, of those that
@@ -160,7 +161,10 @@ final class TileCache: Sendable {
     private let limit: Int
     private let state = Mutex(State())
 
-    init(limit: Int) { self.limit = limit }
+    init(limit: Int) {
+        self.limit = limit
+        MemoryBudget.shared.onShortage(.idle, of: self) { cache, _ in cache.state.withLock { $0 = State() } }
+    }
 
     subscript(name: Name) -> [UInt8]? {
         get {

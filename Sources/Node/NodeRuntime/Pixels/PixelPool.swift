@@ -44,9 +44,13 @@ final class PixelPool: Sendable {
     static let maxWaiting = 2048
 
     init(threads: Int) {
-        self.threads = WorkThreads("tiles", count: threads) { next in
-            let desk = Desk()
-            while let work = next() { work(desk) }
+        self.threads = WorkThreads("tiles", count: threads, replacesBlocked: true) { next in
+            var desk = Desk()
+            while let work = next() {
+                MemoryBudget.shared.relieve()
+                work(desk)
+                if MemoryBudget.shared.spare < 0 { desk = Desk() }
+            }
         }
     }
 

@@ -2,6 +2,7 @@ import Blobs
 import Cluster
 import Raster
 import Synchronization
+import Threads
 import Wire
 
 /// Reads the parts of other nodes' task results that the map of a running job shows.
@@ -22,6 +23,8 @@ final class RemotePixels: Sendable {
     /// - Parameter holders: looks up who holds the results of a job that this node coordinates; may block.
     init(own: NodeID, peers: any PeerFiles, holders: @escaping @Sendable (JobID) -> Holders?) {
         (self.own, self.peers, self.holders) = (own, peers, holders)
+        MemoryBudget.shared.onShortage(.idle, of: self) { pixels, _ in pixels.cache.withLock { $0 = ([:], 0) }
+        }
     }
 
     /// Returns a function that finds the result of one of the job's tasks.

@@ -1,5 +1,6 @@
-import API
+package import API
 import Foundation
+import Threads
 
 extension NodeFacts {
     /// Averages over one minute; 0 where the system does not tell.
@@ -8,10 +9,16 @@ extension NodeFacts {
         return getloadavg(&loads, 1) == 1 ? (loads[0] * 100).rounded() / 100 : 0
     }
 
-    /// Resident bytes of this process (proc(5), statm); 0 where the system does not tell.
-    static var residentBytes: Int {
-        guard let bytes = FileManager.default.contents(atPath: "/proc/self/statm") else { return 0 }
-        let fields = String(decoding: bytes, as: UTF8.self).split(separator: " ")
-        return fields.count > 1 ? (Int(fields[1]) ?? 0) * Int(sysconf(Int32(_SC_PAGESIZE))) : 0
+    /// The sources whose reads hang in this process, the oldest first.
+    package static var hungSources: [HungRead] {
+        var sources: [HungRead] = []
+        for (source, age) in HungReads.now.reads {
+            if let known = sources.firstIndex(where: { $0.source == source }) {
+                sources[known].threads += 1
+            } else if sources.count < 32 {
+                sources.append(HungRead(source: source, seconds: Int(age.components.seconds)))
+            }
+        }
+        return sources
     }
 }

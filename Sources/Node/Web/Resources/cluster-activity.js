@@ -15,6 +15,9 @@ const height = 20;
 /** Lower rates are gossip and questions, and should not fill a chart. */
 const minTopRate = 1e6;
 
+/** @param {number} bytes */
+const rate = (bytes) => `${bytes > 0 ? amount(bytes, 'B') : '0 B'}/s`;
+
 /**
  * @param {Record<string, number[]>} lines The values of each line by its class.
  * @param {number} top The value at the upper edge.
@@ -46,10 +49,10 @@ export function networkRates(facts) {
   if (!facts?.activity?.sent.length) return '–';
   const { received, sent, interval } = facts.activity;
   const top = Math.max(...received, ...sent);
-  const label = `Network rates of the last ${duration(samples * interval)}, at most ${amount(top, 'B')}/s`;
+  const label = `Network rates of the last ${duration(samples * interval)}, at most ${rate(top)}`;
   return [
-    h('div', { class: 'small rate-in' }, `${amount(received[received.length - 1], 'B')}/s in`),
-    h('div', { class: 'small rate-out' }, `${amount(sent[sent.length - 1], 'B')}/s out`),
+    h('div', { class: 'small rate-in' }, `${rate(received[received.length - 1])} in`),
+    h('div', { class: 'small rate-out' }, `${rate(sent[sent.length - 1])} out`),
     chart({ 'rate-in': received, 'rate-out': sent }, Math.max(top, minTopRate), label),
   ];
 }

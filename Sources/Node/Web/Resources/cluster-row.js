@@ -78,7 +78,7 @@ function condition(member) {
     h('span', { class: `chip ${look(member)}` }, state),
     ' ',
     !member.isSelf && !isSilent && h('span', { class: 'small soft num' }, `for ${duration(member.since)}`),
-    !isSaid && h('div', { class: 'small soft' }, member.why),
+    !isSaid && h('div', { class: `small ${member.facts?.hungReads?.length ? 'error' : 'soft'}` }, member.why),
     trouble && h('div', { class: 'small error' }, trouble),
   ];
 }
@@ -86,7 +86,7 @@ function condition(member) {
 function slowness({ state, facts, roundTrip }) {
   if (state !== 'alive' || !facts) return '';
   if (roundTrip > 0.5) return `slow: it takes ${(roundTrip * 1000).toFixed(0)} ms to answer`;
-  if (facts.memory > 0.95 * facts.memoryLimit) return 'its memory is nearly used up';
+  if (facts.memory > 1.05 * facts.memoryLimit) return 'it uses more memory than its limit';
   return '';
 }
 

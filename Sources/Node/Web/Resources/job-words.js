@@ -44,7 +44,7 @@ export function doing({ phase, count, done, running }) {
  */
 export function standing(now, reason = '') {
   const why = sentence(reason);
-  return ['waitingForNodes', 'waitingToRetry'].includes(now.cause?.code) ? why : `${doing(now)}. ${why}`.trim();
+  return /^(waiting|noMemory$)/.test(now.cause?.code ?? '') ? why : `${doing(now)}. ${why}`.trim();
 }
 
 /** Whether a job has made a mosaic. */
