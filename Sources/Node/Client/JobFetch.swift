@@ -37,6 +37,8 @@ public struct JobFetch: Sendable {
     private let client: ClusterClient
     private let job: String
     private let folder: String
+    /// The files that an earlier attempt has put into the folder. A retry may replace them.
+    private let placed = PlacedFiles()
     /// Called with the name of a file before it takes its place in the folder, where another may lie.
     public var makeRoom: @Sendable (String) -> Void = { _ in }
 
@@ -154,7 +156,8 @@ public struct JobFetch: Sendable {
         let holder = holders?.choose(for: output)
         do {
             let (bytes, wasHere) = try await FileTransfer(holder?.client ?? client, output, to: path).run(
-                makingRoom: { makeRoom(name) }, progress: { tally.set($0, of: name) })
+                makingRoom: { if placed.names.withLock({ $0.insert(name).inserted }) { makeRoom(name) } },
+                progress: { tally.set($0, of: name) })
             tally.set(bytes, of: name, isDone: true)
             return File(name: name, path: path, bytes: bytes, wasHere: wasHere)
         } catch let error as ClientError {
@@ -162,6 +165,10 @@ public struct JobFetch: Sendable {
             holders?.exclude(holder.node)
             return try await copy(name, output, from: holders, tally)
         }
+    }
+
+    private final class PlacedFiles: Sendable {
+        let names = Mutex<Set<String>>([])
     }
 
     /// Adds up the progress of simultaneous downloads.
