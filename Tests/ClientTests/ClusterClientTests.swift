@@ -115,6 +115,11 @@ import Testing
         let whole = try Data(contentsOf: URL(filePath: out + "/ndvi.tif"))
         #expect(try FileManager.default.contentsOfDirectory(atPath: out).count == files.count)
 
+        // A retry replaces what the first attempt wrote, and keeps no copy of it.
+        try Data("of a lost assembly".utf8).write(to: URL(filePath: out + "/provenance.json"))
+        _ = try await fetch.run { _ in }
+        #expect(try FileManager.default.contentsOfDirectory(atPath: out).count == files.count)
+
         // Nothing is fetched twice, and damage is noticed.
         try Data("other".utf8).write(to: URL(filePath: out + "/ndvi.tif"))
         let again = try await JobFetch(asking, job: id, into: out).run { _ in }
