@@ -97,7 +97,7 @@ final class JobStreams: Sendable {
             greeting += ": the coordinator cannot be reached\n\n"
         }
         let stream = watch.join(job, after: id, found, greeting: greeting, as: client)
-        if isNew { Task { await self.follow(job.id, watch) } }
+        if isNew { Task { await self.follow(job.id, watch, isRunning: job.state == .running) } }
         return stream
     }
 
@@ -117,7 +117,8 @@ final class JobStreams: Sendable {
 
     /// Asks for news while somebody listens. Many clients hear of several events at once, so that the number
     /// of writes stays in bounds. A job that has ended has no news until somebody resumes it.
-    private func follow(_ id: JobID, _ watch: Watch) async {
+    private func follow(_ id: JobID, _ watch: Watch, isRunning: Bool) async {
+        var wasRunning = isRunning
         var (heard, quiet) = (ContinuousClock.now, ContinuousClock.now)
         var lonely = 0
         while lonely < 20 {
@@ -127,8 +128,14 @@ final class JobStreams: Sendable {
             if clients == 0 { continue }
             guard let job = await desk.job(id) else { break }
             if job.state == .running { heard = .now }
+            defer { wasRunning = job.state == .running }
             if .now - heard < Self.afterglow, await tellNews(of: job, watch) {
                 (heard, quiet) = (.now, .now)
+            } else if wasRunning, job.state != .running, watch.told.number == 0 {
+                // A job that ends within a moment leaves no events.
+                let text = ServerSentEvent.text(
+                    id: watch.told, name: "state", data: JobStanding(job, hasGap: true))
+                watch.fan.tell(ByteBuffer(string: text))
             } else if .now - quiet > .seconds(10) {
                 watch.fan.tell(ServerSentEvent.heartbeat)
                 quiet = .now
