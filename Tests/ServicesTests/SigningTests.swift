@@ -12,6 +12,17 @@ import Testing
         FoundFile(stac: stac, collection: "sentinel-2-l2a", scene: "x", asset: "B04", href: href)
     }
 
+    @Test func aHostThatOnlyBeginsLikeACatalogueDoesNotGetItsToken() throws {
+        var lab = SceneService(name: "lab", url: "https://stac.example")
+        lab.tokenFile = "lab.token"
+        for (url, file) in [
+            "https://stac.example/search?a=1": "lab.token", "https://stac.example.other.example?a=1": nil,
+            "https://stac.example:81?a=1": nil,
+        ] {
+            #expect(try ServiceList([lab]).service(url).tokenFile == file, "\(url)")
+        }
+    }
+
     /// One token for a container, however many files are signed.
     @Test func containersHaveOneToken() async throws {
         let server = try MockServer { request in

@@ -1,4 +1,5 @@
 import Foundation
+import HTTP
 import Mosaic
 
 /// A catalogue of scenes with a STAC API, and the way to its files.
@@ -129,7 +130,9 @@ public struct ServiceList: Hashable, Sendable {
             let whole = String(text.drop { $0 == " " })
             var address = whole
             let key = ServiceKey(takenFrom: &address)
-            if var known = services.first(where: { address.lowercased().hasPrefix($0.plainURL) }) {
+            // The prefix alone would give the token of https://stac.org to https://stac.org.example.com.
+            let sameServer = services.filter { HTTPOrigin($0.url)?.url == HTTPOrigin(address)?.url }
+            if var known = sameServer.first(where: { address.lowercased().hasPrefix($0.plainURL) }) {
                 if !key.isEmpty { known.url = whole }
                 return known
             }
