@@ -193,7 +193,7 @@ extension Samples {
             .question(.point(job(), longitude: -12.5, latitude: 61.25)), .question(.node),
             .question(.service([123, 125])), .question(.scenes(after: nil)),
             .question(.scenes(after: 2 + UInt64(number(.max - 2)))), .question(.entries([103, 101, 116])),
-            .question(.copy(job())), .question(.history(job(), given: [])),
+            .question(.copy(job())), .question(.stored([1, 2])), .question(.history(job(), given: [])),
             .question(.history(job(), given: [123, 125])),
             .rest(of: .blob(key: digest()), from: 1 + number(.max - 1)),
             .rest(of: .output(digest()), from: 1 + number(1 << 40)),

@@ -37,6 +37,8 @@ public enum PeerQuestion: Hashable, Sendable {
     case history(JobID, given: [UInt8])
     /// A part of the planning of a job, as JSON. A node of an older version answers `node`.
     case planning([UInt8])
+    /// Whether a change is on its disk, as JSON. A node of an older version answers `node`.
+    case stored([UInt8])
 }
 
 /// Which square of a web map (XYZ, EPSG:3857): row 0 is in the north.
@@ -124,6 +126,9 @@ extension PeerQuestion {
             case .planning(let question):
                 proto.node = true
                 proto.planning = Data(question)
+            case .stored(let change):
+                proto.node = true
+                proto.stored = Data(change)
             case .scenes(let number):
                 proto.node = true
                 proto.scenes = max(1, number ?? 1)
@@ -168,6 +173,7 @@ extension PeerQuestion {
                 try Field.job(point.job, "point.job"), longitude: point.longitude, latitude: point.latitude)
         case .node where !proto.copy.isEmpty: self = .copy(try Field.job(proto.copy, "copy"))
         case .node where !proto.planning.isEmpty: self = .planning(Array(proto.planning))
+        case .node where !proto.stored.isEmpty: self = .stored(Array(proto.stored))
         case .node where proto.scenes != 0: self = .scenes(after: proto.scenes > 1 ? proto.scenes : nil)
         case .node where !proto.entries.isEmpty: self = .entries(Array(proto.entries))
         case .node where !proto.history.isEmpty:

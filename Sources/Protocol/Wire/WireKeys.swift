@@ -32,6 +32,9 @@ extension ProtoKeyTable {
         useRound = table.use.round
         useAuthor = table.use.author.short
         denied = table.denied.map(\.short)
+        hosts = table.hosts.changes.sorted { $0.key < $1.key }.map { host, changes in
+            .with { ($0.host, $0.changes) = (host, changes) }
+        }
         tokens = table.tokens.map { token in
             .with {
                 ($0.hash, $0.name, $0.role, $0.revoked) = (
@@ -59,13 +62,15 @@ extension KeyTable {
                     hash: try Field.digest(token.hash, "keys.hash"), name: token.name,
                     role: NamedToken.Role(rawValue: token.role) ?? .read, isRevoked: token.revoked))
         }
+        let hosts = Dictionary(proto.hosts.map { ($0.host, $0.changes) }, uniquingKeysWith: max)
         let use = Use(
             key: KeyID(bits: try Field.given(proto.hasUseKey, proto.useKey, "keys.useKey")),
             round: proto.useRound,
             author: try Field.node(proto.hasUseAuthor, proto.useAuthor, "keys.useAuthor"))
         guard
             let table = KeyTable(
-                keys: keys, use: use, denied: proto.denied.map(NodeID.init(short:)), tokens: tokens)
+                keys: keys, use: use, denied: proto.denied.map(NodeID.init(short:)), tokens: tokens,
+                hosts: CredentialHosts(changes: hosts))
         else {
             throw .refused("keys", "a name comes twice, a secret is too long or a round too high")
         }

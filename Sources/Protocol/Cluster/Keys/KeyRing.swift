@@ -15,6 +15,7 @@ public enum KeyRefusal: Error, Equatable, Sendable, CustomStringConvertible {
     case tokenExists(String)
     case unknownToken(String)
     case tooManyTokens
+    case unknownHost(String)
 
     public var description: String {
         switch self {
@@ -33,6 +34,7 @@ public enum KeyRefusal: Error, Equatable, Sendable, CustomStringConvertible {
         case .tokenExists(let name): "\(name) has a token; revoke it first, or choose another name"
         case .unknownToken(let name): "no token has the name \(name.prefix(64)); see arbutus token list"
         case .tooManyTokens: "the limit of \(NamedToken.maxCount) tokens is reached, revoked ones included"
+        case .unknownHost(let host): "no job has named \(host.prefix(300)); see arbutus credential-hosts"
         case .ourselves: "a node cannot ban itself; use another node"
         }
     }
@@ -48,6 +50,8 @@ public enum KeyRequest: Equatable, Sendable {
     case issue(NamedToken)
     /// Revokes the tokens of a name.
     case revoke(String)
+    case addHosts([String])
+    case removeHost(String)
 }
 
 /// This node's keys: decides requests and unites tables.
@@ -85,6 +89,8 @@ public struct KeyRing: Equatable, Sendable {
         case .deny(let node, let key, let secret): try deny(node, key, secret)
         case .issue(let token): try table.issue(token)
         case .revoke(let name): try table.revoke(name)
+        case .addHosts(let hosts): table.hosts.add(hosts)
+        case .removeHost(let host): try table.hosts.remove(host)
         }
     }
 

@@ -69,6 +69,8 @@ public struct KeyTable: Equatable, Sendable {
     public internal(set) var denied: [NodeID] = []
     /// Ascending by hash.
     public internal(set) var tokens: [NamedToken] = []
+    /// The servers that get the HTTP credentials of nodes.
+    public var hosts = CredentialHosts()
 
     /// The table of a cluster with one key.
     public init(first key: KeyID, secret: [UInt8]) {
@@ -77,7 +79,11 @@ public struct KeyTable: Equatable, Sendable {
     }
 
     /// A table as it was stored or received, in any order; nil if no node can have such a one.
-    public init?(keys: [ClusterKey], use: Use, denied: [NodeID], tokens: [NamedToken] = []) {
+    public init?(
+        keys: [ClusterKey], use: Use, denied: [NodeID], tokens: [NamedToken] = [],
+        hosts: CredentialHosts = CredentialHosts()
+    ) {
+        self.hosts = hosts
         self.keys = keys
         self.use = use
         self.denied = denied
@@ -116,19 +122,21 @@ public struct KeyTable: Equatable, Sendable {
         for token in tokens {
             state = SeededGenerator.scramble(state ^ token.hash.words.0) &+ (token.isRevoked ? 1 : 0)
         }
-        return state
+        return state &+ hosts.digest
     }
 
     /// Bytes on the wire: a key is id 5, stage 2, secret 34, framing 2; the decision 18; a denied node 8.
     public var encodedSize: Int {
         21 + keys.reduce(0) { $0 + 11 + $1.secret.count } + 8 * denied.count
             + tokens.reduce(0) { $0 + 42 + $1.name.utf8.count }
+            + hosts.changes.keys.reduce(0) { $0 + 10 + $1.utf8.count }
     }
 
     /// Whether a receiver should look at it at all (Invariants.md, S11).
     public var isPlausible: Bool {
         keys.count <= KeyTable.maxKeys && denied.count <= KeyTable.maxDenied && use.round < 1 << 30
             && keys.allSatisfy { $0.secret.count <= 64 } && tokens.allSatisfy { NamedToken.isName($0.name) }
+            && hosts.isPlausible
     }
 
     /// Unites two tables; true if ours changed. Keys beyond the bound are left out, the highest names first.
@@ -147,6 +155,7 @@ public struct KeyTable: Equatable, Sendable {
             denied.append(node)
         }
         unite(tokens: other.tokens)
+        hosts.unite(other.hosts)
         tidy()
         return self != before
     }

@@ -42,7 +42,7 @@ extension KeyTable {
         guard !tokens.contains(where: { $0.name == token.name && !$0.isRevoked }) else {
             throw .tokenExists(token.name)
         }
-        guard tokens.count < NamedToken.maxCount else { throw .tooManyTokens }
+        guard tokens.count < NamedToken.maxCount || token.isRevoked else { throw .tooManyTokens }
         unite(tokens: [token])
     }
 

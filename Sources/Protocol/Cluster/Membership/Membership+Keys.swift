@@ -15,16 +15,20 @@ extension Membership {
         if theirs.digest != keys.table.digest { sendKeys(slot) }
     }
 
-    mutating func decide(_ request: KeyRequest) {
-        // A node that another one replaced does not come back, nor need a guest: no key waits for them.
+    /// The other nodes that are present or may return, which a replaced node or an absent guest does not.
+    public var expectedMembers: [(record: AliveRecord, standing: Standing)] {
         let (replaced, taken) = (replaced, addressesInUse)
         let rows = table.ring.map { table.rows[Int($0)] }.filter {
             !replaced.contains($0.id) && ($0.standing.isPresent || !$0.record.isGuest)
         }
-        var members = rows.map { KeyRing.Holder(id: $0.id, standing: $0.standing, keys: $0.record.keys) }
-        for peer in remembered where table.slot(of: peer.id) == nil && !taken.contains(peer.address) {
-            members.append(KeyRing.Holder(id: peer.id, standing: .dead, keys: peer.keys))
-        }
+        return rows.map { ($0.record, $0.standing) }
+            + remembered.filter { table.slot(of: $0.id) == nil && !taken.contains($0.address) }.map {
+                ($0, .dead)
+            }
+    }
+
+    mutating func decide(_ request: KeyRequest) {
+        let members = expectedMembers.map { KeyRing.Holder(id: $0.id, standing: $1, keys: $0.keys) }
         let before = keys.table
         do {
             try keys.decide(request, members: members)

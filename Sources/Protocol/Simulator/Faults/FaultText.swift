@@ -59,7 +59,8 @@ extension Fault {
         case .keys(let index, .use(let key)): ["use", "\(index)", "\(key.bits)"]
         case .keys(let index, .retire(let key, let forced)):
             ["retire", "\(index)", "\(key.bits)", forced ? "1" : "0"]
-        case .keys(_, .issue), .keys(_, .revoke): preconditionFailure("no schedule has tokens")
+        case .keys(_, .issue), .keys(_, .revoke), .keys(_, .addHosts), .keys(_, .removeHost):
+            preconditionFailure("no schedule has tokens or hosts")
         case .keys(let index, .deny): ["deny", "\(index)", "\(index)", "0"]
         case .deny(let index, let by, let key): ["deny", "\(index)", "\(by)", "\(key.bits)"]
         case .hostile(let index, let seed): ["hostile", "\(index)", "\(seed)"]

@@ -350,6 +350,12 @@ nonisolated struct ProtoPeerQuestion: @unchecked Sendable {
     set {_uniqueStorage()._planning = newValue}
   }
 
+  /// With `node`: whether a change is on its disk, as JSON (StateChange). An older node tells of itself.
+  var stored: Data {
+    get {_storage._stored}
+    set {_uniqueStorage()._stored = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_About: Equatable, Sendable {
@@ -940,7 +946,7 @@ nonisolated extension ProtoRendering: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PeerQuestion"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0\u{1}values\0\u{1}planning\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0\u{1}values\0\u{1}planning\0\u{1}stored\0")
 
   fileprivate class _StorageClass {
     var _about: ProtoPeerQuestion.OneOf_About?
@@ -951,6 +957,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
     var _history: Data = Data()
     var _values: ProtoMapValuesQuestion? = nil
     var _planning: Data = Data()
+    var _stored: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -969,6 +976,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
       _history = source._history
       _values = source._values
       _planning = source._planning
+      _stored = source._stored
     }
   }
 
@@ -1049,6 +1057,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
         case 10: try { try decoder.decodeSingularBytesField(value: &_storage._history) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._values) }()
         case 12: try { try decoder.decodeSingularBytesField(value: &_storage._planning) }()
+        case 13: try { try decoder.decodeSingularBytesField(value: &_storage._stored) }()
         default: break
         }
       }
@@ -1105,6 +1114,9 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._planning.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._planning, fieldNumber: 12)
       }
+      if !_storage._stored.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._stored, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1122,6 +1134,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._history != rhs_storage._history {return false}
         if _storage._values != rhs_storage._values {return false}
         if _storage._planning != rhs_storage._planning {return false}
+        if _storage._stored != rhs_storage._stored {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -615,12 +615,31 @@ nonisolated struct ProtoKeyTable: Sendable {
   /// At most 4000. Releases up to 0.4.0 drop them.
   var tokens: [ProtoNamedToken] = []
 
+  /// At most 500. Releases up to 0.5.0 drop them.
+  var hosts: [ProtoCredentialHost] = []
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _useKey: UInt32? = nil
   fileprivate var _useAuthor: UInt64? = nil
+}
+
+nonisolated struct ProtoCredentialHost: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Such as https://archive.example.org; at most 280 bytes.
+  var host: String = String()
+
+  /// How often it was added or removed; it is listed if that is odd.
+  var changes: UInt32 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct ProtoNamedToken: Sendable {
@@ -1481,7 +1500,7 @@ nonisolated extension ProtoTableEntry: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoKeyTable: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".KeyTable"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}keys\0\u{3}use_key\0\u{3}use_round\0\u{3}use_author\0\u{1}denied\0\u{1}tokens\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}keys\0\u{3}use_key\0\u{3}use_round\0\u{3}use_author\0\u{1}denied\0\u{1}tokens\0\u{1}hosts\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1495,6 +1514,7 @@ nonisolated extension ProtoKeyTable: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 4: try { try decoder.decodeSingularFixed64Field(value: &self._useAuthor) }()
       case 5: try { try decoder.decodeRepeatedFixed64Field(value: &self.denied) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.tokens) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.hosts) }()
       default: break
       }
     }
@@ -1523,6 +1543,9 @@ nonisolated extension ProtoKeyTable: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if !self.tokens.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.tokens, fieldNumber: 6)
     }
+    if !self.hosts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.hosts, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1533,6 +1556,42 @@ nonisolated extension ProtoKeyTable: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs._useAuthor != rhs._useAuthor {return false}
     if lhs.denied != rhs.denied {return false}
     if lhs.tokens != rhs.tokens {return false}
+    if lhs.hosts != rhs.hosts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoCredentialHost: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".CredentialHost"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}host\0\u{1}changes\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.host) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.changes) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.host.isEmpty {
+      try visitor.visitSingularStringField(value: self.host, fieldNumber: 1)
+    }
+    if self.changes != 0 {
+      try visitor.visitSingularUInt32Field(value: self.changes, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: ProtoCredentialHost, rhs: ProtoCredentialHost) -> Bool {
+    if lhs.host != rhs.host {return false}
+    if lhs.changes != rhs.changes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
