@@ -1,5 +1,6 @@
 import Foundation
 import GRDB
+import Synchronization
 
 /// What a node must not forget: its epoch and keys, its peers, the jobs that it keeps with their contents and
 /// results (Jobs.md, The record). One SQLite file; a write that has returned is on the disk.
@@ -33,6 +34,8 @@ public final class Journal: Sendable {
     public let exposed: [String]
     let database: DatabaseQueue
     private let commits: JournalCommits
+    private let reserve: DiskReserve
+    private let failure = Mutex<(error: JournalError, time: ContinuousClock.Instant)?>(nil)
 
     /// Opens the journal, and makes it when there is none. A damaged one is set aside under another name, and
     /// what can still be read of it is taken over.
@@ -40,14 +43,21 @@ public final class Journal: Sendable {
     /// - Throws: `JournalError` when the file can be neither opened nor made.
     public init(path: String) throws {
         exposed = JournalFiles(path: path).close()
+        let reserve = DiskReserve(path: URL(filePath: path).deletingPathExtension().path + ".reserve")
+        self.reserve = reserve
         do {
-            (database, recovery) = (try Self.open(path), nil)
+            (database, recovery) = (try reserve.spending { try Self.open(path) }, nil)
         } catch let error as DatabaseError where Self.isDamage(error) {
             (database, recovery) = try Self.rescue(path, error)
         } catch {
             throw JournalError("cannot open the journal \(path)", error)
         }
         commits = JournalCommits(database)
+    }
+
+    /// Returns the error of the latest write that has failed since a time.
+    public func failure(since time: ContinuousClock.Instant) -> JournalError? {
+        failure.withLock { $0.flatMap { $0.time >= time ? $0.error : nil } }
     }
 
     static func open(_ path: String) throws -> DatabaseQueue {
@@ -120,8 +130,12 @@ public final class Journal: Sendable {
     }
 
     /// Stores bytes under a name, in place of those before.
-    public func setValue(_ name: String, _ bytes: [UInt8]) throws {
-        try write { try $0.execute(sql: "REPLACE INTO value VALUES (?, ?)", arguments: [name, Data(bytes)]) }
+    ///
+    /// - Parameter isEssential: whether the write may use the space that is reserved for a full disk.
+    public func setValue(_ name: String, _ bytes: [UInt8], isEssential: Bool = false) throws {
+        try write(isEssential: isEssential) {
+            try $0.execute(sql: "REPLACE INTO value VALUES (?, ?)", arguments: [name, Data(bytes)])
+        }
     }
 
     /// Forgets what was stored under a name.
@@ -147,7 +161,9 @@ public final class Journal: Sendable {
 
     /// A peer that is not to be dialled any more.
     public func removePeer(_ id: [UInt8]) throws {
-        try write { try $0.execute(sql: "DELETE FROM peer WHERE id = ?", arguments: [Data(id)]) }
+        try write(isEssential: true) {
+            try $0.execute(sql: "DELETE FROM peer WHERE id = ?", arguments: [Data(id)])
+        }
     }
 
     // MARK: Jobs
@@ -162,14 +178,24 @@ public final class Journal: Sendable {
             }
     }
 
+    /// Returns the stored header of one job.
+    public func header(of job: [UInt8]) throws -> [UInt8]? {
+        try read { try Data.fetchOne($0, sql: "SELECT header FROM job WHERE id = ?", arguments: [Data(job)]) }
+            .map(Array.init)
+    }
+
     /// Stores a job's header, and contents that belong to it (request, plan), together or not at all.
-    public func setJob(_ job: Job, contents: [(digest: [UInt8], bytes: [UInt8])] = []) throws {
-        try setJobs([(job, contents)])
+    public func setJob(
+        _ job: Job, contents: [(digest: [UInt8], bytes: [UInt8])] = [], isEssential: Bool = false
+    ) throws {
+        try setJobs([(job, contents)], isEssential: isEssential)
     }
 
     /// The same for several jobs.
-    public func setJobs(_ jobs: [(job: Job, contents: [(digest: [UInt8], bytes: [UInt8])])]) throws {
-        try write { database in
+    public func setJobs(
+        _ jobs: [(job: Job, contents: [(digest: [UInt8], bytes: [UInt8])])], isEssential: Bool = false
+    ) throws {
+        try write(isEssential: isEssential) { database in
             for (job, contents) in jobs {
                 try database.execute(
                     sql: "REPLACE INTO job VALUES (?, ?, ?)",
@@ -248,6 +274,7 @@ public final class Journal: Sendable {
         do { _ = try database.writeWithoutTransaction { try $0.checkpoint(.truncate) } } catch {
             throw JournalError("cannot empty the log of the journal \(database.path)", error)
         }
+        reserve.refill()
     }
 
     /// Keeps a job's header, and removes all else that belongs to it. A header that is there already keeps
@@ -304,9 +331,16 @@ public final class Journal: Sendable {
         }
     }
 
-    private func write(_ body: @escaping @Sendable (Database) throws -> Void) throws {
-        do { try commits.write(body) } catch {
-            throw JournalError("cannot write the journal \(database.path)", error)
+    private func write(isEssential: Bool = false, _ body: @escaping @Sendable (Database) throws -> Void)
+        throws
+    {
+        do {
+            try isEssential ? reserve.spending { try commits.write(body) } : commits.write(body)
+            reserve.refill()
+        } catch {
+            let error = JournalError("cannot write the journal \(database.path)", error)
+            failure.withLock { $0 = (error, .now) }
+            throw error
         }
     }
 }

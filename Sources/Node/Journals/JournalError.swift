@@ -6,6 +6,11 @@ public struct JournalError: Error, Equatable, Sendable, CustomStringConvertible 
     /// The disk has no room: the node goes on and takes no new role (Jobs.md, No room).
     public let isFull: Bool
 
+    /// SQLite reports an exceeded quota, and a full disk when it opens the file, as I/O errors.
+    static func mayLackSpace(_ error: any Error) -> Bool {
+        [.SQLITE_FULL, .SQLITE_IOERR].contains((error as? DatabaseError)?.resultCode)
+    }
+
     init(_ what: String, _ error: any Error) {
         let failure = error as? DatabaseError
         isFull = failure?.resultCode == .SQLITE_FULL
