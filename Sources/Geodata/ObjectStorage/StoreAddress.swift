@@ -95,9 +95,10 @@ public struct StoreAddress: Hashable, Sendable, CustomStringConvertible {
         return start + ((kind == .folder ? [] : [bucket]) + folders + names).joined(separator: "/")
     }
 
-    /// Tells GDAL the account that the address names.
+    /// Tells GDAL the account that the address names, and lets it use the node's credentials there.
     func prepare() {
         GDALRuntime.start()
+        if kind != .folder { NodeCredentials.current?.grant(below: path(of: []) + "/") }
         guard let account else { return }
         for path in ["/vsiaz/\(bucket)", "/vsiadls/\(bucket)"] {
             VSISetPathSpecificOption(path, "AZURE_STORAGE_ACCOUNT", account)

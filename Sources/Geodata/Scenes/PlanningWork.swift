@@ -27,6 +27,8 @@ public struct PlanningWork: Sendable {
     /// Is nil if this process plans alone.
     public var helpers: (any PlanningPeers)?
     public var cache: DescriptionCache?
+    /// Is told the files that the scenes consist of, such as the assets of items, before they are opened.
+    public var willRead: (@Sendable ([String]) -> Void)?
 
     /// - Parameters:
     ///   - threads: for scenes on disks. Those at servers get as many as their host takes requests.

@@ -97,6 +97,7 @@ public struct SceneResolver: Sendable {
         try refuseTwins()
         let found = try drafts(wishes)
         let met = try SceneSelector.meeting(wishes.filter, found.drafts, besides: foundDrafts.count)
+        work.willRead?(met.kept.flatMap(\.addresses))
         let chosen = try SceneSelector(request).choose(
             SceneSelector.datedByPass(cubes.opened(met.kept, &lost, by: work)), besides: foundDrafts.count)
         var drafts = try SceneSelector.needed(

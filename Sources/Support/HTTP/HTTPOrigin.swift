@@ -21,6 +21,11 @@ public struct HTTPOrigin: Hashable, Sendable {
     /// The host, with the port if the address names one.
     public var name: String { port.map { "\(host):\($0)" } ?? host }
 
+    /// The scheme, the host, and the port unless it is the default one.
+    public var url: String {
+        (isEncrypted ? "https://" : "http://") + (port == (isEncrypted ? 443 : 80) ? host : name)
+    }
+
     /// Whether credentials for this server may go to another: the same one or one of `hosts`, and never
     /// less encrypted.
     public func trusts(_ other: HTTPOrigin, or hosts: [String] = []) -> Bool {

@@ -10,8 +10,8 @@ import Threads
 final class ChildChannel: Sendable {
     /// What a node tells the child.
     enum Order: Codable {
-        /// Comes first. Is nil if the node has no limit.
-        case memoryLimit(Int?)
+        /// Comes first.
+        case setup(memoryLimit: Int?, NodeCredentials?)
         /// Render this; the job's content follows raw.
         case render(Work)
         case plan(PlanningOrder)

@@ -57,7 +57,8 @@ final class ChildSession {
         let budget = MemoryBudget.shared
         defer { Waits.announce(nil) }
         do {
-            try channel.send(ChildChannel.Order.memoryLimit(budget.limit.map { $0 - Self.nodeBytes }))
+            try channel.send(
+                ChildChannel.Order.setup(memoryLimit: budget.limit.map { $0 - Self.nodeBytes }, .current))
             try channel.send(order, content)
             while !isStopped() {
                 try followMemory()

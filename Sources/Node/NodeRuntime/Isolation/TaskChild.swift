@@ -20,10 +20,11 @@ public struct TaskChild: Sendable {
     public static func run() throws {
         let channel = ChildChannel(socket: 0)
         do {
-            guard case .memoryLimit(let limit) = try channel.next(ChildChannel.Order.self)?.0,
+            guard case .setup(let limit, let credentials) = try channel.next(ChildChannel.Order.self)?.0,
                 let (order, content) = try channel.next(ChildChannel.Order.self)
             else { throw ChildChannel.Ended() }
             if let limit { MemoryBudget.shared.setLimit(limit) }
+            credentials?.enforce()
             tieToParent()
             let child = TaskChild(channel: channel, parent: ParentFiles(channel))
             let source = PeerFileSystem.begin(child.parent)

@@ -11,13 +11,19 @@ package struct BucketFetch {
 
     /// - Parameter known: nil has the store asked anew what the file is.
     func range(_ bytes: Range<Int>, known: RemoteFile.Facts?) throws(RasterError) -> RemoteFile.Answer {
+        if ServerPath.hasInvalidBucket(path) {
+            throw file.error("the name of its bucket is invalid", nil, .absent)
+        }
+        let options = NodeCredentials.options(for: path)[...]
         let read = HostRequests.shared.asking(ServerPath.host(of: file.path), isUrgent: true) {
-            GDALRuntime.capturing { fetch(bytes, known) }
+            GDALRuntime.with(options) { GDALRuntime.capturing { fetch(bytes, known) } }
         }
         if let answer = read.value { return answer }
         // GDAL would keep what came before a connection broke, and take it for the end of the file.
         VSICurlPartialClearCache(path)
-        let refusal = read.failure.map { ($0, read.message ?? "") } ?? Self.refusal(of: path)
+        let refusal =
+            read.failure.map { ($0, read.message ?? "") }
+            ?? GDALRuntime.with(options) { Self.refusal(of: path) }
         let (failure, words) = refusal ?? (.unreachable, "its server does not answer")
 
         throw file.error(

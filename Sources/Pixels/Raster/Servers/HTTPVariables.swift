@@ -5,9 +5,15 @@ import HTTP
 /// GDAL's variables for HTTP, which hold for our requests of files, too.
 struct HTTPVariables {
     let path: String
+    /// The node's credentials for the server of one request.
+    private var granted: [String: String] = [:]
+
+    init(path: String) { self.path = path }
 
     private subscript(name: String) -> String? {
-        VSIGetPathSpecificOption(path, name, nil).map { String(cString: $0) }
+        let value = VSIGetPathSpecificOption(path, name, nil).map { String(cString: $0) }
+        // A value for this path precedes the general one, except where the node itself has turned netrc off.
+        return name == "GDAL_HTTP_NETRC" ? granted[name] ?? value : value ?? granted[name]
     }
 
     private func number(_ name: String) -> Double? {
@@ -25,6 +31,13 @@ struct HTTPVariables {
 
     /// - Parameter isHome: false after a redirect to another server, which gets no login.
     func request(_ url: String, isEncrypted: Bool, isHome: Bool) -> HTTPRequest {
+        var variables = self
+        variables.granted = NodeCredentials.options(for: url)
+        return variables.grantedRequest(url, isEncrypted: isEncrypted, isHome: isHome)
+    }
+
+    private func grantedRequest(_ url: String, isEncrypted: Bool, isHome: Bool) -> HTTPRequest {
+        let credentials = NodeCredentials.current
         var (request, options) = (HTTPRequest(url), HTTPOptions())
         options.proxy = (isEncrypted ? self["GDAL_HTTPS_PROXY"] : nil) ?? self["GDAL_HTTP_PROXY"]
         (options.proxyLogin, options.proxyLoginScheme) = (
@@ -32,7 +45,10 @@ struct HTTPVariables {
         )
         options.usesNetrc = isOn("GDAL_HTTP_NETRC") ?? true
         options.netrcFile = self["GDAL_HTTP_NETRC_FILE"] ?? self["NETRC"]
-        (options.keepsCookies, options.cookieFile) = (true, self["GDAL_HTTP_COOKIEFILE"])
+        options.cookieFile = self["GDAL_HTTP_COOKIEFILE"]
+        // All requests share one cookie jar, which would pass on the cookies of a withheld file.
+        options.keepsCookies =
+            options.cookieFile != nil || credentials?.names.contains("GDAL_HTTP_COOKIEFILE") != true
         options.authorityFile =
             self["GDAL_CURL_CA_BUNDLE"] ?? self["CURL_CA_BUNDLE"].flatMap { $0.isEmpty ? nil : $0 }
         options.authorityFolder = self["GDAL_HTTP_CAPATH"]
@@ -50,7 +66,7 @@ struct HTTPVariables {
                 request.fields["Authorization"] = self["GDAL_HTTP_BEARER"].map { "Bearer \($0)" }
             }
         }
-        for line in headerLines {
+        for line in headerLines where isHome || credentials?.allows(url) != false {
             guard let colon = line.firstIndex(of: ":") else { continue }
             let name = String(line[..<colon]).trimmed
             if isHome || !["authorization", "cookie", "host"].contains(name.lowercased()) {

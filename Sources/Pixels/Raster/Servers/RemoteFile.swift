@@ -57,6 +57,13 @@ struct RemoteFile: Sendable {
 
     /// nil for a file that GDAL fetches.
     var url: String? {
+        var path = path
+        // GDAL would pass the node's headers on to the target of a redirect.
+        if path.hasPrefix(ServerPath.kept + "curl?"), NodeCredentials.current?.names.isEmpty == false,
+            let plain = CredentialHost.url(inOptions: path.drop { $0 != "?" }.dropFirst())
+        {
+            path = ServerPath.web + plain
+        }
         let url = path.dropFirst(ServerPath.web.count)
         guard path.hasPrefix(ServerPath.web),
             ["http://", "https://"].contains(where: url.prefix(8).lowercased().hasPrefix)

@@ -20,7 +20,11 @@ enum ServerFileSystem {
                 }
                 callbacks.read_dir = { prefix, name, limit in
                     let path = ServerFileSystem.path(prefix, name)
-                    return ServerPath.isServed(path) ? VSIReadDirEx(ServerPath.ofGDAL(path), limit) : nil
+                    let folder = ServerPath.ofGDAL(path)
+                    guard ServerPath.isServed(path), !ServerPath.hasInvalidBucket(folder) else { return nil }
+                    return GDALRuntime.with(NodeCredentials.options(for: folder)[...]) {
+                        VSIReadDirEx(folder, limit)
+                    }
                 }
                 callbacks.open = { prefix, name, mode in
                     guard let mode, strpbrk(mode, "wa+") == nil else { return nil }

@@ -40,6 +40,12 @@ enum ServerPath {
         return (place.split(separator: "@").last ?? place).lowercased()
     }
 
+    /// GDAL makes a bucket's name a part of the host name, where `#` or `@` would send the keys elsewhere.
+    static func hasInvalidBucket(_ path: String) -> Bool {
+        !path.hasPrefix("/vsicurl")
+            && path.utf8.split(separator: 0x2F).prefix(2).joined().contains(where: "#?@\\".utf8.contains)
+    }
+
     /// The path in GDAL's own file system.
     static func ofGDAL(_ path: String) -> String {
         guard path.hasPrefix(web) else { return plain(path) }

@@ -89,7 +89,8 @@ struct WebFetch {
                 }
                 guard let target = answer.head.redirect else {
                     throw refusal(
-                        answer, by: origin == home ? "its server" : "it redirects to \(origin.name), which")
+                        answer, by: origin == home ? "its server" : "it redirects to \(origin.name), which",
+                        at: next)
                 }
                 next = target
             }
@@ -103,7 +104,7 @@ struct WebFetch {
             isSigned ? [] : (file.access?.fields.values.sorted() ?? []) + [String(url.drop { $0 != "?" })]
         let visit = HostGate.Visit(
             host: String(url.split(separator: "/", maxSplits: 2).prefix(2).joined()),
-            credentials: credentials.hashValue)
+            credentials: (credentials + NodeCredentials.options(for: url).keys.sorted()).hashValue)
         return try HostRequests.shared.asking(home.name, isUrgent: true) {
             Result { () throws(Refusal) in
                 try HostGate.shared.passing(visit) { () throws(Refusal) in
@@ -150,9 +151,10 @@ struct WebFetch {
         }
     }
 
-    private var remedy: String { file.access?.remedy ?? ReadRemedy.login }
+    private var remedy: String { file.access?.remedy ?? NodeCredentials.remedy(for: url) ?? ReadRemedy.login }
 
-    private func refusal(_ answer: HTTPAnswer, by server: String) -> Refusal {
+    private func refusal(_ answer: HTTPAnswer, by server: String, at address: String) -> Refusal {
+        let withheld = NodeCredentials.remedy(for: url) ?? NodeCredentials.remedy(for: address)
         let failure = ReadFailure(status: answer.status)
         // Object stores give their reason as XML.
         let code = String(decoding: answer.body.prefix(1000), as: UTF8.self).firstMatch(
@@ -164,10 +166,15 @@ struct WebFetch {
             default: answer.status == 401 ? "wants a login" : "refuses it"
             }
         let isLocked = answer.status == 401 || ["InvalidAccessKeyId", "RequestTimeTooSkewed"].contains(code)
+        // Some servers hide their files from strangers.
+        let advice =
+            failure.isRefusal
+            ? file.access?.remedy ?? withheld ?? remedy
+            : failure == .absent ? withheld.map { "check the path; \($0)" } : nil
         return Refusal(
             reason: "\(server) \(meaning) (HTTP \(answer.status)\(code.map { ", \($0)" } ?? ""))",
             remedy: code == "RequestTimeTooSkewed"
-                ? "set the clock of the machine that has the keys" : failure.isRefusal ? remedy : nil,
+                ? "set the clock of the machine that has the keys" : advice,
             failure: failure, patience: isLocked ? 3 : nil)
     }
 }

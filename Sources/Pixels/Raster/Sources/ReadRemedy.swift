@@ -44,6 +44,7 @@ package struct ReadRemedy {
         }
         guard failure?.isRefusal == true else { return nil }
         if let remedy { return remedy }
+        if !isBucket, let withheld = NodeCredentials.remedy(for: path) { return withheld }
         guard isBucket else {
             return path.hasPrefix("/vsicurl/")
                 ? Self.login : nil
