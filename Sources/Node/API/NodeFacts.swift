@@ -76,16 +76,20 @@ public struct NodeFacts: Codable, Equatable, Sendable {
     public let activity: Activity?
     /// Is nil from releases up to 0.5.0.
     public let hungReads: [HungRead]?
+    /// When its TLS certificate expires, in seconds since 1970; nil without HTTPS.
+    public let certificateExpiry: Int?
 
     package init(
         node: String, name: String? = nil, version: String, load: Double, cores: Int, memory: Int,
         memoryLimit: Int, slots: Int, running: Int, queued: Int, coordinates: Int, uptime: Double,
         web: String? = nil, pages: String? = nil, share: Bool? = nil, shareState: ShareState? = nil,
         room: NodeRoom? = nil, drain: String? = nil, activity: Activity? = nil, hungReads: [HungRead]? = nil,
+        certificateExpiry: Int? = nil,
         steals: [Steals]
     ) {
         self.activity = activity
         self.hungReads = hungReads
+        self.certificateExpiry = certificateExpiry
         self.node = node
         self.name = name
         self.version = version

@@ -83,7 +83,9 @@ extension JobShell {
                 values: [JobHistories.name(job), MadeLog.name(job), JobBeginnings.name(job)])
         } catch {
             if !parts.room.explains(error) { log("cannot delete the record of job \(job): \(error)") }
-            // The old record would bring the job back at the next start.
+            // The header alone needs little space, and keeps the job from returning at the next start. If
+            // that fails too, the retry stores it.
+            if let header { try? store(header, finished: Date().timeIntervalSince1970) }
             disk(of: job).asyncAfter(deadline: .now() + 5) { [self] in
                 if !isClosing.isSet { erase(job, header: header) }
             }

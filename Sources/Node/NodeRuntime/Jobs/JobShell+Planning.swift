@@ -105,6 +105,8 @@ extension JobShell {
         asking asked: inout SceneOwners, isStopped: () -> Bool
     ) throws -> JobContent {
         let since = state.withLock { $0[job]?.since }
+        let nameHosts = nameHosts.withLock { $0 }
+        nameHosts(request.addresses, job)
         try HungReads.wait(
             toRead: (try? SceneOwners.paths(of: request).map(\.file)) ?? [], isStopped: isStopped)
         asked = try parts.scenes.owners(of: request, since: since)
@@ -122,9 +124,11 @@ extension JobShell {
         if isolated, request.wantsSearch { _ = try inChild(request) }
         let settled = try settled(request, of: job, asked, since: since)
         if settled.hasListedScenes { asked = try parts.scenes.owners(of: settled, since: since) }
+        if request.wantsSearch { nameHosts(settled.addresses, job) }
         let helpers = PeerPlanning(parts.scenes)
         var work = work
         (work.helpers, work.cache) = (helpers, planningService.cache)
+        work.willRead = { nameHosts($0, job) }
         var content =
             try isolated
             ? JobContent(reading: inChild(settled))

@@ -96,6 +96,8 @@ final class JobShell: Sendable {
     let suspect = Mutex<@Sendable (JobID) -> Void>({ _ in })
     /// They move with the outputs.
     let histories = Mutex<JobHistories?>(nil)
+    /// Lets the servers of these addresses get the nodes' credentials, if the job is an admin's. May block.
+    let nameHosts = Mutex<@Sendable (_ addresses: [String], JobID) -> Void>({ _, _ in })
     let isClosing = StopSignal()
 
     /// - Parameter post: takes events to the protocol; from any thread.
@@ -213,8 +215,7 @@ final class JobShell: Sendable {
                     ?? (contents.bytes(digest) == nil ? nil : contents.plan(digest, of: header.id))
                 plan = known?.plan
             }
-            try parts.journal.setJob(
-                Journal.Job(id: header.id.bytes, header: parts.encode(header), finished: finished))
+            try store(header, finished: finished)
             post(.persisted(header, plan: plan))
         } catch {
             parts.room.explains(error)

@@ -135,10 +135,11 @@ extension ClusterNode.Setup {
         endpoints.web.withLock { $0.advertised = webAdvertise }
         let services = shell.parts.scenes.services
         let copies = store.map { StoreCopies($0, shell.parts, name: name) }
+        let status = { @Sendable (change: StateChange) in change.status(loop, shell) }
         return NodeAnswers(
             live: live, histories: histories, pictures: pictures, services: services, scenes: scenes,
             planning: shell.planningService,
-            copies: copies, part: part
+            copies: copies, part: part, status: status
         ) {
             let room = survey.room
             guard let work = loop.lookNow({ node in WorkNow(node, room) }) else { return nil }
@@ -155,6 +156,7 @@ extension ClusterNode.Setup {
                 shareState: endpoints.shareState.withLock { $0 }, room: work.room,
                 drain: work.duties?.sentence(on: own), activity: log.activity,
                 hungReads: NodeFacts.hungSources,
+                certificateExpiry: endpoints.certificateExpiry.withLock { $0 },
                 steals: live.steals.sorted { $0.key < $1.key }.flatMap { victim, thieves in
                     thieves.sorted { $0.key < $1.key }.map {
                         NodeFacts.Steals(victim: "\(victim)", thief: "\($0.key)", count: $0.value)
@@ -252,6 +254,8 @@ extension ClusterNode {
 final class NodeEndpoints: Sendable {
     /// Where the web API is.
     let web = Mutex(WebEndpoint())
+    /// When its TLS certificate expires, in seconds since 1970.
+    let certificateExpiry = Mutex<Int?>(nil)
     /// Whether it answers requests of the data share; nil: it has none.
     let share = Mutex<Bool?>(nil)
     let shareState = Mutex<ShareState?>(nil)

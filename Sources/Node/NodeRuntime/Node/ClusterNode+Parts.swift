@@ -8,8 +8,12 @@ extension ClusterNode {
 
     /// The cluster's keys.
     public var keys: ClusterKeys {
-        ClusterKeys(loop: loop, waiters: waiters, requests: keyRequests, logger: logger)
+        ClusterKeys(
+            loop: loop, waiters: waiters, requests: keyRequests, confirmations: confirmations, logger: logger)
     }
+
+    /// Confirms that changes are on the disks of the nodes.
+    public var confirmations: ChangeConfirmations { ChangeConfirmations(loop: loop, shell: shell) }
 
     /// The copies of outputs in object storage.
     public var copies: StorageCopies { StorageCopies(id: id, own: answers.copies, questions: questions) }
@@ -32,7 +36,9 @@ extension ClusterNode {
     }
 
     /// Has nodes leave.
-    public var drains: NodeDrains { NodeDrains(id: id, loop: loop, orders: orders) }
+    public var drains: NodeDrains {
+        NodeDrains(id: id, loop: loop, orders: orders, confirmations: confirmations)
+    }
 
     /// The figures for metrics.
     public var meter: NodeMeter { NodeMeter(node: self) }

@@ -28,6 +28,12 @@ extension ClusterNode {
         endpoints.web.withLock { ($0.listener, $0.isEncrypted) = ((host, port), isEncrypted) }
     }
 
+    /// When the TLS certificate of the HTTP API expires, in seconds since 1970.
+    public var certificateExpiry: Int? {
+        get { endpoints.certificateExpiry.withLock { $0 } }
+        set { endpoints.certificateExpiry.withLock { $0 = newValue } }
+    }
+
     /// The protocol signs what this node is now.
     func noteDrain(_ isDraining: Bool) {
         guard isLeaving.withLock({ exchange(&$0, with: isDraining) }) != isDraining else { return }

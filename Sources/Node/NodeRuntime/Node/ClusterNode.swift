@@ -219,6 +219,8 @@ public final class ClusterNode: Sendable {
         let own = advertised ?? setup.listen.specific(port: port) ?? Address("")
         instructions.begin { [weak self] in try self?.obey($0, from: $1) }
         shell.maxRoom.withLock { $0 = { [weak self] in self?.maxRoom(enough: $0) ?? .max } }
+        restoreCredentialHosts(from: storage.persisted.keys)
+        shell.nameHosts.withLock { $0 = { [weak self] in self?.nameHosts(of: $0, by: $1) } }
         shell.suspect.withLock { suspect in
             suspect = { [weak self] id in
                 Task { if let self, let job = await self.job(id) { _ = await self.checker.check(job) } }
@@ -350,6 +352,7 @@ public final class ClusterNode: Sendable {
             bulk.memberChanged(change.id, to: change.standing)
             answers.memberChanged(change)
         case .useKeys(let keys):
+            NodeCredentials.setJobHosts(keys.hosts.listed)
             transport.use(SealingKeys(keys, members: knownMembers.withLock { $0 }))
         case .keysRefused(let refusal):
             logger.debug("keys: \(refusal)")

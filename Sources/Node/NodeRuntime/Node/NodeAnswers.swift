@@ -21,14 +21,17 @@ final class NodeAnswers: Sendable {
     private let services: ClusterServices
     private let planning: PlanningService
     private let facts: @Sendable () -> NodeFacts?
+    private let status: @Sendable (StateChange) -> StateChange.Status
     private let encoder: JSONEncoder
 
     init(
         live: LiveJobs, histories: JobHistories, pictures: MosaicPictures,
         services: ClusterServices, scenes: ClusterScenes, planning: PlanningService, copies: StoreCopies?,
         part: (any NodeExtension)?,
+        status: @escaping @Sendable (StateChange) -> StateChange.Status,
         facts: @escaping @Sendable () -> NodeFacts?
     ) {
+        self.status = status
         (self.live, self.histories, self.pictures) = (live, histories, pictures)
         (self.services, self.scenes, self.planning) = (services, scenes, planning)
         (self.copies, self.part, self.facts) = (copies, part, facts)
@@ -53,6 +56,8 @@ final class NodeAnswers: Sendable {
         case .node: return try facts().map(json)
         case .service(let question): return try json(services.answer(question))
         case .planning(let question): return Array(try JSONEncoder.planning.encode(planning.answer(question)))
+        case .stored(let change):
+            return try json(status(JSONDecoder().decode(StateChange.self, from: Data(change))))
         case .scenes(let number): return try json(scenes.own(after: number))
         case .copy(let job): return try copies?.standing(of: job).map(json)
         case .entries(let question): return try part?.answer(question)

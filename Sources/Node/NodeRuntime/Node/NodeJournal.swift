@@ -23,15 +23,18 @@ struct NodeJournal: Sendable {
         let peers = try journal.peers().compactMap { bytes in
             read("a peer") { try WireRecord.decode(bytes) }
         }
-        return Persisted(epoch: epoch, peers: peers, keys: keys ?? firstKey)
+        var table = keys ?? firstKey
+        table.hosts.unite(try InheritedHosts(journal: journal).load(hasRunBefore: epoch > 0))
+        return Persisted(epoch: epoch, peers: peers, keys: table)
     }
 
     /// Writes a fact; when this returns, it is on the disk.
     func write(_ fact: DurableFact) throws {
         switch fact {
         case .epoch(let epoch):
-            try journal.setValue("epoch", (0..<4).map { UInt8(truncatingIfNeeded: epoch >> (24 - 8 * $0)) })
-        case .keys(let keys): try journal.setValue("keys", WireKeys.encode(keys))
+            try journal.setValue(
+                "epoch", (0..<4).map { UInt8(truncatingIfNeeded: epoch >> (24 - 8 * $0)) }, isEssential: true)
+        case .keys(let keys): try journal.setValue("keys", WireKeys.encode(keys), isEssential: true)
         case .peer(let record):
             try journal.setPeer(
                 record.id.bytes, WireRecord.encode(record), now: Date().timeIntervalSince1970)

@@ -91,7 +91,7 @@ struct FoundOutputs {
         var header = JobHeader(
             id: job, title: kept.title, request: kept.request, reign: kept.reign, state: kept.state,
             note: kept.note, outputHolders: [own], sheet: kept.sheet)
-        header.dates = kept.dates
+        (header.dates, header.owner) = (kept.dates, kept.owner)
         let contents = files.contents.compactMap { content in
             outputs.records.content(content, of: job).map { (content.bytes, $0) }
         }

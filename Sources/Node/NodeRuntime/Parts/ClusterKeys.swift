@@ -10,6 +10,7 @@ public struct ClusterKeys: Sendable {
     let waiters: Waiters
     /// One request at a time: a refusal does not say whose it is.
     let requests: AsyncMutex
+    let confirmations: ChangeConfirmations
     let logger: Logger
 
     /// All keys that this node knows.
@@ -31,6 +32,11 @@ public struct ClusterKeys: Sendable {
     /// The named tokens, also the revoked ones.
     public func tokens() async -> [NamedToken] { await loop.look { $0.membership.keys.table.tokens } }
 
+    /// The servers that get the nodes' credentials because jobs have named them.
+    public func credentialHosts() async -> [String] {
+        await loop.look { $0.membership.keys.table.hosts.listed }
+    }
+
     /// The name of a secret.
     ///
     /// - Throws: `RuntimeError` when a secret cannot have that size.
@@ -45,8 +51,12 @@ public struct ClusterKeys: Sendable {
     /// Carries out a request about the keys.
     ///
     /// - Parameter span: how long to go on asking while members have yet to tell that they hold the key.
-    /// - Throws: `RuntimeError` that says why not.
-    public func decide(_ request: KeyRequest, within span: Duration = .seconds(15)) async throws {
+    /// - Returns: the nodes that have not stored the change.
+    /// - Throws: `RuntimeError` that says why not; `ChangeNotStored`.
+    @discardableResult
+    public func decide(_ request: KeyRequest, within span: Duration = .seconds(15)) async throws
+        -> [UnconfirmedNode]
+    {
         let end = ContinuousClock.now + span
         while let refusal = await ask(request) {
             guard case .notHeldBy = refusal, ContinuousClock.now < end else {
@@ -54,10 +64,12 @@ public struct ClusterKeys: Sendable {
             }
             try await Task.sleep(for: .milliseconds(200))
         }
-        while await loop.look({ $0.membership.isWritingKeys }), ContinuousClock.now < end {
-            try await Task.sleep(for: .milliseconds(10))
-        }
         logger.notice("keys: \(request.summary)\(Asker.signature)")
+        do { return try await confirmations.ofKeys() } catch {
+            // Nobody gets the secret of this token, and its name must be free for the next attempt.
+            if case .issue(let token) = request { _ = await ask(.revoke(token.name)) }
+            throw error
+        }
     }
 
     /// The protocol's word on a request; nil: it is done.
@@ -77,6 +89,9 @@ extension KeyRequest {
     var summary: String {
         switch self {
         case .install(let key, _): "installed \(key)"
+        case .addHosts(let hosts): "credential hosts added: \(hosts.joined(separator: ", "))"
+        case .removeHost(let host): "credential host \(host) removed"
+        case .issue(let token) where token.isRevoked: "token of \(token.name) revoked"
         case .issue(let token): "token of \(token.name) (\(token.role)) created"
         case .revoke(let name): "token of \(name) revoked"
         case .use(let key): "switched to \(key)"

@@ -8,6 +8,7 @@ public struct NodeDrains: Sendable {
     let id: NodeID
     let loop: NodeLoop
     let orders: PeerOrders
+    let confirmations: ChangeConfirmations
 
     /// What came of an operator's wish that a node leave.
     public enum Removal: String, Sendable {
@@ -27,6 +28,7 @@ public struct NodeDrains: Sendable {
         if await loop.look({ $0.membership.isRemovable(node) }) {
             loop.post(.remove(node))
             await loop.look { _ in }
+            try await confirmations.ofRemoval(node)
             return .removed
         }
         try await order(.begin(forced: forced), to: node)

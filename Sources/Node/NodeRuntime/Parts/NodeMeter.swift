@@ -50,6 +50,7 @@ public struct NodeMeter: Sendable {
         let warnings = await node.loop.look { [missed = node.wires.missed] in
             ClusterMembers.warnings(of: $0.membership, missed)
         }
+        let expiring = ClusterWarning(certificateOf: "this node", expiry: node.certificateExpiry)
         func list(_ traffic: [String: NodeTally.Traffic]) -> [NodeFigures.Traffic] {
             traffic.sorted { $0.key < $1.key }.map {
                 NodeFigures.Traffic(kind: $0.key, messages: $0.value.messages, bytes: $0.value.bytes)
@@ -58,7 +59,8 @@ public struct NodeMeter: Sendable {
         return NodeFigures(
             version: ArbutusVersion.string, engine: node.shell.parts.fingerprint,
             isReady: node.isReady && solitude?.isShutOut != true, isLeaving: node.isLeaving.withLock { $0 },
-            solitude: solitude, warnings: warnings,
+            solitude: solitude, warnings: warnings + [expiring].compactMap(\.self),
+            certificateExpiry: node.certificateExpiry,
             disks: [DiskFigures("data", node.dataFolder), DiskFigures("mosaics", node.outputs.folder)]
                 .compactMap(
                     \.self),

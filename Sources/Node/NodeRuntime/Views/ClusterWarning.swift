@@ -1,4 +1,5 @@
 public import Cluster
+import Foundation
 
 /// Something that is wrong with the cluster as a whole, as one node sees it.
 public struct ClusterWarning: Equatable, Sendable {
@@ -10,6 +11,8 @@ public struct ClusterWarning: Equatable, Sendable {
         case partition
         /// Two nodes are told to be at one address.
         case address
+        /// A TLS certificate expires within 30 days.
+        case certificate
     }
 
     public let kind: Kind
@@ -26,6 +29,19 @@ extension ClusterWarning {
                 "The network may be cut (a partition): \(partition.silent) of \(partition.expected) nodes "
                 + "and their machines do not answer. They may still be at work. Look at another node's "
                 + "page before you restart anything.")
+    }
+
+    /// Warns of a certificate that expires within 30 days, or has expired.
+    ///
+    /// - Parameter expiry: in seconds since 1970.
+    public init?(certificateOf node: String, expiry: Int?) {
+        guard let expiry, expiry - time(nil) <= 30 * 86_400 else { return nil }
+        let date = Date(timeIntervalSince1970: Double(expiry)).formatted(.iso8601)
+        self.init(
+            kind: .certificate,
+            text: "The TLS certificate of \(node) \(expiry > time(nil) ? "expires" : "expired") at \(date). "
+                + "Renew it, for example with arbutus certificates, and replace the files in web.tls; "
+                + "no restart is needed.")
     }
 
     /// The members that are told to be where others are; mostly settings were copied with

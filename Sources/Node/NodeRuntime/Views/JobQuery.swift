@@ -7,7 +7,7 @@ public struct JobQuery: Sendable {
     public var states: Set<JobState> = []
     /// The title contains it, in any case.
     public var title: String?
-    /// Each is in the title, the id or the state.
+    /// Each is in the title, the owner, the id or the state.
     public var words: [String] = []
     /// The id begins so.
     public var idPrefix: String?
@@ -42,7 +42,7 @@ public struct JobQuery: Sendable {
             title.map({ header.title.localizedCaseInsensitiveContains($0) }) ?? true
         else { return false }
         guard !words.isEmpty else { return true }
-        let text = "\(header.title) \(header.id) \(header.jobState.rawValue)".lowercased()
+        let text = "\(header.title) \(header.owner) \(header.id) \(header.jobState.rawValue)".lowercased()
         return words.allSatisfy { text.contains($0.lowercased()) }
     }
 }

@@ -24,6 +24,8 @@ public struct NodeFigures: Sendable {
     public let solitude: IsolationReason?
     /// What is wrong with the cluster as a whole.
     public let warnings: [ClusterWarning]
+    /// When the TLS certificate expires, in seconds since 1970.
+    public let certificateExpiry: Int?
     /// The disks on which it keeps things.
     public let disks: [DiskFigures]
     /// Members by state, this node among the living.

@@ -1,0 +1,19 @@
+/// A node that has not confirmed a change, such as a revocation or a deletion.
+public struct UnconfirmedNode: Codable, Equatable, Sendable {
+    /// The node's id.
+    public let node: String
+    public let name: String?
+    /// A sentence that names the node, the reason and the consequence.
+    public let message: String
+
+    package init(node: String, name: String?, message: String) {
+        (self.node, self.name, self.message) = (node, name, message)
+    }
+}
+
+/// The field that the response to a change has in addition while some nodes lack the change.
+package struct ConfirmationReport: Codable, Sendable {
+    package let unconfirmed: [UnconfirmedNode]?
+
+    package init(_ nodes: [UnconfirmedNode]) { unconfirmed = nodes.isEmpty ? nil : nodes }
+}

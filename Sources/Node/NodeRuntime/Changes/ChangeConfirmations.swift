@@ -1,0 +1,142 @@
+public import API
+public import Cluster
+import Foundation
+import Journals
+import Threads
+import Wire
+
+/// Says that a change is in effect but not on disk, so that a restart would undo it.
+public struct ChangeNotStored: Error, CustomStringConvertible {
+    public let description: String
+
+    init(_ reason: String) { description = "the change is not on disk, so a restart can undo it: \(reason)" }
+}
+
+/// Waits until a change is on disk, and finds the nodes that do not have it yet.
+///
+/// Each method returns those nodes. It throws `ChangeNotStored` if this node cannot store the change, or if
+/// no node has stored it.
+public struct ChangeConfirmations: Sendable {
+    private typealias Statuses = [NodeID: StateChange.Status]
+
+    /// Other nodes get this long, and so does a failing disk, whose writes are retried.
+    private static let peerTimeout = Duration.seconds(4)
+    /// A disk that is merely slow gets this long.
+    private static let diskTimeout = Duration.seconds(20)
+
+    let loop: NodeLoop
+    let shell: JobShell
+
+    /// Confirms the keys, tokens and credential hosts as this node has them now.
+    public func ofKeys() async throws -> [UnconfirmedNode] { try await onThread { try waitForKeys() } }
+
+    /// Confirms that a job, which was in the given state, has been cancelled or resumed.
+    public func of(_ request: UserRequest, _ job: JobView) async throws -> [UnconfirmedNode] {
+        let run = job.header.state.run.number + (request == .resume ? 1 : 0)
+        return try await onThread {
+            try wait { .job(id: "\(job.id)", run: run, hasEnded: request == .cancel) }
+        }
+    }
+
+    /// Confirms that a job has been deleted.
+    public func ofDeletion(_ job: JobView) async throws -> [UnconfirmedNode] {
+        let run = job.header.deleted.state.run.number
+        return try await onThread { try wait { .job(id: "\(job.id)", run: run, hasEnded: true) } }
+    }
+
+    /// Makes sure that this node's journal no longer lists a removed member.
+    func ofRemoval(_ member: NodeID) async throws {
+        try await onThread {
+            do { try shell.parts.journal.removePeer(member.bytes) } catch {
+                throw ChangeNotStored("\(error)")
+            }
+        }
+    }
+
+    /// The digest is read for each question, because the table may grow by other changes meanwhile.
+    func waitForKeys() throws -> [UnconfirmedNode] {
+        try wait { loop.lookNow { .keys(digest: $0.membership.keys.table.digest) } }
+    }
+
+    private func wait(for change: @escaping @Sendable () -> StateChange?) throws -> [UnconfirmedNode] {
+        let (start, local) = (ContinuousClock.now, shell.parts.own)
+        let expected = loop.lookNow(within: Self.diskTimeout) { node in
+            node.membership.expectedMembers.filter {
+                $1 != .left && !node.membership.keys.table.isDenied($0.id)
+            }
+        }
+        guard let members = expected else { throw ChangeNotStored("node \(local) is busy; try again") }
+        let asked = [local] + members.filter(\.standing.isPresent).map(\.record.id)
+        let (statuses, isOver) = (Monitor(Statuses()), Monitor(false))
+        defer { isOver.withLock { $0 = true } }
+        for node in asked {
+            // Each node has a thread, so that a frozen one delays no other.
+            Thread.detachNewThread {
+                var pause = 0.005
+                while !isOver.withLock({ $0 }) {
+                    let status = change().map { self.status(of: $0, on: node) } ?? .pending
+                    statuses.withLock { $0[node] = status }
+                    if status == .stored || status == .unsupported { return }
+                    Thread.sleep(forTimeInterval: pause)
+                    pause = min(2 * pause, 0.2)
+                }
+            }
+        }
+        while true {
+            Thread.sleep(forTimeInterval: 0.005)
+            let (now, elapsed) = (statuses.withLock { $0 }, ContinuousClock.now - start)
+            let isSettled = { (node: NodeID) in [.stored, .known, .unsupported].contains(now[node]) }
+            if isSettled(local), now.values.contains(.stored) || now.values.contains(.unsupported) {
+                guard asked.allSatisfy(isSettled) || elapsed > Self.peerTimeout else { continue }
+                return members.compactMap { Self.report($0, $1, now[$0.id]) }.sorted {
+                    $0.message < $1.message
+                }
+            }
+            guard elapsed > Self.peerTimeout else { continue }
+            for node in asked where node == local || isSettled(local) {
+                if case .failed(let reason) = now[node] { throw ChangeNotStored("node \(node): \(reason)") }
+            }
+            guard elapsed > Self.diskTimeout else { continue }
+            throw ChangeNotStored(
+                shell.parts.journal.failure(since: start)?.description
+                    ?? "no disk has confirmed it in time; check the logs of the nodes")
+        }
+    }
+
+    private func status(of change: StateChange, on node: NodeID) -> StateChange.Status {
+        guard node != shell.parts.own else { return change.status(loop, shell) }
+        // A node that does not answer is asked again, and finally reported.
+        guard
+            let answer = try? shell.parts.peers.bytes(
+                .question(.stored(Array(JSONEncoder().encode(change)))), from: node, limit: 1 << 20)
+        else { return .pending }
+        return (try? JSONDecoder().decode(StateChange.Status.self, from: Data(answer))) ?? .unsupported
+    }
+
+    private static func report(_ member: AliveRecord, _ standing: Standing, _ status: StateChange.Status?)
+        -> UnconfirmedNode?
+    {
+        let problem: String
+        switch status {
+        case .stored, .known: return nil
+        case .failed(let reason): problem = "has not stored this change: \(reason)"
+        case .unsupported: problem = "runs an older release, which cannot confirm this change"
+        case .pending, nil:
+            problem =
+                (standing.isPresent
+                    ? "has not confirmed this change" : "is down and does not know this change yet")
+                + "; it gets the change when it reaches a node that has it"
+        }
+        let name = member.claim.name.isEmpty ? nil : member.claim.name
+        return UnconfirmedNode(
+            node: "\(member.id)", name: name, message: "node \(name ?? "\(member.id)") \(problem)")
+    }
+
+    private func onThread<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws
+        -> Value
+    {
+        try await withCheckedThrowingContinuation { continuation in
+            Thread.detachNewThread { continuation.resume(with: Result(catching: work)) }
+        }
+    }
+}

@@ -1,0 +1,33 @@
+import Cluster
+import Logging
+import Raster
+
+// Maintains the list of the servers that get the nodes' HTTP credentials.
+
+extension ClusterNode {
+    /// Applies the stored list at the start, and logs where credentials may go.
+    func restoreCredentialHosts(from keys: KeyTable) {
+        NodeCredentials.setJobHosts(keys.hosts.listed)
+        guard let credentials = NodeCredentials.current, !credentials.names.isEmpty else { return }
+        let hosts = credentials.configuredHosts.union(credentials.jobHosts).sorted()
+        logger.notice(
+            """
+            the credentials in \(credentials.names.joined(separator: ", ")) go only to the hosts that \
+            work.credential_hosts, catalogues in sources, or admins' jobs name: \
+            \(hosts.isEmpty ? "none so far" : hosts.joined(separator: ", "))
+            """)
+    }
+
+    /// Adds the servers of an admin's job to the list, and waits until the other nodes have them.
+    func nameHosts(of addresses: [String], by job: JobID) {
+        guard let credentials = NodeCredentials.current else { return }
+        let hosts = Set(addresses.compactMap(CredentialHost.of)).subtracting(credentials.jobHosts).sorted()
+        guard !hosts.isEmpty, loop.lookNow(within: .seconds(30), { $0.isOfAdmin(job) }) == true else {
+            return
+        }
+        let request = KeyRequest.addHosts(hosts)
+        post(.keys(request))
+        logger.info("job \(job): \(request.summary)")
+        do { _ = try confirmations.waitForKeys() } catch { logger.warning("\(error)") }
+    }
+}
