@@ -1,5 +1,7 @@
 // What the page asks of its node. Errors are sentences: RFC 9457 problems carry one in `detail`.
 import { listen, watchJob } from './live.js';
+import { refreshSession, token } from './session.js';
+import { demandSignIn } from './sign-in.js';
 
 export class Failure extends Error {
   /** @param {boolean} isOpen whether the node may have done what it was asked for */
@@ -24,8 +26,6 @@ export function reach(value) {
   for (const callback of listeners) callback(isUp);
 }
 
-const tokenKey = 'arbutus.token';
-
 /**
  * Asks the node for an answer as it comes, refusals too; the token is asked for where one is missing.
  * @param {string} path below the page's own, which may be that of a portal
@@ -34,8 +34,7 @@ const tokenKey = 'arbutus.token';
  */
 export async function reply(path, options = {}, isAgain = false) {
   const headers = { ...(options.headers ?? {}) };
-  const token = sessionStorage.getItem(tokenKey);
-  if (token && options.method) headers.Authorization = `Bearer ${token}`;
+  if (options.method && token()) headers.Authorization = `Bearer ${token()}`;
   let answer;
   try {
     answer = await fetch(`.${path}`, { ...options, headers, signal: options.signal ?? AbortSignal.timeout(40000) });
@@ -46,7 +45,7 @@ export async function reply(path, options = {}, isAgain = false) {
     throw new Failure(0, problem, error.name === 'TimeoutError');
   }
   reach(true);
-  if (answer.status === 401 && !isAgain && (await admit())) return reply(path, options, true);
+  if (answer.status === 401 && !isAgain && (await demandSignIn())) return reply(path, options, true);
   return answer;
 }
 
@@ -76,81 +75,6 @@ export const send = (path, body, method = 'POST', signal = undefined) =>
     body: body === undefined ? undefined : JSON.stringify(body),
     headers: body === undefined ? {} : { 'Content-Type': 'application/json' },
   });
-
-let admission;
-/** Gets hold of the token, once however many questions wait for it; whether that worked. */
-function admit() {
-  admission ??= enter().finally(() => {
-    admission = undefined;
-  });
-  return admission;
-}
-
-/** Exchanges the token for the cookie with which streams, map tiles and downloads read; why not, or ''. */
-async function exchange(token) {
-  try {
-    await read(await fetch('session', { method: 'POST', headers: { Authorization: `Bearer ${token}` } }));
-    sessionStorage.setItem(tokenKey, token);
-    return '';
-  } catch (error) {
-    if (error.status !== 401) return error.status ? error.message : 'This node does not answer. Try again.';
-    sessionStorage.removeItem(tokenKey);
-    return 'This token is wrong.';
-  }
-}
-
-async function enter() {
-  const known = sessionStorage.getItem(tokenKey) ?? '';
-  const refusal = known && (await exchange(known));
-  if (known && !refusal) return true;
-  const { h, say } = await import('./dom.js');
-  return new Promise((done) => {
-    const input = h('input', {
-      type: 'password',
-      name: 'token',
-      autocomplete: 'current-password',
-      required: true,
-      value: known,
-    });
-    const error = h('p', { class: 'error', role: 'alert' }, refusal);
-    const form = h(
-      'form',
-      { method: 'dialog' },
-      h('b', {}, 'This node asks for its token'),
-      h(
-        'p',
-        { class: 'small soft' },
-        'Use the token that your administrator gave you, or the one in the web.token_file of the node. ',
-        'This page keeps it until the tab is closed.',
-      ),
-      h('label', {}, 'Token', input),
-      error,
-      h(
-        'div',
-        { class: 'row' },
-        h('button', { class: 'main', type: 'submit' }, 'Continue'),
-        h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel'),
-      ),
-    );
-    const dialog = h('dialog', {}, form);
-    document.body.append(dialog);
-    form.addEventListener('submit', async (event) => {
-      event.preventDefault();
-      say(error, '');
-      const problem = await exchange(input.value.trim());
-      if (problem) {
-        say(error, problem);
-        input.select();
-      } else dialog.close('ok');
-    });
-    dialog.addEventListener('close', () => {
-      done(dialog.returnValue === 'ok');
-      dialog.remove();
-    });
-    dialog.showModal();
-    input.select();
-  });
-}
 
 /**
  * Tells what happened to a job after an event, then what happens. The history is one answer, so that a job
@@ -202,6 +126,10 @@ export function onMembers(callback) {
 export function watchMembers(learn) {
   listen({
     reach,
+    // Loading the page again removes what it shows, and asks for a token.
+    async signedOut() {
+      if ((await refreshSession()) !== undefined) location.reload();
+    },
     members(list) {
       Object.assign(cluster, list, { heard: Date.now() });
       learn(list.members);

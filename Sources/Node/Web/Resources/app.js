@@ -3,6 +3,8 @@ import { h, fill, icon, know, learn, called, dropStyles } from './dom.js';
 import { ask, cluster, onMembers, onReach, watchMembers } from './api.js';
 import { watchReach } from './banner.js';
 import * as parts from './parts.js';
+import { refreshSession, session } from './session.js';
+import { demandSignIn, showAccount, signInButton } from './sign-in.js';
 
 const pages = {
   map: { title: 'Map', icon: 'map', load: () => import('./page-map.js') },
@@ -85,6 +87,11 @@ async function show() {
   dropStyles();
   clear();
   document.title = `${page.title} · Arbutus`;
+  if (key === 'new' && session.role === 'read') {
+    const remedy = session.name ? 'Ask an admin for such a token.' : h('p', {}, signInButton());
+    fill(main, h('div', { class: 'empty' }, h('b', {}, 'Making mosaics needs the role submit'), remedy));
+    return;
+  }
   try {
     const module = await load(page);
     if (number !== visit) return;
@@ -132,25 +139,15 @@ onReach((isUp) => isUp || tellHere('no answer'));
 watchReach();
 know([]);
 
-/** The first question finds out whether reading needs the token: streams and tiles cannot ask for it. */
+showAccount(document.getElementById('account'));
+
+/** Establishes the session before any page runs, because streams and tiles cannot ask for a token. */
 async function begin() {
-  // Its code comes meanwhile; what fails is told when it is shown.
-  pageOf(location.hash).page.load().catch(() => {});
-  try {
-    await ask('/jobs?limit=1');
-  } catch (error) {
-    if (error.status === 401) {
-      fill(
-        main,
-        h(
-          'div',
-          { class: 'empty' },
-          h('b', {}, 'This node shows its pages only to those who have its token'),
-          h('p', {}, h('button', { onclick: begin }, 'Enter the token')),
-        ),
-      );
-      return;
-    }
+  const refusal = await refreshSession();
+  if (refusal !== undefined) {
+    const button = h('button', { onclick: () => location.reload() }, 'Enter the token');
+    fill(main, h('div', { class: 'empty' }, h('b', {}, 'Sign in to see the pages of this node'), h('p', {}, button)));
+    if (!(await demandSignIn(refusal))) return;
   }
   addEventListener('hashchange', () => {
     show();

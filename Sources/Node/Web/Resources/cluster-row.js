@@ -117,7 +117,7 @@ function drainButton(member, old) {
   const consequence = member.isDraining
     ? 'It takes work again and stays in'
     : 'It finishes its running tasks, moves the rest to other nodes and leaves';
-  const button = h('button', { class: 'quiet', title: `${consequence} the cluster` }, text);
+  const button = h('button', { class: 'quiet needs-admin', title: `${consequence} the cluster` }, text);
   button.addEventListener('click', async () => {
     const question = `Drain node ${called(member.node)}? ${consequence} the cluster.`;
     if (!member.isDraining && !confirm(question)) return;

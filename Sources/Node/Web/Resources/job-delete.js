@@ -22,6 +22,7 @@ export function deleteButton(job, done) {
     try {
       const deleted = await send(`/jobs/${job.jobID}/delete?forced=${isRunning}`);
       if (deleted.copy) alert(`“${name}” was deleted. Its copy in ${deleted.copy.address} stays.`);
+      if (deleted.unconfirmed) alert(`Deleted, but ${deleted.unconfirmed.map((node) => node.message).join('.\n')}.`);
       done();
     } catch (error) {
       button.disabled = false;

@@ -1,6 +1,7 @@
 // The head of a job's page: its title, how it stands, and what can be done.
 import { h, fill, say, duration } from './dom.js';
 import { send } from './api.js';
+import { mayChange } from './session.js';
 import { deletion } from './job-parts.js';
 import { chip, day, hasMosaic, sentence, standing } from './job-words.js';
 
@@ -20,7 +21,7 @@ export class JobHead {
   #chip = h('span', {});
   #about = h('p', { class: 'soft small', role: 'status' });
   #error = h('p', { class: 'error', role: 'alert' });
-  #actions = h('div', { class: 'row' });
+  #actions = h('div', { class: 'row read-only' });
   #deletion = h('div', { class: 'place' });
   #state = '';
   #times = '';
@@ -42,6 +43,7 @@ export class JobHead {
     say(this.#title, title);
     say(this.#owner, answer.owner ? `Owner: ${answer.owner}` : '');
     this.#owner.hidden = !answer.owner;
+    this.#actions.classList.toggle('read-only', !mayChange(answer));
     // The reader may be on another page by now.
     if (this.element.isConnected) document.title = `${title} · Arbutus`;
     this.#times = times(answer);
@@ -79,7 +81,8 @@ export class JobHead {
       button.disabled = true;
       say(this.#error, '');
       try {
-        await run();
+        const { unconfirmed = [] } = await run();
+        say(this.#error, unconfirmed.map((node) => sentence(node.message)).join(' '));
         await this.changed();
       } catch (error) {
         say(this.#error, error.message);

@@ -1,6 +1,7 @@
 // Parts of the jobs' pages that have modules of their own. A place takes no room while it is empty, also when
 // its module cannot be loaded: the rest of the page does without.
 import { h } from './dom.js';
+import { mayChange } from './session.js';
 
 /**
  * What a part is told of a job's page.
@@ -49,4 +50,4 @@ export const part = (name, page) => place(name, (module, element) => module.moun
  * @returns {HTMLElement}
  */
 export const deletion = (job, done) =>
-  place('deletion', (module, element) => element.append(module.deleteButton(job, done)));
+  place('deletion', (module, element) => mayChange(job) && element.append(module.deleteButton(job, done)));

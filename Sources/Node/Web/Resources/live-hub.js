@@ -100,11 +100,22 @@ export class LiveHub {
     for (const name of this.#names) source.addEventListener(name, (event) => this.#hear(name, event));
     source.onerror = () => {
       source.close();
-      if (source === this.#source) this.#ask();
+      if (source !== this.#source) return;
+      this.#ask();
+      this.#checkSession(source);
     };
     this.#source = source;
     // The silence is the node's, and does not begin again with each stream.
     if (!this.#isWatched) this.#askIn(silence);
+  }
+
+  /** A stream does not say why it was refused, so this asks whether the session has ended. */
+  async #checkSession(source) {
+    const answer = await fetch('session', { signal: AbortSignal.timeout(15000) }).catch(() => undefined);
+    if (answer?.status !== 401) return;
+    if (source === this.#source) this.#close();
+    this.#members = undefined;
+    this.#tell({ isSignedOut: true });
   }
 
   #close() {

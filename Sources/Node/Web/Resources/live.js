@@ -11,10 +11,11 @@ let timer;
 let tell;
 let next = 0;
 
-function hear({ isUp, members, key, name, data, id }) {
+function hear({ isUp, isSignedOut, members, key, name, data, id }) {
   clearTimeout(timer);
   if (port instanceof MessagePort) timer = setTimeout(connect, patience);
   if (isUp !== undefined) tell.reach(isUp);
+  if (isSignedOut) tell.signedOut();
   if (members) tell.members(members);
   const watch = watches.get(key);
   if (!watch) return;
@@ -59,7 +60,7 @@ function begin(key) {
 
 /**
  * Begins to listen.
- * @param {{ reach: (isUp: boolean) => void, members: (list: object) => void }} listener
+ * @param {{ reach: (isUp: boolean) => void, members: (list: object) => void, signedOut: () => void }} listener
  */
 export function listen(listener) {
   tell = listener;

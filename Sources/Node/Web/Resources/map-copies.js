@@ -1,5 +1,6 @@
 // Addresses under which other programs, such as QGIS, read a mosaic.
 import { h } from './dom.js';
+import { session } from './session.js';
 
 /** A button that copies an address; where the browser refuses, a window shows it. */
 function copy(name, address) {
@@ -18,6 +19,18 @@ function copy(name, address) {
   return h('button', { type: 'button', class: 'quiet small', title: address, onclick: take }, name);
 }
 
+/** Explains how GDAL and QGIS send a token to a private node. */
+function tokenHelp() {
+  return h(
+    'details',
+    { class: 'small token-help' },
+    h('summary', {}, 'These URLs need your token'),
+    h('p', {}, 'For the COG, start GDAL or QGIS with this variable. GDAL sends it to every server that it reads.'),
+    h('pre', {}, 'GDAL_HTTP_HEADERS="Authorization: Bearer TOKEN"'),
+    h('p', {}, 'For XYZ and STAC in QGIS, choose the authentication API Header, and set Authorization to Bearer TOKEN.'),
+  );
+}
+
 /**
  * @param {string} job
  * @param {string} index
@@ -32,5 +45,6 @@ export function copies(job, index) {
     copy('XYZ', `${origin}/jobs/${job}/tiles/{z}/{x}/{y}.png?index=${index}`),
     copy('COG', `/vsicurl/${origin}/artifacts/${job}/${index}.tif`),
     copy('STAC', `${origin}/stac/collections/mosaics/items/${job}`),
+    session.isPrivate && tokenHelp(),
   );
 }

@@ -33,9 +33,9 @@ const beginOf = (job) => job.created ?? job.started ?? job.finished ?? '';
 /** The newest first; those without a date behind, by title. */
 const byAge = (a, b) => beginOf(b).localeCompare(beginOf(a)) || a.title.localeCompare(b.title);
 
-/** Whether a job has each of the words in its title, id or state. */
+/** Whether a job has each of the words in its title, owner, id or state. */
 function matches(job, words) {
-  const text = `${job.title} ${job.jobID} ${stateName(job.state)}`.toLowerCase();
+  const text = `${job.title} ${job.owner ?? ''} ${job.jobID} ${stateName(job.state)}`.toLowerCase();
   return words.every((word) => text.includes(word));
 }
 
@@ -99,8 +99,8 @@ class JobList {
   #count = h('span', { class: 'small soft', role: 'status' });
   #search = h('input', {
     type: 'search',
-    placeholder: 'Title, id or state',
-    'aria-label': 'Search jobs by title, id or state',
+    placeholder: 'Title, owner, id or state',
+    'aria-label': 'Search jobs by title, owner, id or state',
     oninput: () => {
       this.#draw();
       if (this.#all > maxShown) this.reload();
@@ -160,7 +160,7 @@ class JobList {
       return;
     }
     if (!found.length) {
-      this.#say(h('b', {}, 'No job matches'), `No title, id or state contains “${text}”.`);
+      this.#say(h('b', {}, 'No job matches'), `No title, owner, id or state contains “${text}”.`);
       return;
     }
     this.#list.hidden = false;

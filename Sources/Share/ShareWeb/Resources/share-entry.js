@@ -109,7 +109,7 @@ export function entryView(item, actions) {
         { class: 'note', 'aria-label': 'Two versions' },
         h('b', {}, 'Two people changed this entry'),
         h('p', {}, 'Both versions are kept until somebody chooses one.'),
-        button('Compare the versions', actions.compare, { class: 'main' }),
+        button('Compare the versions', actions.compare, { class: 'main needs-submit' }),
       ),
     waits && waitingPart(item),
     note && h('p', { class: 'text' }, note),
@@ -118,12 +118,12 @@ export function entryView(item, actions) {
       'div',
       { class: 'row' },
       overlay?.picture && button('Open on the map', actions.lay, { class: 'main' }),
-      button('Edit', actions.edit),
-      button(shared ? 'Stop sharing' : 'Share', () => actions.share(!shared)),
+      button('Edit', actions.edit, { class: 'needs-submit' }),
+      button(shared ? 'Stop sharing' : 'Share', () => actions.share(!shared), { class: 'needs-submit' }),
       mosaic && h('a', { class: 'button', href: mosaic }, 'New mosaic here'),
       overlay?.href &&
         h('a', { class: 'button', href: `.${overlay.href}`, download: overlay.name ?? '' }, 'Download the file'),
-      button('Delete', remove, { class: 'danger' }),
+      button('Delete', remove, { class: 'danger needs-submit' }),
     ),
   );
 }

@@ -55,8 +55,8 @@ function fileFields(parts) {
       'div',
       { class: 'stack tight' },
       h('label', {}, 'Your name', parts.name),
-      h('label', { class: 'check' }, parts.shared, 'Share uploads with the team'),
-      h('label', { class: 'button main pick' }, 'Upload files', parts.upload),
+      h('label', { class: 'check needs-submit' }, parts.shared, 'Share uploads with the team'),
+      h('label', { class: 'button main pick needs-submit' }, 'Upload files', parts.upload),
       h(
         'p',
         { class: 'small soft' },
@@ -94,7 +94,7 @@ export function buildPage() {
     shared: h('input', { type: 'checkbox' }),
     upload: h('input', { type: 'file', multiple: true, accept: fileTypes }),
     fileProblem: h('p', { class: 'error', role: 'alert' }),
-    remove: button('', { class: 'danger', hidden: true }),
+    remove: button('', { class: 'danger needs-submit', hidden: true }),
     count: h('h2', { 'aria-live': 'polite' }, 'Loading…'),
     list: h('div', { class: 'list', role: 'listbox', tabindex: '0', 'aria-label': 'Entries' }),
     view: h('section', { class: 'detail', hidden: true }),
@@ -126,7 +126,7 @@ export function buildPage() {
   );
   const tools = h(
     'div',
-    { class: 'float tools', role: 'group', 'aria-label': 'Add to the map' },
+    { class: 'float tools needs-submit', role: 'group', 'aria-label': 'Add to the map' },
     parts.tools,
     parts.box,
     parts.here,
