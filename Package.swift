@@ -86,7 +86,7 @@ let package = Package(
             name: "Web",
             dependencies: [
                 "NodeRuntime", "Cluster", "Wire", "Mosaic", "Raster", "Scenes", "Sodium", "Blobs",
-                "Transport", "Gazetteer", "API", "Engine", "Vectors", "Threads",
+                "Transport", "Gazetteer", "API", "Engine", "Vectors", "Threads", "Cipher",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "HummingbirdTLS", package: "hummingbird"),

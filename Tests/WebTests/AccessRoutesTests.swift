@@ -18,6 +18,8 @@ import Testing
 
         /// It only reads, although it is asked with POST.
         var isSearch: Bool { path == "/stac/search" }
+        /// It only deletes the cookie.
+        var isSignOut: Bool { method == .delete && path == "/session" }
     }
 
     /// With an id that no job, node or key has in the place of each parameter.
@@ -146,7 +148,7 @@ import Testing
     @Test func everyWriteNeedsTheTokenItself() async throws {
         try await withClient(AccessRules(token: "secret word")) { client, server in
             let cookie = "\(WebToken.cookieName)=\(try #require(server.access.token).cookie)"
-            for route in try writes(server) where !route.isSearch {
+            for route in try writes(server) where !route.isSearch && !route.isSignOut {
                 for fields: HTTPFields in [[:], [.cookie: cookie], [.authorization: "Basic c2VjcmV0"]] {
                     let answer = try await client.executeRequest(
                         uri: route.path, method: route.method, headers: fields, body: nil)

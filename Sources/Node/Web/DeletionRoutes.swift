@@ -10,7 +10,8 @@ extension WebServer {
             let job = try await self.ownJob(context)
             let forced = request.uri.queryParameters["forced"] == "true"
             do {
-                return try Self.json(await self.node.delete(job, forced: forced))
+                let report = try await self.node.delete(job, forced: forced)
+                return try Self.json(report, unconfirmed: await self.node.confirmations.ofDeletion(job))
             } catch let error as RuntimeError {
                 throw Problem(.conflict, "\(error)")
             }

@@ -61,6 +61,9 @@ extension MembersReport {
         let members = unordered.sorted {
             NodeOrder(name: $0.name, id: $0.node) < NodeOrder(name: $1.name, id: $1.node)
         }
-        self.init(node: node, members: members, warnings: warnings.map(\.text))
+        let expiring = members.filter { $0.state != "left" }.compactMap {
+            ClusterWarning(certificateOf: "node \($0.name ?? $0.node)", expiry: $0.facts?.certificateExpiry)
+        }
+        self.init(node: node, members: members, warnings: (warnings + expiring).map(\.text))
     }
 }

@@ -62,6 +62,11 @@ enum Metrics {
             by: "about",
             Dictionary(uniqueKeysWithValues: ClusterWarning.Kind.allCases.map { ($0.rawValue, 0) })
                 .merging(kinds) { $1 })
+        if let expiry = node.certificateExpiry {
+            page.add(
+                "arbutus_certificate_expiry_timestamp_seconds", .gauge, "When the TLS certificate expires.",
+                Double(expiry))
+        }
         addDisks(node, to: &page)
         addMosaics(node, to: &page)
         addWork(node, to: &page)

@@ -62,8 +62,7 @@ extension WebServer {
 
     private func installKey(_ request: Request) async throws -> Response {
         let (name, secret) = try await key(in: request)
-        _ = try await decide(.install(name, secret: secret))
-        return try Self.json(KeysReport(keys: await node.keys.all(), installed: "\(name)"))
+        return try await decide(.install(name, secret: secret), installed: "\(name)")
     }
 
     /// The secret in the body, and its name.
@@ -84,13 +83,10 @@ extension WebServer {
         }
     }
 
-    private func decide(_ wish: KeyRequest) async throws -> Response {
-        do {
-            try await node.keys.decide(wish)
-        } catch let error as RuntimeError {
-            throw Problem(.conflict, "\(error)")
-        }
-        return try Self.json(KeysReport(keys: await node.keys.all()))
+    private func decide(_ request: KeyRequest, installed: String? = nil) async throws -> Response {
+        let unconfirmed = try await changeKeys(request)
+        return try Self.json(
+            KeysReport(keys: await node.keys.all(), installed: installed), unconfirmed: unconfirmed)
     }
 
     /// Answers with a line for each task, as it comes.

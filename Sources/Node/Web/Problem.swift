@@ -2,6 +2,7 @@ import API
 import Foundation
 package import HTTPTypes
 import Hummingbird
+import NodeRuntime
 
 /// An error as RFC 9457 problem details: what failed, which one, what to do.
 package struct Problem: Error {
@@ -38,6 +39,8 @@ struct ProblemMiddleware<Context: RequestContext>: RouterMiddleware {
             return try await next(request, context)
         } catch let problem as Problem {
             return try problem.response()
+        } catch let error as ChangeNotStored {
+            return try Problem(.init(code: 507, reasonPhrase: "Insufficient Storage"), "\(error)").response()
         } catch let error as HTTPError {
             let detail = error.body ?? "there is nothing at \(request.uri.path) for \(request.method)"
             return try Problem(error.status, detail).response()

@@ -1,3 +1,4 @@
+import Cipher
 import Foundation
 import HummingbirdCore
 import HummingbirdTLS
@@ -12,37 +13,96 @@ import Synchronization
 package final class TLSFiles: Sendable {
     private typealias Setup = @Sendable (any Channel) -> EventLoopFuture<Void>
 
-    private let paths: [String]
-    private let logger: Logger
-    private let state: Mutex<(contents: [Data?], setup: Setup)>
+    /// A certificate with its key, ready for connections. The times are in seconds since 1970.
+    private struct Pair {
+        let setup: Setup
+        let certificate: Certificate
+        let start, expiry: Int
+    }
 
+    private struct State {
+        var contents: [Data?]
+        var current: Pair
+        /// Replaces the current pair as soon as it is valid.
+        var next: Pair?
+    }
+
+    private let paths, hosts: [String]
+    private let logger: Logger
+    private let state: Mutex<State>
+
+    /// - Parameter hosts: the names by which clients reach the node.
     /// - Throws: `RuntimeError` when they cannot be read, do not belong together, or have expired.
-    package init(certificate: String, key: String, logger: Logger) throws {
+    package init(certificate: String, key: String, hosts: [String], logger: Logger) throws {
         let paths = [certificate, key]
         let contents = paths.map(FileManager.default.contents)
-        let setup = try Self.load(contents, paths, logger)
-        (self.paths, self.logger) = (paths, logger)
-        state = Mutex((contents, setup))
+        let pair = try Self.load(contents, paths, logger)
+        (self.paths, self.hosts, self.logger) = (paths, hosts, logger)
+        state = Mutex(State(contents: contents, current: pair))
+    }
+
+    /// Lists why clients reject the certificate in use, or soon will.
+    package var warnings: [String] {
+        let pair = currentPair()
+        var texts = [ClusterWarning(certificateOf: "this node", expiry: pair.expiry)?.text].compactMap(\.self)
+        if pair.start > time(nil) { texts.append(notValidYet(pair) + "; check the clocks") }
+        // Without a name in the settings, clients most likely use that of the machine.
+        let names = hosts.isEmpty ? [ProcessInfo.processInfo.hostName] : hosts
+        return texts
+            + Set(names).filter { !pair.certificate.covers($0) }.sorted().map {
+                "the certificate \(paths[0]) is not valid for the host name \($0); create one with "
+                    + "arbutus certificates \($0), or put the name that clients use into web.advertise"
+            }
+    }
+
+    /// Reports the expiry to the node, and logs the warnings when they change and once a day.
+    func watch(for node: ClusterNode) async throws {
+        var logged: (texts: [String], time: ContinuousClock.Instant) = ([], .now)
+        while true {
+            let texts = warnings
+            node.certificateExpiry = state.withLock { $0.current.expiry }
+            if texts != logged.texts || .now - logged.time > .seconds(86_400) {
+                for text in texts { logger.warning("\(text)") }
+                logged = (texts, .now)
+            }
+            try await Task.sleep(for: .seconds(3))
+        }
+    }
+
+    private func notValidYet(_ pair: Pair) -> String {
+        "the certificate \(paths[0]) is not valid before "
+            + Date(timeIntervalSince1970: Double(pair.start)).formatted(.iso8601)
+    }
+
+    private func currentPair() -> Pair {
+        state.withLock { state in
+            let contents = paths.map(FileManager.default.contents)
+            if contents != state.contents {
+                (state.contents, state.next) = (contents, nil)
+                do { state.next = try Self.load(contents, paths, logger) } catch {
+                    logger.warning("keeping the former certificate: \(error)")
+                }
+                if let next = state.next, next.start > time(nil) {
+                    logger.warning("\(notValidYet(next)); keeping the former certificate until then")
+                }
+            }
+            if let next = state.next, next.start <= time(nil) {
+                (state.current, state.next) = (next, nil)
+                logger.notice("using the renewed certificate \(paths[0])")
+            }
+            return state.current
+        }
     }
 
     func setup(_ channel: any Channel) -> EventLoopFuture<Void> {
-        let setup = state.withLock { state in
-            let contents = paths.map(FileManager.default.contents)
-            guard contents != state.contents else { return state.setup }
-            state.contents = contents
-            do {
-                state.setup = try Self.load(contents, paths, logger)
-                logger.notice("using the renewed certificate \(paths[0])")
-            } catch { logger.warning("keeping the former certificate: \(error)") }
-            return state.setup
-        }
+        let setup = currentPair().setup
         return channel.eventLoop.makeCompletedFuture {
             try channel.pipeline.syncOperations.addHandler(PlainRefusal())
         }
         .flatMap { setup(channel) }
     }
 
-    private static func load(_ contents: [Data?], _ paths: [String], _ logger: Logger) throws -> Setup {
+    private static func load(_ contents: [Data?], _ paths: [String], _ logger: Logger) throws -> Pair {
         let names = zip(["web.tls.certificate_file", "web.tls.key_file"], paths).map { "\($0) \($1)" }
         if let place = contents.firstIndex(of: nil) {
             throw RuntimeError("cannot read \(names[place]); check its path and owner")
@@ -65,7 +125,13 @@ package final class TLSFiles: Sendable {
             throw RuntimeError(
                 "\(names[1]) does not belong to the first certificate of \(paths[0]); check both")
         }
-        return { tls.setup(channel: $0, logger: logger).map { _ in } }
+        // An intermediate certificate may expire first. One that has expired is a cross-signature that
+        // clients skip.
+        return Pair(
+            setup: { tls.setup(channel: $0, logger: logger).map { _ in } },
+            certificate: Certificate(text: String(decoding: bytes[0], as: UTF8.self), key: ""),
+            start: chain.map(\.notValidBefore).max() ?? 0,
+            expiry: chain.map(\.notValidAfter).filter { $0 > time(nil) }.min() ?? own.notValidAfter)
     }
 }
 

@@ -18,7 +18,7 @@ public struct WebServer: Sendable {
     private let port: Int
     let logger: Logger
     /// Who may ask.
-    let access: AccessRules
+    package let access: AccessRules
     let streams: JobStreams
     private let shares: TaskProgress
     /// For readers on this machine.
@@ -81,6 +81,8 @@ public struct WebServer: Sendable {
                 await listening(port)
                 await prepareMaps()
             }, logger: logger)
+        let watching = Task { try await tls?.watch(for: node) }
+        defer { watching.cancel() }
         try await withTaskCancellationHandler {
             do { try await application.run() } catch let error as IOError {
                 throw RuntimeError(String(cString: strerror(error.errnoCode)))
@@ -195,11 +197,12 @@ public struct WebServer: Sendable {
         async let sizes = node.facts.sizes(of: jobs)
         let shares = await self.shares.shares(of: jobs)
         let (known, bytes) = await (times, sizes)
+        let admin = access.token.map { _ in WebToken.owner }
         return jobs.map { job in
             var report = JobReport(
                 job, copy: copy, size: bytes[job.id], times: known[job.id],
                 share: job.sheetShare ?? shares[job.id])
-            report.owner = job.owner ?? access.token.map { _ in WebToken.owner }
+            report.owner = job.owner ?? admin
             return report
         }
     }
@@ -227,7 +230,8 @@ public struct WebServer: Sendable {
         let job = try await ownJob(context)
         switch await node.request(kind, job) {
         case .accepted?:
-            return try Self.json(await answers([try await changed(job)]).first)
+            let unconfirmed = try await node.confirmations.of(kind, job)
+            return try Self.json(await answers([node.job(job.id) ?? job])[0], unconfirmed: unconfirmed)
         case .superseded(let run)?:
             throw Problem(.conflict, "job \(job.id) is in \(run) now; repeat the request for that run")
         case .refused(let reason)?: throw Problem(.conflict, reason)
@@ -235,17 +239,6 @@ public struct WebServer: Sendable {
             throw Problem(
                 .gatewayTimeout, "the coordinator of job \(job.id) did not answer in time; try again")
         }
-    }
-
-    /// The job as soon as its state is another; the coordinator's answer may be here before its news.
-    private func changed(_ job: JobView) async throws -> JobView {
-        var now = job
-        for _ in 0..<40 {
-            now = await node.job(job.id) ?? job
-            if (now.run, now.state) != (job.run, job.state) { break }
-            try await Task.sleep(for: .milliseconds(50))
-        }
-        return now
     }
 
     // MARK: Requests

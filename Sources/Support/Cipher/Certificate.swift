@@ -6,6 +6,27 @@ public struct Certificate: Sendable {
 
     public init(text: String, key: String) { (self.text, self.key) = (text, key) }
 
+    /// Returns whether the certificate is valid for a host name or an IP address.
+    public func covers(_ host: String) -> Bool {
+        guard let certificate = Self.read(text, { PEM_read_bio_X509($0, nil, nil, nil) }) else {
+            return false
+        }
+        defer { X509_free(certificate) }
+        return X509_check_ip_asc(certificate, host.filter { !"[]".contains($0) }, 0) == 1
+            || X509_check_host(certificate, host, 0, 0, nil) == 1
+    }
+
+    /// The whole days until the certificate expires, which are negative afterwards.
+    public var daysLeft: Int? {
+        guard let certificate = Self.read(text, { PEM_read_bio_X509($0, nil, nil, nil) }) else { return nil }
+        defer { X509_free(certificate) }
+        var (days, seconds): (Int32, Int32) = (0, 0)
+        return ASN1_TIME_diff(&days, &seconds, nil, X509_get0_notAfter(certificate)) == 1 ? Int(days) : nil
+    }
+
+    /// Apple's systems accept a server's certificate for at most 825 days.
+    public static let serverDays = 824
+
     /// A new authority, for ten years; nil when the library fails.
     public static func authority() -> Certificate? {
         let uses = [
@@ -14,7 +35,8 @@ public struct Certificate: Sendable {
         return make("Arbutus authority \(UInt32.random(in: 0 ... .max))", days: 3653, uses, by: nil)
     }
 
-    /// A server's, for the 825 days that Apple's systems accept; nil when this is no authority with its key.
+    /// Returns a server's certificate, or nil if this is not an authority with its key. It expires no later
+    /// than the authority, so that the nodes' warnings cover both.
     ///
     /// - Parameter hosts: names and addresses without commas.
     public func signing(hosts: [String]) -> Certificate? {
@@ -25,7 +47,8 @@ public struct Certificate: Sendable {
             (NID_basic_constraints, "critical,CA:FALSE"), (NID_key_usage, "critical,digitalSignature"),
             (NID_ext_key_usage, "serverAuth"), (NID_subject_alt_name, names.joined(separator: ",")),
         ]
-        return Self.make(String(hosts[0].prefix(64)), days: 824, uses, by: self)
+        return Self.make(
+            String(hosts[0].prefix(64)), days: min(Self.serverDays, daysLeft ?? 0), uses, by: self)
     }
 
     private static func make(_ name: String, days: Int, _ uses: [(Int32, String)], by authority: Certificate?)

@@ -30,27 +30,36 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         let role = Self.role(for: purpose, at: context.endpointPath ?? request.uri.path)
         // The cookie only reads.
         let takesCookie = purpose == .read && role == .read
-        guard purpose != .page, !takesCookie || rules.isPrivate else {
+        let isSession = request.uri.path == "/session"
+        // Signing out needs no token, because it only deletes the browser's cookie.
+        if purpose == .page || isSession && request.method == .delete {
             return try await next(request, context)
         }
-        let token = try await namedToken(of: request, takesCookie: takesCookie)
+        if takesCookie, !rules.isPrivate {
+            // Everybody may read here, so a wrong or revoked token only means that nobody is signed in.
+            let user = isSession ? try? await user(of: request, takesCookie: true) : nil
+            return try await SessionReport.$user.withValue(user) { try await next(request, context) }
+        }
+        let user = try await user(of: request, takesCookie: takesCookie)
+        let token = user?.name == WebToken.owner ? nil : user
         if let token, token.role < role {
             throw Problem(
                 .forbidden, "this needs the role \(role), and the token of \(token.name) has \(token.role)")
         }
-        let name = token?.name ?? rules.token.map { _ in WebToken.owner }
-        let client = name.map { $0 + (Asker.client.map { " at " + $0 } ?? "") } ?? Asker.client
+        let client = user.map { $0.name + (Asker.client.map { " at " + $0 } ?? "") } ?? Asker.client
         var response = try await Asker.$token.withValue(token) {
-            try await Asker.$client.withValue(client) { try await next(request, context) }
+            try await Asker.$client.withValue(client) {
+                try await SessionReport.$user.withValue(user) { try await next(request, context) }
+            }
         }
-        if let token, response.body.contentLength == nil { response.body = body(response.body, while: token) }
+        if let user, response.body.contentLength == nil { response.body = body(response.body, while: user) }
         return response
     }
 
     /// A write that is not listed here is an admin's.
     private static func role(for purpose: AccessRules.Purpose, at route: String) -> NamedToken.Role {
         switch route.split(separator: "/").first {
-        case "keys", "tokens": .admin
+        case "keys", "tokens", "credential-hosts": .admin
         case _ where purpose != .write: .read
         case "session": .read
         case "jobs", "processes", "search", "entries", "uploads": .submit
@@ -58,10 +67,10 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
         }
     }
 
-    /// nil for the node's own token, and where it needs none.
+    /// Returns the token that a request shows, or nil if it shows none and needs none.
     ///
     /// - Throws: `Problem` for a token that is missing, wrong or revoked.
-    private func namedToken(of request: Request, takesCookie: Bool) async throws -> NamedToken? {
+    private func user(of request: Request, takesCookie: Bool) async throws -> NamedToken? {
         let shown =
             [WebToken(shownIn: request.headers)?.cookie].compactMap(\.self)
             + (takesCookie ? WebToken.cookies(in: request.headers) : [])
@@ -71,21 +80,35 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
                 : rules.demandToken(
                     request.head, to: Self.isSafe(request.method) ? "reading the keys" : "writing")
         }
-        let isOwn = (try? own.get()) != nil
-        if !shown.isEmpty, !isOwn || rules.token == nil {
+        let admin = rules.token
+        let isAdmin =
+            admin?.isShown(in: request.headers) == true
+            || takesCookie && admin?.isRead(with: request.headers) == true
+        if !shown.isEmpty {
             let hashes = shown.map(WebToken.hash)
             let known = await keys.tokens().filter { hashes.contains($0.hash) }
             if let valid = known.first(where: { !$0.isRevoked }) { return valid }
-            if let revoked = known.first {
+            if let revoked = known.first(where: { !isAdmin || $0.hash == admin?.asAdmin().hash }) {
+                let remedy =
+                    revoked.name == WebToken.owner
+                    ? "write a new one into web.token_file on each node, and use that"
+                    : "ask an admin for a new one"
                 throw Problem(
-                    .unauthorized, "the token of \(revoked.name) was revoked; ask an admin for a new one")
+                    .unauthorized, "the token of \(revoked.name) was revoked; \(remedy)")
             }
         }
         let delay =
-            shown.isEmpty ? .zero : guesses.delay(for: request.headers[.clientAddress] ?? "", isWrong: !isOwn)
+            shown.isEmpty
+            ? .zero
+            : guesses.delay(for: request.headers[.clientAddress] ?? "", isWrong: admin != nil && !isAdmin)
         if delay > .zero { try await Task.sleep(for: delay) }
         try own.get()
-        return nil
+        return isAdmin ? admin?.asAdmin() : nil
+    }
+
+    private func isValid(_ token: NamedToken) async -> Bool {
+        await keys.tokens().first { $0.hash == token.hash }.map { !$0.isRevoked }
+            ?? (rules.token?.asAdmin() == token)
     }
 
     /// Only the task that writes touches it, and its owner waits for that task.
@@ -93,11 +116,11 @@ struct AccessMiddleware<Context: RequestContext>: RouterMiddleware {
 
     /// A stream that ends within a second of its token.
     private func body(_ stream: ResponseBody, while token: NamedToken) -> ResponseBody {
-        ResponseBody { [keys] writer in
+        ResponseBody { writer in
             let lent = LentWriter(writer: writer)
             let writing = Task { try await stream.write(lent.writer) }
             let watching = Task {
-                repeat { try await Task.sleep(for: .seconds(1)) } while await keys.tokens().contains(token)
+                repeat { try await Task.sleep(for: .seconds(1)) } while await isValid(token)
                 writing.cancel()
             }
             defer { watching.cancel() }

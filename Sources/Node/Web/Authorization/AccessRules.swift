@@ -19,7 +19,8 @@ public struct AccessRules: Sendable {
         case write
     }
 
-    let token: WebToken?
+    package let adminToken: AdminToken
+    var token: WebToken? { adminToken.current }
     private let names: Set<HostName>
     private let origins: Set<PageOrigin>
     private let hasAllOrigins: Bool
@@ -38,7 +39,7 @@ public struct AccessRules: Sendable {
         isOwnUserOnly: Bool = false
     ) {
         self.isOwnUserOnly = isOwnUserOnly
-        (self.token, self.names) = (token.map { WebToken($0) }, Set(names))
+        (adminToken, self.names) = (AdminToken(token), Set(names))
         self.origins = Set(origins.compactMap { PageOrigin($0) })
         (hasAllOrigins, self.isPrivate) = (origins.contains("*"), isPrivate)
     }

@@ -1,19 +1,45 @@
+import Cluster
 import HTTPTypes
 import Hummingbird
 
+/// Tells the web UI who is signed in.
+struct SessionReport: Encodable {
+    /// The token of the request that is being served, which may be that of `web.token_file`.
+    @TaskLocal static var user: NamedToken?
+
+    /// Is nil if nobody is signed in.
+    let name: String?
+    let role: String
+    let isPrivate: Bool
+}
+
 extension WebServer {
-    /// Pages exchange the token, which this route demands as each write does, for the cookie that only reads.
+    /// Pages exchange the token, which POST demands as each write does, for the cookie that only reads.
     func addSessionRoutes(to router: Router<BasicRequestContext>) {
-        router.post("session") { request, _ in
-            var response = Response(status: .noContent, headers: [.cacheControl: "no-store"])
-            if let token = WebToken(shownIn: request.headers), self.access.token != nil {
-                response.setCookie(
-                    Cookie(
-                        name: WebToken.cookieName, value: token.cookie,
-                        path: (request.headers[.basePath] ?? "") + "/",
-                        secure: Self.isEncrypted(request), httpOnly: true, sameSite: .strict))
-            }
+        router.get("session") { [access] _, _ in
+            let user = SessionReport.user
+            let role = user?.role ?? (access.token == nil ? .admin : .read)
+            var response = try Self.json(
+                SessionReport(name: user?.name, role: "\(role)", isPrivate: access.isPrivate))
+            response.headers[.cacheControl] = "no-store"
             return response
         }
+        router.post("session") { [access] request, _ in
+            Self.response(
+                to: request, cookie: access.token == nil ? nil : WebToken(shownIn: request.headers)?.cookie)
+        }
+        router.delete("session") { request, _ in Self.response(to: request, cookie: "") }
+    }
+
+    /// - Parameter cookie: an empty value deletes the cookie.
+    private static func response(to request: Request, cookie: String?) -> Response {
+        var response = Response(status: .noContent, headers: [.cacheControl: "no-store"])
+        guard let cookie else { return response }
+        response.setCookie(
+            Cookie(
+                name: WebToken.cookieName, value: cookie, maxAge: cookie.isEmpty ? 0 : nil,
+                path: (request.headers[.basePath] ?? "") + "/",
+                secure: isEncrypted(request), httpOnly: true, sameSite: .strict))
+        return response
     }
 }

@@ -4,6 +4,7 @@ import Foundation
 import HTTPTypes
 import Hummingbird
 import NodeRuntime
+import Raster
 
 extension WebServer {
     func addTokenRoutes(to router: Router<BasicRequestContext>) {
@@ -11,19 +12,36 @@ extension WebServer {
         router.post("tokens") { request, _ in try await self.issue(request) }
         router.delete("tokens/:name") { _, context in
             let name = try context.parameters.require("name")
-            do { try await self.node.keys.decide(.revoke(name.removingPercentEncoding ?? name)) } catch let
-                error as RuntimeError
-            {
-                throw Problem(.notFound, "\(error)")
+            let admin = name == WebToken.owner ? self.access.token?.asAdmin(isRevoked: true) : nil
+            let request = admin.map(KeyRequest.issue) ?? .revoke(name.removingPercentEncoding ?? name)
+            return try await self.tokens(unconfirmed: self.changeKeys(request, refusing: .notFound))
+        }
+        router.get("credential-hosts") { _, _ in try await self.credentialHosts() }
+        router.delete("credential-hosts") { request, _ in
+            guard
+                let host = request.uri.queryParameters["host"].flatMap({
+                    CredentialHost.ofSetting(String($0))
+                })
+            else {
+                throw Problem(.badRequest, "invalid host; use one such as https://archive.example.org")
             }
-            return try await self.tokens()
+            return try await self.credentialHosts(
+                unconfirmed: self.changeKeys(.removeHost(host), refusing: .notFound))
         }
     }
 
-    private func tokens() async throws -> Response {
+    private func credentialHosts(unconfirmed: [UnconfirmedNode] = []) async throws -> Response {
+        let report = CredentialHostsReport(
+            settings: NodeCredentials.current?.configuredHosts.sorted() ?? [],
+            jobs: await node.keys.credentialHosts())
+        return try Self.json(report, unconfirmed: unconfirmed)
+    }
+
+    private func tokens(unconfirmed: [UnconfirmedNode] = []) async throws -> Response {
         let valid = await node.keys.tokens().filter { !$0.isRevoked }.sorted { $0.name < $1.name }
         return try Self.json(
-            TokensReport(tokens: valid.map { TokenReport(name: $0.name, role: "\($0.role)") }))
+            TokensReport(tokens: valid.map { TokenReport(name: $0.name, role: "\($0.role)") }),
+            unconfirmed: unconfirmed)
     }
 
     private func issue(_ request: Request) async throws -> Response {
@@ -40,11 +58,8 @@ extension WebServer {
             "arb_" + (0..<32).map { _ in String(format: "%02x", UInt8.random(in: 0 ... .max)) }.joined()
         let token = NamedToken(
             hash: WebToken.hash(ofCookie: WebToken(secret).cookie), name: report.name, role: role)
-        do { try await node.keys.decide(.issue(token)) } catch let error as RuntimeError {
-            throw Problem(.conflict, "\(error)")
-        }
         report.token = secret
-        var response = try Self.json(report)
+        var response = try Self.json(report, unconfirmed: await changeKeys(.issue(token)))
         response.status = .created
         response.headers[.cacheControl] = "no-store"
         return response

@@ -35,6 +35,11 @@ struct WebToken: Sendable {
         return Digest(words[0], words[1], words[2], words[3])
     }
 
+    /// Describes the token of `web.token_file`. The key table has it only once it is revoked.
+    func asAdmin(isRevoked: Bool = false) -> NamedToken {
+        NamedToken(hash: Self.hash(ofCookie: cookie), name: Self.owner, role: .admin, isRevoked: isRevoked)
+    }
+
     /// The values of our cookies; a browser may have one for each path.
     static func cookies(in fields: HTTPFields) -> [String] {
         let all = (fields[.cookie] ?? "").split(separator: ";").compactMap { part in
