@@ -43,7 +43,7 @@ struct Arbutus: ParsableCommand {
                 name: "Cluster",
                 subcommands: [
                     NodeCommand.self, MembersCommand.self, DrainCommand.self, KeyCommand.self,
-                    TokenCommand.self, CertificatesCommand.self,
+                    TokenCommand.self, CredentialHostsCommand.self, CertificatesCommand.self,
                 ]
                     + ShareExtension.commands),
             CommandGroup(

@@ -29,6 +29,13 @@ struct CertificatesCommand: ParsableCommand {
         let isNew = ["pem", "key"].allSatisfy { access("\(out)/ca.\($0)", F_OK) != 0 }
         let authority =
             isNew ? Certificate.authority() : Certificate(text: stored[0] ?? "", key: stored[1] ?? "")
+        if let days = authority?.daysLeft, days < Certificate.serverDays {
+            let remedy = "create a new authority with another --out"
+            guard days > 0 else {
+                throw SettingsError("the authority \(out)/ca.pem has expired or expires today; \(remedy)")
+            }
+            Terminal.say("warning: the authority and these certificates expire in \(days) days; \(remedy)")
+        }
         let signed = try nodes.map { names in
             guard let own = authority?.signing(hosts: names + ["localhost", "127.0.0.1"]) else {
                 throw SettingsError(
@@ -40,6 +47,12 @@ struct CertificatesCommand: ParsableCommand {
         }
         if isNew, let authority { try write(authority, as: "ca") }
         for (name, own) in signed { try write(own, as: name) }
+        Terminal.say(
+            isNew
+                ? "arbutus: created a new authority, because \(out) had none. Clients reject these certificates "
+                    + "until they trust \(out)/ca.pem. To renew under an existing authority instead, name its "
+                    + "folder with --out"
+                : "arbutus: signed with the existing authority \(out)/ca.pem; clients need no change")
     }
 
     /// A node that runs sees each file whole.

@@ -34,6 +34,7 @@ enum CommandExamples {
         "key retire": ["key retire 7c6a180b"],
         "token": ["token new soil-lab"], "token new": ["token new soil-lab --role submit"],
         "token list": ["token list"], "token revoke": ["token revoke soil-lab"],
+        "credential-hosts": ["credential-hosts", "credential-hosts --remove https://archive.example.org"],
         "certificates": ["certificates vm1 vm2 vm3 --out tls"],
         "key deny": ["key deny vm3 new.key"],
         "share": ["share put plots.csv"], "share put": ["share put plots.csv --creator Ada"],

@@ -70,7 +70,15 @@ enum SettingsAdvice {
             "ignoring unknown setting \($0); see arbutus node --help for the settings"
         }
         return unknown + [file.flatMap { openSecret(table, in: $0) }].compactMap(\.self)
-            + literalTildes(table)
+            + literalTildes(table) + openTLSKey(table)
+    }
+
+    private static func openTLSKey(_ table: SettingsTable) -> [String] {
+        var facts = stat()
+        guard let path = (table.values["web.tls.key_file"]?.texts.first).map({ HomeFolder.path($0) }),
+            stat(path, &facts) == 0, !SecretFile.isClosed(facts)
+        else { return [] }
+        return ["other users can read the TLS key \(path); run: chmod 600 \(path)"]
     }
 
     /// A file that others may read should hold no password.

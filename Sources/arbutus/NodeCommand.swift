@@ -5,6 +5,7 @@ import Foundation
 import Logging
 import Mosaic
 import NodeRuntime
+import Raster
 import Services
 import Threads
 import Web
@@ -128,6 +129,7 @@ struct NodeCommand: ParsableCommand {
         defer { temporary?.remove() }
         let settings = try Self.settings(table)
         MemoryBudget.shared.setLimit(settings.memory)
+        NodeCredentials(configuredHosts: settings.credentialHosts).enforce()
         let level = settings.logLevel
         let log = LogLines.queue(node: settings.name)
         defer { log.flush() }
@@ -179,6 +181,11 @@ struct NodeCommand: ParsableCommand {
                 token: token, names: settings.names, origins: settings.origins,
                 isPrivate: settings.isPrivate, isOwnUserOnly: settings.isOwnUserOnly),
             parts: settings.isGuest ? [] : ShareExtension.routes, logger: quiet)
+        if let path = settings.tokenFile {
+            server.access.adminToken.follow(path, logger: logger) {
+                try SecretFile.text(path, called: "token")
+            }
+        }
         (server.tls, server.advertised) = (tls, settings.webAdvertise)
         return NodeLife(node: node, server: server, settings: settings, logger: logger)
     }
@@ -200,7 +207,7 @@ struct NodeCommand: ParsableCommand {
             _ = check.attempt { try Self.token(settings) }
             let secret = check.attempt { try Self.secret(settings) }
             let logger = Logger(label: settings.name) { _ in SwiftLogNoOpLogHandler() }
-            _ = check.attempt { try Self.tls(settings, logger) }
+            check.warn(check.attempt { try Self.tls(settings, logger)?.warnings ?? [] } ?? [])
             // Any key has this length; what is wrong with the file was said.
             let setup = check.attempt {
                 try Self.setup(settings, logger, secret: secret ?? Array(repeating: 0, count: 32))
@@ -226,7 +233,9 @@ struct NodeCommand: ParsableCommand {
     private static func tls(_ settings: NodeSettings, _ logger: Logger) throws -> TLSFiles? {
         let paths = settings.tlsFiles
         do {
-            return paths.isEmpty ? nil : try TLSFiles(certificate: paths[0], key: paths[1], logger: logger)
+            return paths.isEmpty
+                ? nil
+                : try TLSFiles(certificate: paths[0], key: paths[1], hosts: settings.webHosts, logger: logger)
         } catch { throw SettingsError("\(error)") }
     }
 

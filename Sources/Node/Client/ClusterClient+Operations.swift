@@ -77,6 +77,13 @@ extension ClusterClient {
         _ = try await data(call)
     }
 
+    /// Lists the servers that get the nodes' credentials, after removing one if it is given.
+    public func credentialHosts(removing host: String?) async throws -> CredentialHostsReport {
+        var call = Call.anywhere("/credential-hosts" + (host.map { "?host=\(Self.part($0))" } ?? ""))
+        call.method = host == nil ? "GET" : "DELETE"
+        return try await value(CredentialHostsReport.self, call)
+    }
+
     /// Has a node hand its work on and leave; returns when it has begun.
     ///
     /// - Returns: whether the node was dead, and is removed already.

@@ -81,6 +81,8 @@ public final class ClusterClient: Sendable {
     let version: String?
     /// Which of the nodes answered last.
     private let current = Mutex(0)
+    /// Is told of each node that has not confirmed a change.
+    private let warn: @Sendable (String) -> Void
 
     /// Bytes of a body that is read whole, at most.
     public static let bodyLimit = 64 << 20
@@ -89,8 +91,10 @@ public final class ClusterClient: Sendable {
     ///   - nodes: at least one.
     ///   - token: shown with every request; nil: none.
     public init(
-        _ nodes: [NodeURL], token: String? = nil, timeouts: Timeouts = Timeouts(), version: String? = nil
+        _ nodes: [NodeURL], token: String? = nil, timeouts: Timeouts = Timeouts(), version: String? = nil,
+        warn: @escaping @Sendable (String) -> Void = { _ in }
     ) {
+        self.warn = warn
         precondition(!nodes.isEmpty, "a client without nodes")
         (self.nodes, self.token, self.timeouts, self.version) = (nodes, token, timeouts, version)
     }
@@ -156,7 +160,14 @@ public final class ClusterClient: Sendable {
         for _ in nodes {
             let answer = try await send(call)
             do {
-                return (try await whole(answer, limit: call.limit), answer.node)
+                let body = try await whole(answer, limit: call.limit)
+                // Only the responses to changes have this form.
+                if call.method != "GET",
+                    let report = try? JSONDecoder().decode(ConfirmationReport.self, from: body)
+                {
+                    for node in report.unconfirmed ?? [] { warn(node.message) }
+                }
+                return (body, answer.node)
             } catch let silent as Silence {
                 reasons.append("\(answer.node): \(silent.reason)")
                 skip(answer.node)

@@ -103,7 +103,7 @@ class Client:
                 except urllib.error.HTTPError as error:
                     reasons[node] = _reason(error)
                     # Another node may know a job that is new to this one, or a request that is.
-                    if error.code < 500 and error.code not in (400, 404):
+                    if error.code == 507 or (error.code < 500 and error.code not in (400, 404)):
                         raise ArbutusError(reasons[node]) from None
                     if error.code < 500 and not refusal:
                         refusal = reasons[node] + (self._other_versions() if error.code == 400 else "")
@@ -255,7 +255,8 @@ class Job:
 
     def cancel(self) -> None:
         """Cancels the job. Use `arbutus resume` to continue it."""
-        self.client.ask(f"/jobs/{self.id}", method="DELETE")
+        for node in self.client.ask(f"/jobs/{self.id}", method="DELETE").get("unconfirmed", []):
+            warnings.warn(node["message"], stacklevel=2)
 
     def series(self, lon: float, lat: float) -> pandas.DataFrame:
         """Returns a pixel over time: a row for each date and index, with the reason for each gap.

@@ -53,7 +53,7 @@ struct TokenCommand: ParsableCommand {
             abstract: "Revokes a token on all nodes.",
             discussion: "Its cookies and streams end. Its jobs continue.")
 
-        @Argument(help: "Name of the token.")
+        @Argument(help: "Name of the token; admin is the one in web.token_file.")
         var name: String
 
         @OptionGroup(title: "Cluster") var cluster: ClientOptions
@@ -61,6 +61,10 @@ struct TokenCommand: ParsableCommand {
         mutating func run() throws {
             try cluster.run { [name] in try await $0.revokeToken(name) }
             Terminal.say("arbutus: the token of \(name) is revoked")
+            if name == "admin" {
+                Terminal.say(
+                    "arbutus: write a new token into web.token_file on each node; no restart is needed")
+            }
         }
     }
 }

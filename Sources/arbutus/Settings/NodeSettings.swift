@@ -3,6 +3,7 @@ import Foundation
 import Logging
 import Mosaic
 import NodeRuntime
+import Raster
 import Services
 import Web
 
@@ -70,6 +71,7 @@ struct NodeSettings: Equatable {
     var origins: [String]
     /// Hosts that this node answers as, besides loopback ones.
     var names: [HostName]
+    private var writtenNames: [String]
     /// Reading over HTTP needs the token, too.
     var isPrivate: Bool
     /// Other users of this machine are refused, root excepted.
@@ -80,6 +82,8 @@ struct NodeSettings: Equatable {
     var memory: Int
     /// Folders whose files other nodes may read.
     var sceneRoots: [String]
+    /// The servers that get the HTTP credentials of the node, besides those that jobs of admins name.
+    var credentialHosts: Set<String>
     /// The folder of finished mosaics.
     var outputs: String
     /// Where they are copied besides; nil: nowhere.
@@ -118,6 +122,7 @@ struct NodeSettings: Equatable {
         "work.slots": "auto, or a number of tasks from 1 to 1024",
         "work.memory": "a size such as 8GB, or a share of the memory such as 60%",
         "work.scene_roots": "a list of folders with absolute paths",
+        "work.credential_hosts": "a list of servers without paths, such as [\"https://archive.example.org\"]",
         "log.level": LogLines.levels.joined(separator: ", "),
     ]) { first, _ in first }
 
@@ -170,7 +175,8 @@ struct NodeSettings: Equatable {
             }
             return text
         }
-        names = try (table.list("web.names") ?? []).map { text in
+        writtenNames = table.list("web.names") ?? []
+        names = try writtenNames.map { text in
             guard let name = HostName(text) else { throw table.wrong("web.names", text) }
             return name
         }
@@ -187,7 +193,7 @@ struct NodeSettings: Equatable {
         }
         (outputs, store) = try OutputSettings.read(table, data: data)
         keepJobs = try JobSettings.keep(table)
-        services = table.services.list
+        (services, credentialHosts) = (table.services.list, try Self.credentialHosts(table))
         share = try ShareExtension(table, catalogues: services.services.map(\.name))
         let level = try table.text("log.level") ?? "info"
         guard let known = Logger.Level(rawValue: level.lowercased()) else {
@@ -212,6 +218,28 @@ struct NodeSettings: Equatable {
             "cluster.advertise", "\(address)",
             because:
                 "because the node listens at a free port (write \(address.host):0, or set cluster.listen)")
+    }
+
+    private static func credentialHosts(_ table: SettingsTable) throws -> Set<String> {
+        let listed = try (table.list("work.credential_hosts") ?? []).map { text in
+            guard let host = CredentialHost.ofSetting(text),
+                text.split(separator: "/").count == (text.contains("://") ? 2 : 1)
+            else { throw table.wrong("work.credential_hosts", text) }
+            return host
+        }
+        func servers(_ services: [SceneService]) -> Set<String> {
+            Set(
+                services.flatMap { [$0.url, $0.files].compactMap(\.self) + $0.tokenHosts }.compactMap(
+                    CredentialHost.ofSetting))
+        }
+        return servers(table.services.list.services).subtracting(servers(SceneService.builtIn)).union(listed)
+    }
+
+    /// The names by which clients reach the HTTP API, and for which a certificate must be valid.
+    var webHosts: [String] {
+        let specific = [web, advertise, listen].compactMap(\.self).first { !$0.isAny }
+        let host = webAdvertise.flatMap { URLComponents(string: $0)?.host } ?? specific?.host
+        return [host].compactMap(\.self) + writtenNames
     }
 
     private static func tlsFiles(_ table: SettingsTable) throws -> [String] {
