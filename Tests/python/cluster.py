@@ -52,10 +52,12 @@ def until(what, condition):
 class Cluster:
     """Nodes that end with the block."""
 
-    def __init__(self, folder, nodes, scenes, variables=None, options=(), scheme="http"):
+    def __init__(self, folder, nodes, scenes, variables=None, options=(), scheme="http", prefix=()):
         self.web = [free_port() for _ in range(nodes)]
         ports = [free_port() for _ in range(nodes)]
         self.processes = []
+        self.folder = folder
+        self._launches = []
         self.scheme = scheme
         for number, port in enumerate(ports):
             own = folder / f"vm{number}"
@@ -78,11 +80,23 @@ class Cluster:
                 "1GB",
             ]
             words += options.get(number, []) if isinstance(options, dict) else options
-            with open(own / "log", "wb") as log:
-                home = {**os.environ, "HOME": str(own), **(variables or {}).get(number, {})}
-                self.processes.append(
-                    subprocess.Popen([PROGRAM, "node", *words], stdout=log, stderr=log, env=home)
-                )
+            home = {**os.environ, "HOME": str(own), **(variables or {}).get(number, {})}
+            self._launches.append(([*prefix, PROGRAM, "node", *words], home))
+            self.processes.append(self._launch(number))
+
+    def _launch(self, number):
+        command, environment = self._launches[number]
+        with open(self.folder / f"vm{number}/log", "ab") as log:
+            return subprocess.Popen(command, stdout=log, stderr=log, env=environment)
+
+    def restart(self, number):
+        """Kills a node if it runs, and starts it again."""
+        self.kill(number)
+        self.processes[number] = self._launch(number)
+        until(f"node {number} is ready", lambda: self._is_ready(number))
+
+    def log(self, number):
+        return (self.folder / f"vm{number}/log").read_text()
 
     def __enter__(self):
         try:

@@ -1,0 +1,109 @@
+"""The web UI has one session: it names the user, follows the role, and ends in all tabs."""
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from administration import ADMIN, succeed, token_options, write_scene
+from cluster import Cluster
+from playwright.sync_api import expect
+
+
+@pytest.fixture
+def lab(tmp_path):
+    """Yields the URL of a private node, the tokens of its users, and a job of ann."""
+    with Cluster(tmp_path, 1, tmp_path, options=token_options(tmp_path / "token")) as nodes:
+        node = nodes.address(0)
+        roles = {"ann": "submit", "bob": "submit", "screen": "read"}
+        tokens = {name: succeed("token", "new", name, "--role", role, node=node) for name, role in roles.items()}
+        scene = write_scene(tmp_path / "a.tif")
+        job = succeed("submit", scene, "--title=Plots", "--watch", node=node, token=tokens["ann"]).split()[0]
+        yield node, tokens | {"admin": ADMIN}, job
+
+
+@pytest.fixture
+def tab(browser):
+    with browser.new_context() as context:
+        context.route(re.compile("^https://"), lambda route: route.abort())
+        yield context.new_page()
+
+
+def sign_in(tab, token):
+    tab.get_by_label("Token").fill(token)
+    tab.get_by_role("button", name="Continue").click()
+    expect(tab.get_by_role("button", name="Sign out")).to_be_visible()
+
+
+def test_pages_offer_what_the_role_may_do(lab, tab):
+    node, tokens, job = lab
+    tab.goto(f"{node}/#/cluster")
+    for name, role in {"ann": "submit", "bob": "submit", "screen": "read", "admin": "admin"}.items():
+        sign_in(tab, tokens[name])
+        expect(tab.locator("#account")).to_contain_text(f"{name}Role: {role}")
+        expect(tab.get_by_role("link", name="New mosaic")).to_have_count(int(role != "read"))
+        tab.goto(f"{node}/#/job/{job}")
+        expect(tab.get_by_text("Owner: ann")).to_be_visible()
+        expect(tab.get_by_role("button", name="Delete")).to_have_count(int(name in ("ann", "admin")))
+        tab.goto(f"{node}/#/cluster")
+        expect(tab.locator("tr.alive")).to_be_visible()
+        expect(tab.get_by_role("button", name="Drain")).to_have_count(int(role == "admin"))
+        tab.get_by_role("button", name="Sign out").click()
+
+
+@pytest.mark.parametrize("ending", ["sign-out", "revocation", "replacement"])
+def test_the_session_ends_in_all_tabs(lab, tab, tmp_path, ending):
+    node, tokens, _ = lab
+    tab.goto(f"{node}/#/jobs")
+    sign_in(tab, tokens["admin" if ending == "replacement" else "ann"])
+    other = tab.context.new_page()
+    other.goto(f"{node}/#/jobs")
+    expect(other.get_by_text("Plots")).to_be_visible()
+    if ending == "sign-out":
+        other.get_by_role("button", name="Sign out").click()
+    elif ending == "replacement":
+        (tmp_path / "token").write_text("another token")
+    else:
+        succeed("token", "revoke", "ann", node=node)
+        expect(other.locator("dialog")).to_contain_text("was revoked")
+    for page in tab, other:
+        expect(page.get_by_label("Token")).to_be_visible()
+        expect(page.get_by_text("Plots")).to_have_count(0)
+    assert tab.request.get(f"{node}/jobs").status == 401
+
+
+def test_a_public_node_shows_its_pages_and_offers_to_sign_in(tab, tmp_path):
+    with Cluster(tmp_path, 1, tmp_path, options=token_options(tmp_path / "token")[:2]) as nodes:
+        tab.goto(f"{nodes.address(0)}/#/new")
+        tab.locator("main").get_by_role("button", name="Sign in").click()
+        sign_in(tab, ADMIN)
+        expect(tab.get_by_role("link", name="New mosaic")).to_be_visible()
+        expect(tab.get_by_text("needs the role submit")).to_have_count(0)
+
+
+def test_the_map_loads_after_the_sign_in_and_gdal_can_follow_its_help(lab, tab, tmp_path):
+    node, tokens, job = lab
+    refused = set()
+    tab.on("response", lambda response: response.status == 401 and refused.add(response.url))
+    tab.goto(f"{node}/#/map/{job}")
+    sign_in(tab, tokens["screen"])
+    expect(tab.locator(".leaflet-control-attribution")).to_contain_text("Coast: GSHHG")
+    assert refused == {f"{node}/session"}
+
+    manual = (Path(__file__).parents[2] / "docs/how-to/Access.md").read_text().replace("https://vm1:8480", node)
+    url = f"/vsicurl/{node}/artifacts/{job}/ndvi.tif"
+
+    def opens(command, configuration=""):
+        (tmp_path / ".gdal").mkdir(exist_ok=True)
+        (tmp_path / ".gdal/gdalrc").write_text(configuration.replace("TOKEN", tokens["screen"]) + "\n")
+        command = command.replace("TOKEN", tokens["screen"]) 
+        done = subprocess.run(["sh", "-c", command], env=os.environ | {"HOME": str(tmp_path)}, capture_output=True)
+        return done.returncode == 0 and b"32633" in done.stdout
+
+    assert not opens(f"gdalinfo {url}")
+    assert opens(tab.locator(".token-help pre").text_content() + f" gdalinfo {url}")
+    # The wheel of rasterio has a newer GDAL than Debian 12.
+    assert opens(f"{Path(sys.executable).with_name('rio')} info {url}",  re.search(r"(?s)\[credentials\].*?TOKEN", manual)[0].replace("    ", ""))
+    assert opens(re.search(r".* gdalinfo .*", manual)[0].replace("/ID/", f"/{job}/"))
