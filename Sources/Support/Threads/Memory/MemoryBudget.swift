@@ -156,7 +156,7 @@ public final class MemoryBudget: Sendable {
                 }
                 return (verdict, ledger)
             }
-            (hasReclaimed, isFirst) = (verdict == .reclaim, false)
+            (hasReclaimed, isFirst) = (false, false)
             func shortage(_ kind: MemoryShortage.Kind) -> MemoryShortage {
                 let used =
                     kind == .tooLarge
@@ -167,7 +167,12 @@ public final class MemoryBudget: Sendable {
             switch verdict {
             case .grant: return
             case .refuse(let kind): throw shortage(kind)
-            case .reclaim: if !shrinkBlocks(for: bytes) { dropIdle() }
+            case .reclaim:
+                // If the blocks were enough, another thread may take that room, and the other caches are
+                // still full.
+                guard !shrinkBlocks(for: bytes) else { continue }
+                dropIdle()
+                hasReclaimed = true
             case .wait:
                 guard shouldWait() else { throw shortage(.contended) }
                 let before = (ledger.reserved, ledger.requests.count)
