@@ -49,9 +49,9 @@ struct CertificatesCommand: ParsableCommand {
         for (name, own) in signed { try write(own, as: name) }
         Terminal.say(
             isNew
-                ? "arbutus: created a new authority, because \(out) had none. Clients reject these certificates "
-                    + "until they trust \(out)/ca.pem. To renew under an existing authority instead, name its "
-                    + "folder with --out"
+                ? "arbutus: created a new authority, because \(out) had none. Clients reject these "
+                    + "certificates until they trust \(out)/ca.pem. To renew under an existing authority "
+                    + "instead, name its folder with --out"
                 : "arbutus: signed with the existing authority \(out)/ca.pem; clients need no change")
     }
 

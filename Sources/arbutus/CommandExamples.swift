@@ -47,7 +47,8 @@ enum CommandExamples {
 
     /// A help with the examples of its command; any other text as it is.
     static func added(to help: String) -> String {
-        guard help.hasPrefix("OVERVIEW:"), let usage = help.firstMatch(of: /\nUSAGE: arbutus((?: [a-z]+)*)/),
+        guard help.hasPrefix("OVERVIEW:"),
+            let usage = help.firstMatch(of: /\nUSAGE: arbutus((?: [a-z][a-z-]*)*)/),
             let examples = all[String(usage.1.dropFirst())]
         else { return help }
         let lines = examples.map { example in

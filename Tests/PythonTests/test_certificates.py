@@ -57,7 +57,7 @@ def test_check_finds_what_clients_would_reject():
     for days, warning in {(-1, 29): "expires at", (1, 99): "not valid before", (-2, -1): "has expired"}.items():
         reissue("vm0", *days)
         assert warning in check()
-    reissue("ca", -1, 20)
+    reissue("ca", -1, 19.5)
     assert "expire in 19 days" in attempt("certificates", "vm0").stderr
     assert "expires at" in check()
     Path("tls/vm0.key").chmod(0o644)
