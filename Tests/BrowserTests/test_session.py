@@ -18,7 +18,9 @@ def lab(tmp_path):
     with Cluster(tmp_path, 1, tmp_path, options=token_options(tmp_path / "token")) as nodes:
         node = nodes.address(0)
         roles = {"ann": "submit", "bob": "submit", "screen": "read"}
-        tokens = {name: succeed("token", "new", name, "--role", role, node=node) for name, role in roles.items()}
+        tokens = {
+            name: succeed("token", "new", name, "--role", role, node=node) for name, role in roles.items()
+        }
         scene = write_scene(tmp_path / "a.tif")
         job = succeed("submit", scene, "--title=Plots", "--watch", node=node, token=tokens["ann"]).split()[0]
         yield node, tokens | {"admin": ADMIN}, job
@@ -92,18 +94,25 @@ def test_the_map_loads_after_the_sign_in_and_gdal_can_follow_its_help(lab, tab, 
     expect(tab.locator(".leaflet-control-attribution")).to_contain_text("Coast: GSHHG")
     assert refused == {f"{node}/session"}
 
-    manual = (Path(__file__).parents[2] / "docs/how-to/Access.md").read_text().replace("https://vm1:8480", node)
+    manual = (
+        (Path(__file__).parents[2] / "docs/how-to/Access.md").read_text().replace("https://vm1:8480", node)
+    )
     url = f"/vsicurl/{node}/artifacts/{job}/ndvi.tif"
 
     def opens(command, configuration=""):
         (tmp_path / ".gdal").mkdir(exist_ok=True)
         (tmp_path / ".gdal/gdalrc").write_text(configuration.replace("TOKEN", tokens["screen"]) + "\n")
-        command = command.replace("TOKEN", tokens["screen"]) 
-        done = subprocess.run(["sh", "-c", command], env=os.environ | {"HOME": str(tmp_path)}, capture_output=True)
+        command = command.replace("TOKEN", tokens["screen"])
+        done = subprocess.run(
+            ["sh", "-c", command], env=os.environ | {"HOME": str(tmp_path)}, capture_output=True
+        )
         return done.returncode == 0 and b"32633" in done.stdout
 
     assert not opens(f"gdalinfo {url}")
     assert opens(tab.locator(".token-help pre").text_content() + f" gdalinfo {url}")
     # The wheel of rasterio has a newer GDAL than Debian 12.
-    assert opens(f"{Path(sys.executable).with_name('rio')} info {url}",  re.search(r"(?s)\[credentials\].*?TOKEN", manual)[0].replace("    ", ""))
+    assert opens(
+        f"{Path(sys.executable).with_name('rio')} info {url}",
+        re.search(r"(?s)\[credentials\].*?TOKEN", manual)[0].replace("    ", ""),
+    )
     assert opens(re.search(r".* gdalinfo .*", manual)[0].replace("/ID/", f"/{job}/"))

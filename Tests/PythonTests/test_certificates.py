@@ -40,21 +40,35 @@ def reissue(name, start, end):
     path, now = Path(f"tls/{name}.pem"), datetime.datetime.now(datetime.UTC)
     old = x509.load_pem_x509_certificate(path.read_bytes())
     times = [now + datetime.timedelta(days) for days in (start, end)]
-    builder = x509.CertificateBuilder(old.issuer, old.subject, old.public_key(), x509.random_serial_number(), *times, list(old.extensions))
+    builder = x509.CertificateBuilder(
+        old.issuer, old.subject, old.public_key(), x509.random_serial_number(), *times, list(old.extensions)
+    )
     key = serialization.load_pem_private_key(Path("tls/ca.key").read_bytes(), None)
     path.write_bytes(builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM))
     return path.read_text()
 
 
 def check(*options):
-    return attempt("node", "--check", "--data=data", "--listen=127.0.0.1:0", "--web=127.0.0.1:0", *tls_options(0), *options).stderr
+    return attempt(
+        "node",
+        "--check",
+        "--data=data",
+        "--listen=127.0.0.1:0",
+        "--web=127.0.0.1:0",
+        *tls_options(0),
+        *options,
+    ).stderr
 
 
 def test_check_finds_what_clients_would_reject():
     reissue("vm0", -1, 31)
     assert check("--web-advertise=vm0:8480") == ""
     assert "not valid for the host name vm9" in check("--web-advertise=vm9:8480")
-    for days, warning in {(-1, 29): "expires at", (1, 99): "not valid before", (-2, -1): "has expired"}.items():
+    for days, warning in {
+        (-1, 29): "expires at",
+        (1, 99): "not valid before",
+        (-2, -1): "has expired",
+    }.items():
         reissue("vm0", *days)
         assert warning in check()
     reissue("ca", -1, 19.5)
@@ -88,14 +102,20 @@ def test_the_manual_locks_out_a_lost_machine(tmp_path, monkeypatch):
     for number in range(3):
         Path(f"{number}.key").touch(0o600)
         Path(f"{number}.key").write_text(key)
-        options[number] = [*tls_options(number), *token_options(Path(f"{number}.token")), f"--key-file={number}.key"]
+        options[number] = [
+            *tls_options(number),
+            *token_options(Path(f"{number}.token")),
+            f"--key-file={number}.key",
+        ]
     with Cluster(tmp_path, 3, tmp_path, options=options, scheme="https") as nodes:
         wait_for_members(nodes)
         nodes.kill(0)
 
         def follow(token, copies):
             environment = os.environ | {"ARBUTUS_TOKEN": token, "ARBUTUS_NODES": nodes.address(1)}
-            subprocess.run(["bash", "-ec", next(steps).replace("arbutus ", f"{PROGRAM} ")], env=environment, check=True)
+            subprocess.run(
+                ["bash", "-ec", next(steps).replace("arbutus ", f"{PROGRAM} ")], env=environment, check=True
+            )
             for source, target in copies.items():
                 for number in 1, 2:
                     shutil.copy(source.format(number), target.format(number))

@@ -76,7 +76,9 @@ def write_vrt(path, source):
 def test_no_route_leads_a_login_to_a_server_of_a_user(tmp_path, servers, kind):
     archive, other = servers
     (tmp_path / "login").write_text(LOGIN_FILES.get(kind, ""))
-    variables = LOGINS.get(kind, {kind: str(tmp_path / "login")}) | {"ARBUTUS_WORK_CREDENTIAL_HOSTS": archive.url}
+    variables = LOGINS.get(kind, {kind: str(tmp_path / "login")}) | {
+        "ARBUTUS_WORK_CREDENTIAL_HOSTS": archive.url
+    }
     with Cluster(tmp_path, 1, tmp_path, {0: variables}, token_options(tmp_path / "token")) as nodes:
         assert archive.url in nodes.log(0)
         user = {"node": nodes.address(0), "token": succeed("token", "new", "ann", node=nodes.address(0))}
@@ -101,7 +103,9 @@ def test_the_job_of_an_admin_names_a_host_for_all_nodes(tmp_path, servers):
     with Cluster(tmp_path, 2, tmp_path, variables, token_options(tmp_path / "token")) as nodes:
         wait_for_members(nodes)
         first, second = nodes.address(0), nodes.address(1)
-        ann, root = (succeed("token", "new", role + "1", "--role", role, node=first) for role in ("submit", "admin"))
+        ann, root = (
+            succeed("token", "new", role + "1", "--role", role, node=first) for role in ("submit", "admin")
+        )
         succeed("submit", f"{archive.url}/a.tif", "--watch", node=first, token=root)
         item = {"type": "Feature", "stac_version": "1.0.0", "id": "one", "geometry": None}
         item["properties"] = {"datetime": "2024-07-01T00:00:00Z"}

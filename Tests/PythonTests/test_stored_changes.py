@@ -103,10 +103,15 @@ def small_disk(tmp_path):
     """Yields the command prefix that sees a small disk at tmp_path/disk, and the path to it from outside."""
     (tmp_path / "disk").mkdir()
     script = f"mount -t tmpfs -o size=60m,mode=700 none {tmp_path}/disk && echo mounted && read end"
-    with subprocess.Popen(["unshare", "-rm", "sh", "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+    with subprocess.Popen(
+        ["unshare", "-rm", "sh", "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as holder:
         if not holder.stdout.readline():
             pytest.skip("this machine allows no mount namespaces")
-        yield ["nsenter", "-t", str(holder.pid), "-U", "-m", "--preserve-credentials"], Path(f"/proc/{holder.pid}/root{tmp_path}/disk")
+        yield (
+            ["nsenter", "-t", str(holder.pid), "-U", "-m", "--preserve-credentials"],
+            Path(f"/proc/{holder.pid}/root{tmp_path}/disk"),
+        )
 
 
 def test_changes_are_stored_on_a_full_disk(tmp_path, small_disk):
@@ -125,7 +130,12 @@ def test_changes_are_stored_on_a_full_disk(tmp_path, small_disk):
         fill()
         assert "full" in attempt("submit", tmp_path / "a.tif", node=node).stderr
         key = new_key(tmp_path / "key")
-        for command in ("token", "revoke", "ann"), ("cancel", running[0]), ("key", "install", key), ("rm", finished):
+        for command in (
+            ("token", "revoke", "ann"),
+            ("cancel", running[0]),
+            ("key", "install", key),
+            ("rm", finished),
+        ):
             fill()
             succeed(*command, node=node)
         fill()
