@@ -27,7 +27,12 @@ export function token() {
 export const mayChange = (job) => (session.role === 'submit' ? job.owner === session.name : session.role !== 'read');
 
 /** @param {RequestInit} [options] */
-const request = (options) => fetch('session', { ...options, signal: AbortSignal.timeout(15000) });
+function request(options) {
+  // The TypeScript of Debian 12 does not know AbortSignal.timeout.
+  const deadline = new AbortController();
+  setTimeout(() => deadline.abort(), 15000);
+  return fetch('session', { ...options, signal: deadline.signal });
+}
 
 /**
  * Returns the sentence for a refused request, or '' if the request had no token at all.
