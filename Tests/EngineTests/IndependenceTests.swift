@@ -95,9 +95,11 @@ import Testing
             let isWarped = Bool.random(using: &chance)
             trial.request.resampling = isWarped ? .cubic : .bilinear
             trial.request.like = trial.folder + (isWarped ? "/7.tif" : "/10.tif")
+            // Filling without steps leaves one value per period, so statistics of it are refused.
+            let statistics = time.fill != nil && time.step == nil ? 0 : 2
             let formulas =
-                Self.plain.shuffled(using: &chance).prefix(1)
-                + Self.statistics.shuffled(using: &chance).prefix(2)
+                Self.plain.shuffled(using: &chance).prefix(3 - statistics)
+                + Self.statistics.shuffled(using: &chance).prefix(statistics)
             let outputs = formulas.shuffled(using: &chance).enumerated().map {
                 NamedExpression(name: "x\($0)", formula: $1)
             }

@@ -11,7 +11,7 @@ import Testing
                 #""months": "12-2", "step": "year", "datetime": "2016/2021""#,
                 ["2015-12 to 2016-02 and 2021-12 to 2022-02", "=2015-12/2022-02", "=2016-12/2021-02"]
             ),
-            (#""months": "11-3", "each": "year""#, ["=2015-11/2022-03"]),
+            (#""months": "11-3", "each": "year""#, ["add scenes of the missing months", "=2016-11/2021-03"]),
             (
                 #""months": "6-8", "step": "year", "datetime": "2017/2020-07""#,
                 ["season 2020-06 to 2020-08", "=2017-06/2020-08"]

@@ -126,7 +126,12 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     }
 
     /// How it cuts time.
-    public var timeRules: TimeRules { TimeRules(months: months, each: each, step: step, fill: fill) }
+    public var timeRules: TimeRules {
+        var rules = TimeRules(months: months, each: each, step: step, fill: fill)
+        rules.windowSeconds = words.windowSeconds
+        if words.isLegacy { rules.revision = nil }
+        return rules
+    }
 
     /// Paths of the rasters and models that it names beside scenes and masks.
     public var rasterPaths: [String] {

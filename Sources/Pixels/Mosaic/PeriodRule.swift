@@ -139,6 +139,11 @@ struct CivilDate: Hashable, Sendable, CustomStringConvertible {
         return 365 * year + year / 4 - year / 100 + year / 400 + (153 * fromMarch + 2) / 5 + day - 1
     }
 
+    /// Creates the first day of a month, counted from January of the year 0.
+    init(monthNumber: Int) { self.init(monthNumber / 12, monthNumber % 12 + 1, 1) }
+
+    var monthNumber: Int { 12 * year + month - 1 }
+
     /// Of its beginning.
     var secondsSince1970: Double { Double(number - 719_468) * 86_400 }
 

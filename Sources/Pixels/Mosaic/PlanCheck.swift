@@ -7,6 +7,16 @@ extension MosaicPlan {
     ///   - inAnyOrder: accepts another order of tasks, which cannot be derived from an `outline`.
     /// - Throws: `RequestError` or `PlanError` with the first value that cannot be.
     public func check(answering request: MosaicRequest, inAnyOrder: Bool = false) throws {
+        var request = request
+        request.words.windowSeconds = rules.time?.windowSeconds
+        do { try checkExactly(answering: request, inAnyOrder: inAnyOrder) } catch {
+            // An earlier release may have made the plan.
+            request.words.isLegacy = true
+            guard (try? checkExactly(answering: request, inAnyOrder: inAnyOrder)) != nil else { throw error }
+        }
+    }
+
+    private func checkExactly(answering request: MosaicRequest, inAnyOrder: Bool) throws {
         guard
             Set(rules.models?.filter { $1.signature.isValid }.keys.sorted() ?? [])
                 == Set(request.models?.keys.sorted() ?? []),

@@ -24,8 +24,9 @@ public struct JobPlans: Sendable {
             var grid = try JobGrid(known.engine.plan)
             grid.sheets = SheetLayout(known.content)
             let rules = known.content.plan.rules
-            grid.captions = known.content.request.reading(own: rules.ownBands ?? []).calling(rules.models)
-                .captions(latitude: grid.area.map { ($0.south + $0.north) / 2 } ?? 0)
+            let request = known.content.request.reading(own: rules.ownBands ?? []).calling(rules.models)
+            grid.reversedChanges = request.reversedChanges
+            grid.captions = request.captions(latitude: grid.area.map { ($0.south + $0.north) / 2 } ?? 0)
             cache.grids.withLock { grids in
                 if grids.count >= 32, let one = grids.keys.min() { grids[one] = nil }
                 grids[digest] = grid

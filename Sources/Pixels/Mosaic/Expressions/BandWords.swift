@@ -8,6 +8,14 @@ public struct BandWords: Hashable, Sendable {
     /// What the files of its models say; empty until they were read.
     var models: [String: ModelSignature] = [:]
 
+    /// Makes formulas mean what they meant in releases up to 0.5.0, so that their stored plans can be
+    /// checked.
+    var isLegacy = false
+    /// See `TimeRules.windowSeconds`.
+    var windowSeconds: Double?
+    /// The `each` of the table on which the job's models were trained.
+    var columnPeriods: PeriodRule?
+
     /// Words for dates that yield to a band of their name.
     public static let dates: Set = ["month", "season_day"]
 

@@ -10,7 +10,7 @@ enum ExpressionTerm: Hashable, Sendable {
     case during(DateRange)
     case along(SeriesWindow)
     /// The value that terms without a statistic have as an output: `select` makes it.
-    case output([ExpressionTerm])
+    case output([ExpressionTerm], TrainingColumn = TrainingColumn())
 
     static func band(_ name: String) -> ExpressionTerm { .input(.reflectance([name])) }
 
@@ -29,11 +29,30 @@ extension [ExpressionTerm] {
 
     var hasOutput: Bool { contains { if case .output = $0 { true } else { false } } }
 
+    var brackets: [DateRange] { compactMap { if case .during(let dates) = $0 { dates } else { nil } } }
+
+    /// Whether a band or an index reaches its statistic without a bracket.
+    var hasUnbracketedSeries: Bool {
+        var stack: [Bool] = []
+        for term in self {
+            let isOpen = stack.suffix(term.operands).contains(true)
+            stack.removeLast(term.operands)
+            switch term {
+            case .output: return true
+            case .statistic where isOpen: return true
+            case .statistic, .during: stack.append(false)
+            case .input: stack.append(true)
+            case .operation, .along: stack.append(isOpen)
+            }
+        }
+        return stack.contains(true)
+    }
+
     /// The bands and indices that are named, each once.
     var inputs: [IndexFormula] {
         var seen: Set<IndexFormula> = []
         return flatMap { term -> [IndexFormula] in
-            if case .output(let terms) = term { return terms.inputs }
+            if case .output(let terms, _) = term { return terms.inputs }
             if case .input(let formula) = term { return [formula] }
             return []
         }.filter { seen.insert($0).inserted }
@@ -75,14 +94,14 @@ extension [ExpressionTerm] {
 
     /// The formula for one scene, of terms without statistics and brackets.
     ///
-    /// - Parameter presence: a band that says where a scene has data, for a formula that names none.
-    func sceneFormula(presence: String?) -> IndexFormula {
+    /// - Parameter presence: the bands that say where a scene has data, for a formula that names none.
+    func sceneFormula(presence: [String]?) -> IndexFormula {
         let short = withDifferences
         if short.count == 1, case .input(.normalisedDifference(let a, let b)) = short[0] {
             return .normalisedDifference(a, b)
         }
         let named = Set(inputs.flatMap(\.bands)).sorted()
-        let bands = named.isEmpty ? [presence].compactMap(\.self) : named
+        let bands = named.isEmpty ? presence ?? [] : named
         func place(_ name: String) -> Int { bands.firstIndex(of: name) ?? 0 }
         let operations = flatMap { term -> [IndexOperation] in
             switch term {

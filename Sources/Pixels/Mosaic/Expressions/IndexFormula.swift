@@ -119,6 +119,8 @@ public struct TimeNode: Codable, Hashable, Sendable {
         case period
         /// All: a bracket has chosen.
         case all
+        /// Those that a bracket has chosen within a period that recurs each year, such as all Marches.
+        case recurring
     }
 
     /// What a node computes.
@@ -128,6 +130,8 @@ public struct TimeNode: Codable, Hashable, Sendable {
         case apply(IndexOperation)
         /// The operand within these dates; nil: within the mosaic's period.
         case during(DateRange?)
+        /// The operand within the period of a column on which a model was trained.
+        case within(ColumnPeriod)
         /// The first operand where the second has a value.
         case ifKnown
         /// A rule over the first operand. The others are its guide, or the bands of a medoid; all operands of
@@ -154,7 +158,7 @@ public struct TimeNode: Codable, Hashable, Sendable {
         case .during(let dates): dates != nil
         case .reduce(let rule, let grouping): rule.statistic.usesDates || grouping == .steps
         case .sort(let grouping): grouping == .steps
-        case .along: true
+        case .along, .within: true
         case .ifKnown, .component, .percentile, .fill: false
         }
     }
@@ -174,6 +178,32 @@ public struct TimeFormula: Codable, Hashable, Sendable {
     public internal(set) var statistics: [Part] = []
     /// What decides it beside its text, for people and for the keys of tasks: `p90`, `geomedian of nir, red`.
     public internal(set) var method = ""
+    /// The brackets that select within the mosaic's period, and not from all dates; nil without any.
+    var recurringBrackets: [DateRange]?
+
+    /// How many places its windows look back and ahead beyond the dates of their statistics.
+    var reach: (back: Int, ahead: Int) {
+        var reaches: [(back: Int, ahead: Int)] = []
+        for node in nodes {
+            var reach = node.operands.reduce((back: 0, ahead: 0)) {
+                (max($0.back, reaches[$1].back), max($0.ahead, reaches[$1].ahead))
+            }
+            if case .along(let window, let dates) = node.operation, !dates.contains(nil),
+                dates.isEmpty || recurringBrackets != nil
+            {
+                reach = (
+                    reach.back + max(0, window.lag + window.length - 1), reach.ahead + max(0, -window.lag)
+                )
+            }
+            reaches.append(reach)
+        }
+        return (reaches.map(\.back).max() ?? 0, reaches.map(\.ahead).max() ?? 0)
+    }
+
+    /// The periods of the training columns that its models take.
+    var columnPeriods: [ColumnPeriod] {
+        nodes.compactMap { if case .within(let period) = $0.operation { period } else { nil } }
+    }
 
     /// What it takes of each scene.
     public var inputs: [TimeInput] {
@@ -190,7 +220,8 @@ public struct TimeFormula: Codable, Hashable, Sendable {
         nodes.contains { node in
             switch node.operation {
             case .during(nil), .reduce(_, .period), .sort(.period): true
-            case .during, .reduce, .sort, .input, .apply, .ifKnown, .component, .percentile, .fill, .along:
+            case .during, .reduce, .sort, .input, .apply, .ifKnown, .component, .percentile, .fill, .along,
+                .within:
                 false
             }
         }

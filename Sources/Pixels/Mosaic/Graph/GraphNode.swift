@@ -27,9 +27,10 @@ struct GraphNode: Hashable, Sendable {
     enum Operation: Hashable, Sendable {
         /// A plane of one of the graph's inputs.
         case input(Int, plane: Int)
-        /// These four are those of `TimeNode`.
+        /// These are those of `TimeNode`.
         case apply(IndexOperation)
         case during(DateRange?)
+        case within(ColumnPeriod)
         case ifKnown
         case fill(FillRule)
         case along(SeriesWindow, [DateRange?], scope: Int)
@@ -74,9 +75,15 @@ struct SeriesRow: Sendable {
     var isInPeriod = true
     /// The scopes that look at it.
     var scopes: [Int] = []
+    /// Is set if the row is a step.
+    var step: TimeStep?
 
     /// Whether a bracket holds it; nil stands for the mosaic's period.
-    func lies(in dates: DateRange?) -> Bool { dates?.contains(time) ?? isInPeriod }
+    func lies(in dates: DateRange?) -> Bool {
+        dates.map { step?.lies(in: $0) ?? $0.contains(time) } ?? isInPeriod
+    }
+
+    func belongs(to period: ColumnPeriod) -> Bool { period.contains(step?.centre ?? time) }
 
     func isAmong(_ rows: GraphNode.Rows) -> Bool {
         switch rows {

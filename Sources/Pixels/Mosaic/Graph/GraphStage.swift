@@ -100,7 +100,7 @@ public struct GraphStage: Sendable {
                 return sum + (siblings(of: number).first == number ? own * (graph.modelCosts[name] ?? 0) : 0)
             case .fill(.gauss): return sum + 32 * own
             case .apply(.power), .apply(.log), .apply(.log10), .apply(.exp): return sum + 100 * own
-            case .input, .apply, .during, .ifKnown, .fill, .component, .percentile: return sum + own
+            case .input, .apply, .during, .within, .ifKnown, .fill, .component, .percentile: return sum + own
             }
         }
     }

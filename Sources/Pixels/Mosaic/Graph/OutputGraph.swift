@@ -80,7 +80,7 @@ public struct OutputGraph: Sendable {
         return switch node.operation {
         case .reduce: node.reducedRows == .step && node.components == 0
         case .component, .percentile: nodes[node.operands[0]].reducedRows == .step
-        case .input, .apply, .during, .ifKnown, .fill, .sort, .along: false
+        case .input, .apply, .during, .within, .ifKnown, .fill, .sort, .along: false
         }
     }
 
@@ -90,6 +90,10 @@ public struct OutputGraph: Sendable {
         var source = node.operands[0]
         let rows = all[axes[source]] ?? []
         var group = rows.indices.filter { rows[$0].isAmong(node.reducedRows ?? .all) }
+        if case .within(let period) = nodes[source].operation, node.reduction?.statistic.arguments != 2 {
+            group.removeAll { !rows[$0].belongs(to: period) }
+            source = nodes[source].operands[0]
+        }
         while case .during(let dates) = nodes[source].operation, node.reduction?.statistic.arguments != 2 {
             group.removeAll { !rows[$0].lies(in: dates) }
             source = nodes[source].operands[0]
@@ -136,7 +140,7 @@ public struct OutputGraph: Sendable {
         func rows(_ grouping: TimeNode.Grouping) -> GraphNode.Rows {
             switch grouping {
             case .steps: .step
-            case .period: .period
+            case .period, .recurring: .period
             // Where a step without scenes has a value, the steps of other outputs must not count.
             case .all: hasSteps && !rules.select.statistic.empty.isNaN ? .scope(scope) : .all
             }
@@ -148,6 +152,7 @@ public struct OutputGraph: Sendable {
                 case .input: .input(next.removeFirst(), plane: 0)
                 case .apply(let step): .apply(step)
                 case .during(let dates): .during(dates)
+                case .within(let period): .within(period)
                 case .ifKnown: .ifKnown
                 case .fill(let rule): .fill(rule)
                 case .along(let window, let dates): .along(window, dates, scope: scope)

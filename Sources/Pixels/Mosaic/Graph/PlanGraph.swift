@@ -35,10 +35,10 @@ public struct PlanGraph: Sendable {
             return Moment(time: time, step: step, period: step?.period ?? rules.period(at: time))
         }
         moments = numbers.compactMap { ofPass[$0] }
-        var (known, scopes) = ([Set<DateRange?>](), [(timeline: Timeline, needs: [Bool])]())
+        var (known, scopes) = ([Timeline.View](), [(timeline: Timeline, needs: [Bool])]())
         scopeNumbers = plan.indices.map { index in
             let own = Timeline(rules, formulas: [index.formula])
-            let number = known.place(adding: Set(own.brackets + (own.seesPeriod ? [nil] : [])))
+            let number = known.place(adding: own.view)
             guard number == scopes.count else { return number }
             let needs = times.map { own.seesPeriod || own.needs($0) }
             let seen = zip(times, needs).filter { $1 && !$0.isNaN }.map(\.0)
@@ -75,7 +75,7 @@ public struct PlanGraph: Sendable {
                 time: step.middle, place: place + 1, isInPeriod: step.period == task.period,
                 scopes: scopes.indices.filter {
                     stepsOfScopes[$0].contains(step) || own.first?.row.scopes.contains($0) == true
-                })
+                }, step: step)
             let strips = TaskDepth.stripRows(scenes: plan.rules.select.hasStrips ? own.count : 0)
             return (row, own.filter { isRead($0.number) }, hasStepStrips ? strips : nil)
         }
@@ -128,7 +128,9 @@ public struct PlanGraph: Sendable {
         let (timeline, needs) = scopes[scope]
         guard period != nil, needs[scene] else { return needs[scene] }
         if let step = moments[scene].step { return steps.contains(step) }
-        return timeline.seesPeriod && moments[scene].period == period
-            || timeline.brackets.contains { $0.contains(plan.scenes[scene].acquired ?? .nan) }
+        return timeline.view.hasWindows
+            || timeline.view.selects(isInPeriod: moments[scene].period == period) {
+                $0.contains(plan.scenes[scene].acquired ?? .nan)
+            }
     }
 }

@@ -116,6 +116,9 @@ private final class StageWorkspace {
         case .during(let dates):
             let rows = series(of: number)
             return copy(rows.indices.filter { rows[$0].lies(in: dates) }.map { ($0, $0) }, to: number)
+        case .within(let period):
+            let rows = series(of: number)
+            return copy(rows.indices.filter { rows[$0].belongs(to: period) }.map { ($0, $0) }, to: number)
         case .component(let place): return copy([(place, 0)], to: number)
         case .fill(let rule): return fill(number, by: rule)
         case .reduce(let reduction): return reduce(number, by: reduction, group)

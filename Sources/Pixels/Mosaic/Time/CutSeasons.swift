@@ -13,9 +13,7 @@ private struct Season: Hashable {
         (first, last) = (own.first ?? month, own.last ?? month)
     }
 
-    static func day(beginning month: Int) -> CivilDate { CivilDate(month / 12, month % 12 + 1, 1) }
-
-    static func text(_ month: Int) -> String { day(beginning: month).text(.month) }
+    static func text(_ month: Int) -> String { CivilDate(monthNumber: month).text(.month) }
 }
 
 extension MosaicRequest {
@@ -29,9 +27,7 @@ extension MosaicRequest {
         } else {
             return nil
         }
-        let seen = scenes.compactMap { $0.acquired.flatMap(CivilDate.init) }.map {
-            12 * $0.year + $0.month - 1
-        }
+        let seen = scenes.compactMap { $0.acquired.flatMap(CivilDate.init) }.map(\.monthNumber)
         let seasons = Dictionary(grouping: Set(seen).sorted()) { Season(of: $0, by: rule, months) }
             .sorted { $0.key.first < $1.key.first }
         guard let first = seasons.first?.key, let last = seasons.last?.key else { return nil }
@@ -40,9 +36,9 @@ extension MosaicRequest {
         let early = seasons.reversed().map { $0.last - $1[$1.count - 1] }
         func isLargest(_ gaps: [Int]) -> Bool { gaps[0] > gaps.dropFirst().max() ?? .max }
         let dates = datetime ?? search?.datetime
-        let cutsStart = dates?.start.map { $0 > Season.day(beginning: first.first).secondsSince1970 } == true
+        let cutsStart = dates?.start.map { $0 > CivilDate(monthNumber: first.first).secondsSince1970 } == true
         let cutsEnd =
-            dates?.end.map { $0 + 1 < Season.day(beginning: last.last + 1).secondsSince1970 } == true
+            dates?.end.map { $0 + 1 < CivilDate(monthNumber: last.last + 1).secondsSince1970 } == true
         let cut = seasons.map(\.key).filter {
             $0 == first && (cutsStart || isLargest(late)) || $0 == last && (cutsEnd || isLargest(early))
         }
@@ -55,10 +51,14 @@ extension MosaicRequest {
         let names = cut.map { "\(Season.text($0.first)) to \(Season.text($0.last))" }.joined(
             separator: " and ")
         let without = whole.first.map { "; to leave \(them) out, use \(span($0, whole[whole.count - 1]))" }
+        // Wider dates help only where `datetime` has made the cut.
+        let remedy =
+            cutsStart || cutsEnd
+            ? "use the scenes of \(span(first, last))" : "add scenes of the missing months"
         return JobWarning(
             .time,
             "the dates cut the \(noun)\(cut.count > 1 ? "s" : "") \(names), and an incomplete \(noun) "
-                + "distorts sums and trends; to make \(them) whole, use the scenes of \(span(first, last))"
+                + "distorts sums and trends; to make \(them) whole, \(remedy)"
                 + (without ?? "")
         )
     }

@@ -41,6 +41,7 @@ extension MosaicPlan {
                 "the job depends on dates, and scene \(scene.id) has no acquisition date; remove it, or put "
                     + "its STAC item beside it" + BandWords.pointer)
         }
+        try checkTimeConflicts()
         if hasTimeFormulas, let empty = brackets.first(where: { $0.dates == 0 }), rules.time?.fill == nil {
             let hint = rules.time?.step == nil ? "" : " (a step lies at its middle)"
             throw PlanError(

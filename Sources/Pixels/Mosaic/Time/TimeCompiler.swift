@@ -10,6 +10,8 @@ struct TimeCompiler {
         var brackets: [DateRange] = []
         /// Its inputs before their gaps were filled.
         var unfilled: [Int] = []
+        /// Its first band or index, whose scenes are its places.
+        var input: IndexFormula?
 
         var isBracketed: Bool { !brackets.isEmpty }
     }
@@ -25,7 +27,7 @@ struct TimeCompiler {
 
     let time: TimeRules
     /// The rule that makes the steps, and the result of terms without a statistic.
-    let rule: SelectionRule
+    private var rule: SelectionRule
     /// What decides under `max:INDEX` and `min:INDEX`.
     let guide: IndexFormula?
     /// The job's bands, of which a geomedian is taken.
@@ -37,6 +39,13 @@ struct TimeCompiler {
     private var statistics: [TimeFormula.Part] = []
     /// What says where there is an observation.
     private var presence: [IndexFormula] = []
+    /// The period of the training column that is being compiled, which then stands for the mosaic's period.
+    private var column: ColumnPeriod?
+    /// The brackets of the output at hand that select within its period.
+    private var recurring: [DateRange] = []
+    private var allRecurring: [DateRange] = []
+
+    private var each: PeriodRule? { column?.rule ?? time.each }
 
     init(
         _ time: TimeRules, rule: SelectionRule, guide: IndexFormula?, spectrum: [String],
@@ -52,6 +61,7 @@ struct TimeCompiler {
         var formula = TimeFormula()
         formula.results = try planes.map { try output(of: $0) }
         (formula.nodes, formula.statistics) = (nodes.all, statistics)
+        formula.recurringBrackets = allRecurring.isEmpty ? nil : allRecurring
         let hasRule = time.steps != nil || planes.contains { !$0.hasStatistic || $0.hasOutput }
         let bands = rule == .geomedian ? spectrum : rule == .medoid ? reflectances : []
         formula.method =
@@ -59,13 +69,31 @@ struct TimeCompiler {
         return formula
     }
 
-    private mutating func output(of written: [ExpressionTerm]) throws -> Int {
-        let (terms, outer) = (time.steps == nil ? written.withDifferences : written, presence)
-        defer { presence = outer }
+    /// With periods such as all Marches, a bracket chooses the years. It is a fixed reference only if it is
+    /// shorter than a year and something else follows the period, or if it lies within one period.
+    private func recurringBrackets(in terms: [ExpressionTerm]) -> [DateRange] {
+        guard let each, each.joinsYears, !time.isLegacy else { return [] }
+        return terms.brackets.filter {
+            time.coversYear($0) || !terms.hasUnbracketedSeries && !$0.isWithinOne(each)
+        }
+    }
+
+    private mutating func output(of written: [ExpressionTerm], as trained: TrainingColumn = TrainingColumn())
+        throws -> Int
+    {
+        let (terms, outer) = (
+            time.steps == nil ? written.withDifferences : written, (presence, rule, column, recurring)
+        )
+        defer { (presence, rule, column, recurring) = outer }
+        (rule, column) = (trained.rule ?? rule, trained.period ?? column)
+        recurring = recurringBrackets(in: terms)
+        if column == nil { allRecurring += recurring }
         presence = terms.inputs.isEmpty ? [.reflectance([spectrum[0]])] : terms.inputs
         if terms.inputs.isEmpty { _ = try value(of: presence[0], from: .observations) }
         if terms.hasStatistic { return try value(of: terms, from: .series).node }
-        guard time.steps != nil, time.step == nil else { return try combine(terms, from: .series, .period) }
+        guard time.steps != nil, time.step == nil || time.step == column?.rule else {
+            return try combine(terms, from: .series, .period)
+        }
         // The period is its only step.
         return reduce(try series(terms, from: .series), by: .first, .period)
     }
@@ -85,7 +113,8 @@ struct TimeCompiler {
         if rule == .geomedian { others = spectrum.map { .reflectance([$0]) } }
         let operands = try others.map { try value(of: $0, from: source).node }
         guard rule != .geomedian else {
-            return try value(of: terms, from: .geomedian(nodes.add(.reduce(rule, grouping), operands))).node
+            let bands = inColumn(operands, grouping)
+            return try value(of: terms, from: .geomedian(nodes.add(.reduce(rule, grouping), bands))).node
         }
         return reduce(try series(terms, from: source), by: rule, grouping, operands)
     }
@@ -102,12 +131,24 @@ struct TimeCompiler {
         _ value: Value, by rule: SelectionRule, _ grouping: TimeNode.Grouping, _ others: [Int] = []
     ) -> Int {
         if let percent = rule.statistic.percent {
-            return nodes.add(.percentile(percent), [nodes.add(.sort(grouping), [value.node])])
+            let operands = inColumn([value.node], grouping)
+            return nodes.add(.percentile(percent), [nodes.add(.sort(grouping), operands)])
         }
         // Filled steps are no observations, and are not counted.
         let unfilled = rule.statistic.unit == .count ? value.unfilled : []
         let seen = unfilled.reduce(value.node) { nodes.add(.ifKnown, [$0, $1]) }
-        return nodes.add(.reduce(rule, grouping), [seen] + others)
+        let operands = inColumn([seen] + others, grouping)
+        return nodes.add(.reduce(rule, grouping), operands)
+    }
+
+    private mutating func inColumn(_ operands: [Int], _ grouping: TimeNode.Grouping) -> [Int] {
+        guard let column, grouping == .period || grouping == .recurring else { return operands }
+        return operands.map { nodes.add(.within(column), [$0]) }
+    }
+
+    private func grouping(of operands: [Value]) -> TimeNode.Grouping {
+        let brackets = operands.flatMap(\.brackets)
+        return brackets.isEmpty ? .period : brackets.contains(where: recurring.contains) ? .recurring : .all
     }
 
     private mutating func value(of input: IndexFormula, from source: Source) throws -> Value {
@@ -123,7 +164,7 @@ struct TimeCompiler {
             return Value(node: nodes.add(.fill(fill), [steps]), isSeries: true, unfilled: [steps])
         case .series, .observations:
             let own = TimeInput(formula: input, canMaskSnow: canMaskSnow)
-            return Value(node: nodes.add(.input(own)), isSeries: true)
+            return Value(node: nodes.add(.input(own)), isSeries: true, input: input)
         }
     }
 
@@ -138,7 +179,7 @@ struct TimeCompiler {
                 operands[0].node = nodes.add(.during(dates), [operands[0].node])
                 operands[0].brackets.append(dates)
                 stack.append(operands[0])
-            case .output(let own): stack.append(Value(node: try output(of: own)))
+            case .output(let own, let column): stack.append(Value(node: try output(of: own, as: column)))
             case .along(let window):
                 stack.append(
                     try along(operands[0], window, within: Self.brackets(ahead: terms[(place + 1)...])))
@@ -146,7 +187,7 @@ struct TimeCompiler {
                 let own = aligned(operands)
                 operands[0].node = own[0]
                 let node = reduce(
-                    operands[0], by: rule, operands.contains(where: \.isBracketed) ? .all : .period,
+                    operands[0], by: rule, grouping(of: operands),
                     Array(own.dropFirst()))
                 if !statistics.contains(where: { $0.node == node }) {
                     statistics.append(TimeFormula.Part(text: text, node: node))
@@ -181,11 +222,17 @@ struct TimeCompiler {
     {
         var (own, operands) = (operand, [operand.node])
         if time.steps == nil {
-            let cover = IndexProgram(bands: presence[0].bands, operations: [.cover], stackDepth: 1)
+            let input = time.isLegacy ? presence[0] : operand.input ?? presence[0]
+            let cover = IndexProgram(bands: input.bands, operations: [.cover], stackDepth: 1)
             operands.append(try value(of: .program(cover), from: .observations).node)
         }
-        let dates: [DateRange?] = operand.brackets + outer
-        own.node = nodes.add(.along(window, dates.isEmpty ? [nil] : dates), operands)
+        // A window slides along the whole series of its operand, and the statistic then selects from it.
+        var dates: [DateRange?] = operand.brackets
+        if time.confinesWindows(each: each) || each == nil && outer.isEmpty {
+            dates += outer
+            if dates.isEmpty { (dates, operands) = ([nil], inColumn(operands, .period)) }
+        }
+        own.node = nodes.add(.along(window, dates), operands)
         if window.lag != 0 { own.unfilled = [] }
         return own
     }
@@ -194,7 +241,9 @@ struct TimeCompiler {
     private mutating func aligned(_ operands: [Value]) -> [Int] {
         let isBracketed = operands.contains(where: \.isBracketed)
         return operands.map {
-            isBracketed && $0.isSeries && !$0.isBracketed ? nodes.add(.during(nil), [$0.node]) : $0.node
+            guard isBracketed, $0.isSeries, !$0.isBracketed else { return $0.node }
+            let inPeriod = nodes.add(.during(nil), [$0.node])
+            return inColumn([inPeriod], .period)[0]
         }
     }
 
@@ -202,6 +251,7 @@ struct TimeCompiler {
         let own = aligned(operands)
         return Value(
             node: nodes.add(.apply(step), own), isSeries: operands.contains(where: \.isSeries),
-            brackets: operands.flatMap(\.brackets), unfilled: Set(operands.flatMap(\.unfilled)).sorted())
+            brackets: operands.flatMap(\.brackets), unfilled: Set(operands.flatMap(\.unfilled)).sorted(),
+            input: step.isDate ? nil : operands.compactMap(\.input).first)
     }
 }

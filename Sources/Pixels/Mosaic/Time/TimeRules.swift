@@ -7,6 +7,12 @@ public struct TimeRules: Codable, Hashable, Sendable {
     /// The periods that get one value each before statistics see them.
     public var step: PeriodRule?
     public var fill: FillRule?
+    /// How far `lag` and `moving` may have to look beyond a period, where there are no steps.
+    var windowSeconds: Double?
+    /// Is nil in the plans of releases up to 0.5.0, whose brackets and windows ignored `months` and `each`.
+    var revision: Int? = 1
+
+    var isLegacy: Bool { revision == nil }
 
     public init(
         months: MonthSet? = nil, each: PeriodRule? = nil, step: PeriodRule? = nil, fill: FillRule? = nil
@@ -45,9 +51,41 @@ public struct TimeRules: Codable, Hashable, Sendable {
         guard let steps, let date = CivilDate(secondsSince1970: seconds) else { return nil }
         let (first, last) = steps.days(with: counted(date, by: steps))
         let (start, end) = (first.secondsSince1970, last.secondsSince1970 + 86_400)
-        // A year is named for itself, whatever month its middle has.
-        let period = steps == .year && each == .year ? first.text(.year) : period(at: (start + end) / 2)
-        return TimeStep(start: start, end: end, period: period)
+        let season = isLegacy ? nil : season(from: first, to: last)
+        var step = TimeStep(start: start, end: end, covered: season ?? start..<end, isYear: steps == .year)
+        step.period = period(at: isLegacy && step.isYear ? start : step.centre)
+        return step
+    }
+
+    /// Returns the time from the first to the last of a step's days that lie in `months`.
+    private func season(from first: CivilDate, to last: CivilDate) -> Range<Double>? {
+        guard let months else { return nil }
+        let isYear = steps == .year
+        let numbers = (first.monthNumber - (isYear ? 12 : 0)...last.monthNumber).filter { number in
+            months.months.contains(number % 12 + 1)
+                && (!isYear || months.year(of: CivilDate(monthNumber: number)) == first.year)
+        }
+        guard let low = numbers.first, let high = numbers.last else { return nil }
+        let whole =
+            CivilDate(monthNumber: low).secondsSince1970..<CivilDate(monthNumber: high + 1).secondsSince1970
+        return isYear ? whole : whole.clamped(to: first.secondsSince1970..<last.secondsSince1970 + 86_400)
+    }
+
+    /// Returns whether `lag` and `moving` stay within a period or bracket, because `months` leaves a gap
+    /// before the next one.
+    func confinesWindows(each: PeriodRule?) -> Bool {
+        isLegacy
+            || (months?.months.count ?? 12) < 12 && [nil, .year, .season].contains(each) && steps != .year
+                && steps != .season
+    }
+
+    /// Returns whether a bracket contains every month that the job looks at.
+    func coversYear(_ bracket: DateRange) -> Bool {
+        guard let first = bracket.firstDay, let last = bracket.lastDay else { return true }
+        let held = (first.monthNumber...max(first.monthNumber, last.monthNumber)).prefix(12).map {
+            $0 % 12 + 1
+        }
+        return Set(held).isSuperset(of: months?.months ?? Array(1...12))
     }
 
     /// All steps from that of one observation to that of another, but those outside the months.
@@ -80,37 +118,37 @@ struct TimeStep: Hashable, Sendable {
     /// Seconds since 1970: its first, and the first after it.
     let start: Double
     let end: Double
+    /// The part that `months` leaves of it. A year from December to February begins before `start`.
+    let covered: Range<Double>
+    let isYear: Bool
     /// The period of `each` that it belongs to.
-    let period: String?
+    var period: String?
 
+    /// The date that formulas, slopes and filling see.
     var middle: Double { (start + end) / 2 }
+    /// The date that decides its period and its brackets.
+    var centre: Double { (covered.lowerBound + covered.upperBound) / 2 }
+
+    /// A bracket of calendar years selects yearly steps by the year in which they end.
+    func lies(in bracket: DateRange) -> Bool {
+        bracket.contains(isYear && bracket.isWhole(.year) ? middle : centre)
+    }
 }
 
-/// Where `season_day` is 1.
-public struct SeasonStart: Codable, Hashable, Sendable {
-    private let each: PeriodRule?
-    private let months: MonthSet?
-    /// The job's first day, where it has neither.
-    private let first: Double?
+extension DateRange {
+    var firstDay: CivilDate? { start.flatMap(CivilDate.init(secondsSince1970:)) }
+    var lastDay: CivilDate? { end.flatMap(CivilDate.init(secondsSince1970:)) }
 
-    /// - Parameter scenes: the earliest begins the season, where the request does not tell.
-    public init(of request: MosaicRequest, scenes: [Scene]) {
-        (each, months) = (request.each, request.months)
-        let start =
-            (request.datetime ?? request.search?.datetime)?.start ?? scenes.compactMap(\.acquired).min()
-        first = each == nil && months == nil ? start : nil
+    /// Returns whether it begins and ends where periods of a rule do.
+    func isWhole(_ rule: PeriodRule) -> Bool {
+        firstDay.map { rule.days(with: $0).first == $0 } != false
+            && lastDay.map { rule.days(with: $0).last == $0 } != false
     }
 
-    /// For the keys of tasks.
-    var text: String { "\(each?.rawValue ?? "") \(months?.description ?? "") \(first ?? 0)" }
-
-    fileprivate func day(before date: CivilDate) -> CivilDate? {
-        if let each, each != .year || months == nil { return each.days(with: date).first }
-        guard let month = months?.months[0] else { return first.flatMap(CivilDate.init(secondsSince1970:)) }
-        // The middle of a step may lie a little before its season.
-        let wraps = month > months?.months.last ?? month
-        let isLate = wraps && 2 * date.month <= month + (months?.months.last ?? 0)
-        return CivilDate(date.year - (isLate ? 1 : 0), month, 1)
+    /// Returns whether it lies within a single period of a rule.
+    func isWithinOne(_ rule: PeriodRule) -> Bool {
+        guard let firstDay, let lastDay else { return false }
+        return rule.days(with: firstDay).first == rule.days(with: lastDay).first
     }
 }
 

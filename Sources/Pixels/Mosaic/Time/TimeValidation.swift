@@ -30,7 +30,9 @@ extension MosaicRequest {
         }
         if let step, let each, min(365, step.days) > each.days {
             throw RequestError(
-                "`step=\(step.rawValue)` is longer than `each=\(each.rawValue)`; choose a shorter step")
+                "`step=\(step.rawValue)` is longer than `each=\(each.rawValue)`; "
+                    + "use `step=\(each.inOneYear.rawValue)` or a shorter step"
+            )
         }
         guard fill == nil || timeRules.steps?.joinsYears == false else {
             throw RequestError(
@@ -51,8 +53,10 @@ extension MosaicRequest {
         }
         let named = Set((formulas.map(\.formula) + [condition ?? ""]).flatMap(BandWords.all))
         for (name, source) in models.sorted(by: { $0.key < $1.key }) {
-            guard BandWords.isName(name), !ExpressionParser.functionNames.contains(name),
-                Statistic.named(name) == nil
+            guard BandWords.isName(name),
+                // Models could be called mode before the statistic existed.
+                name == "mode"
+                    || !ExpressionParser.functionNames.contains(name) && Statistic.named(name) == nil
             else {
                 throw RequestError(
                     "model name \(RequestError.quoted(name)) is taken, or cannot stand in an expression; "
