@@ -172,7 +172,7 @@ import Testing
             unreadable(#"{"select": "frist"}"#)
                 == "invalid value \"frist\" for select: use one of first, last, newest, least-cloud, mean, "
                 + "median, quartile, medoid, min, max, count, sum, std, earliest, latest, slope, sen, "
-                + "kendall, geomedian, p1 to p99, max:INDEX, min:INDEX")
+                + "kendall, geomedian, mode, p1 to p99, max:INDEX, min:INDEX")
         #expect(
             unreadable(#"{"bbox": [1, 2, 3]}"#) == "bbox has 3 numbers; use four: [west, south, east, north]"
         )

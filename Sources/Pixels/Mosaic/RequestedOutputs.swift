@@ -47,7 +47,7 @@ struct RequestedOutputs {
         self.request = request
         scope = ExpressionScope(
             layers: request.layers?.keys.sorted() ?? [], models: request.models?.keys.sorted() ?? [],
-            words: request.words)
+            words: request.words, months: request.months)
         let total = request.indices.count + request.expressions.count + (request.rgb == nil ? 0 : 1)
         try Self.check(count: total)
         for written in total == 0 && letColumns == 0 ? ["ndvi"] : request.indices {
@@ -71,6 +71,8 @@ struct RequestedOutputs {
                     planes: try texts.map { try ExpressionParser.parse($0, in: scope) },
                     channels: areNames ? texts : ["r", "g", "b"]))
         }
+        // Without any column, this throws why the last value is none.
+        if all.isEmpty, let last = request.lets?.last { try define(last, isWritten: true) }
         let inputs = all.flatMap(\.inputs)
         spectrum = inputs.isEmpty ? ["red"] : Set(inputs.flatMap(\.bands)).sorted()
         reflectances = Set(inputs.filter(\.isReflectance).flatMap(\.bands)).sorted()
@@ -108,7 +110,10 @@ struct RequestedOutputs {
             guard unknown.isDisjoint(with: BandWords.all(in: own.formula)) else {
                 return unknown.insert(own.name).inserted
             }
-            try define(own, isWritten: letColumns > 0)
+            // A number or a series helps other formulas, and has no column.
+            try define(
+                own, isWritten: letColumns > 0 && (try? ExpressionParser.parse(own.formula, in: scope)) != nil
+            )
             return false
         }
     }
@@ -173,7 +178,7 @@ struct RequestedOutputs {
         do {
             let named =
                 try all.first { ($0.isExpression || $0.isOwnIndex) && $0.name == name }
-                ?? scope.expressions[name].flatMap { own in
+                ?? (scope.expressions[name] ?? scope.trainedFormula(name)).flatMap { own in
                     try Named(
                         name: name, title: name, text: own.text,
                         planes: [ExpressionParser.parse(name, in: scope)], isExpression: true)
@@ -192,7 +197,7 @@ struct RequestedOutputs {
     /// - Returns: also whether that is so of each.
     func indices(ranges: [String: ValueRange]) throws -> [(index: SpectralIndex, isOpen: Bool)] {
         let rules = request.select.rules
-        if rules.count > 1, let other = all.first(where: \.hasStatistic) {
+        if rules.count > 1, let other = all.first(where: { $0.hasStatistic && !$0.planes[0].isOpen }) {
             throw RequestError(
                 "`select=\(request.select.rawValue)` has several rules, and expression \(other.name) has a "
                     + "statistic of its own; write each as an expression, such as p90(ndvi)")
@@ -236,8 +241,25 @@ struct RequestedOutputs {
         return (index, given == nil && meaning.range == nil)
     }
 
+    /// The bands that an expression without any, such as `doy`, is given. A medoid compares them, and so
+    /// picks the scene that it picks for the other outputs.
+    private var presence: [String] {
+        guard request.select == .medoid, !request.words.isLegacy, let bands = medoidBands.first else {
+            return [spectrum[0]]
+        }
+        return bands
+    }
+
+    /// The bands of each choice that a medoid makes, beginning with the one that plain bands share.
+    var medoidBands: [[String]] {
+        let composites = all.filter { !isOverTime($0) }
+        let shared = composites.filter { $0.isOfBands && !$0.isExpression }.flatMap(\.inputs)
+        let others = composites.filter { !$0.isOfBands || $0.isExpression }.map(\.inputs)
+        return ([shared] + others).filter { !$0.isEmpty }.map { Set($0.flatMap(\.bands)).sorted() }
+    }
+
     private func sceneFormula(_ named: Named) -> IndexFormula {
-        guard !named.isExpression else { return named.planes[0].terms.sceneFormula(presence: spectrum[0]) }
+        guard !named.isExpression else { return named.planes[0].terms.sceneFormula(presence: presence) }
         return named.planes.count > 1 ? .reflectance(named.inputs.flatMap(\.bands)) : named.inputs[0]
     }
 

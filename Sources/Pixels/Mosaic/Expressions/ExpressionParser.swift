@@ -13,6 +13,10 @@ struct ParsedExpression {
     var isOpen = false
     /// Warnings about its calls of models.
     var doubts: Set<String> = []
+    /// The models that get the columns of their training table, computed anew.
+    var columnModels: Set<String> = []
+    /// The features that it computes, although the request does not define them.
+    var derivedFeatures: Set<String> = []
 }
 
 /// What an expression may name besides bands, built-in indices and dates.
@@ -24,6 +28,11 @@ struct ExpressionScope {
     var expressions: [String: (text: String, parsed: ParsedExpression)] = [:]
     /// The request's own indices; the terms of each are a single input.
     var indices: [String: (text: String, parsed: ParsedExpression)] = [:]
+    var months: MonthSet?
+    /// The model whose formulas go first, where several define a name.
+    var model: String?
+    /// The formulas from the files of models that are being read, which must not name themselves.
+    var expanding: [String] = []
 }
 
 /// Turns the text of a formula into terms, by recursive descent:
@@ -332,6 +341,8 @@ struct ExpressionParser {
             try emit(.layer(name))
         } else if let (text, earlier) = scope.expressions[name], !Self.words.contains(name) {
             try emit(earlier, defined: "\(name) = \(text)", at: start)
+        } else if let (text, trained) = try scope.trainedFormula(name) {
+            try emit(trained, defined: "\(name) = \(text)", at: start)
         } else if BandWords.dates.contains(name) {
             parsed.words.insert(name)
             try emit(.operation(name == "month" ? .month : .seasonDay), at: start)
@@ -359,6 +370,8 @@ struct ExpressionParser {
         parsed.showsSnow = parsed.showsSnow || earlier.showsSnow
         parsed.words.formUnion(earlier.words)
         parsed.doubts.formUnion(earlier.doubts)
+        parsed.columnModels.formUnion(earlier.columnModels)
+        parsed.derivedFeatures.formUnion(earlier.derivedFeatures)
         parsed.isOpen = parsed.isOpen || earlier.isOpen
         for line in earlier.definitions + [definition] where defined.insert(line).inserted {
             parsed.definitions.append(line)
@@ -424,7 +437,7 @@ struct ExpressionParser {
         parsed.terms.append(term)
         // The arguments of a model are all on the stack at once.
         let room = scope.models.isEmpty ? 0 : ModelSignature.maxArguments
-        if case .output(let terms) = term { indexSteps += terms.count }
+        if case .output(let terms, _) = term { indexSteps += terms.count }
         guard shapes.count <= ExpressionScanner.maxDepth + room else { throw scanner.tooDeep }
         if case .input(.program(let program)) = term,
             scope.indices.values.contains(where: { $0.parsed.terms == [term] })

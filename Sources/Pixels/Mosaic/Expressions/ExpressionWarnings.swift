@@ -14,17 +14,15 @@ extension MosaicRequest {
             return "in \(reader), \(name) means the band, not the expression of that name; to use the "
                 + "expression, rename it, such as my_\(name)"
         }
-        let blends = select.statistic.unit == .mean || select.statistic.percent != nil
-        let blended = own.filter { named in
-            guard blends, !named.hasStatistic,
-                case .operation(.model(let name, _, 0)) = named.planes[0].terms.last
-            else { return false }
-            return words.models[name]?.classes != nil
-        }.map {
-            "expression \($0.name) classifies each date, and `select=\(select)` then mixes the numbers of "
-                + "the classes; give the model statistics, such as median(ndvi)"
+        var doubts = try Set(readers.flatMap(\.parsed.doubts)).sorted() + trainingDifferences(outputs)
+        if select == .medoid, Set(outputs.medoidBands).count > 1,
+            let date = own.first(where: { $0.inputs.isEmpty && !$0.hasStatistic })
+        {
+            doubts.append(
+                "\(date.name) belongs to the medoid of "
+                    + "\(outputs.medoidBands[0].joined(separator: ", ")); outputs "
+                    + "of other bands pick their own scenes, which `provenance` records")
         }
-        var doubts = Set(readers.flatMap(\.parsed.doubts)).sorted() + blended
         if let condition, let parsed = readers.last?.parsed, parsed.terms.count == 1,
             parsed.definitions.isEmpty, layers?[condition] == nil
         {

@@ -40,7 +40,7 @@ enum ForeignWords {
         "dnbr": "median(nbr[2023]) - median(nbr[2024])",
     ]
     /// Functions that the language lacks, though their names are near to some of its own.
-    private static let lacking = "sin cos tan sign mode mod mad int round floor ceil cumsum prod corr cov"
+    private static let lacking = "sin cos tan sign mod mad int round floor ceil cumsum prod corr cov"
     private static let marks = [
         "=": "==", "&": "and", "|": "or", "! ~": "not", "? if": "where(condition, a, b)",
         "in": "scl == 4 or scl == 5", "%": "a share from 0 to 1; there is no remainder",

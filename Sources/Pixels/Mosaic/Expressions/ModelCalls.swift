@@ -57,33 +57,24 @@ extension ExpressionParser {
                     + "write them between "
                     + "the parentheses, or save it with save_model of the Python module", at: start)
         }
+        var scope = scope
+        scope.model = model
         for name in names {
-            guard case (let text, var own)? = try scope.expressions[name] ?? column(name) else {
+            guard case (let text, var own)? = try scope.feature(name) else {
                 throw scanner.failure(
                     "model \(model) takes \(RequestError.quoted(name)); define it as in training, "
-                        + "with `lets`",
+                        + "with `lets`, or save the model with save_model(…, samples=TABLE)",
                     at: start)
             }
             // A part of other formulas may be no value by itself.
             if statistics == 0, scope.expressions[name] != nil { _ = try Self.parse(text, in: scope) }
+            if statistics == 0, scope.words?.own.contains(name) != true || BuiltInIndex.named(name) != nil {
+                parsed.columnModels.insert(model)
+            }
             if statistics == 0, !own.terms.hasStatistic { own.terms = [.output(own.terms)] }
             try emit(own, defined: "\(name) = \(text)", at: start)
         }
         return names
-    }
-
-    /// A band, index or layer, also with the rule behind it that made its column: `ndvi_p90`.
-    private func column(_ name: String) throws -> (text: String, parsed: ParsedExpression)? {
-        guard BandWords.isName(name.lowercased()) else { return nil }
-        let parts = name.split(separator: "_").map(String.init)
-        let stem = parts.dropLast().joined(separator: "_")
-        let isKnown =
-            BuiltInIndex.named(stem) != nil || BandName.common.contains(stem) || scope.indices[stem] != nil
-        let rule =
-            isKnown && !scope.layers.contains(name) && scope.indices[name] == nil
-            ? parts.last.flatMap(Statistic.named) : nil
-        let text = rule.map { "\($0.name)(\(stem))" } ?? name
-        return (try? Self.parse(text, in: scope)).map { (text, $0) }
     }
 
     /// Reads `crop(…), CLASS)`, after `probability(`.

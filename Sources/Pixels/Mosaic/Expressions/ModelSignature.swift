@@ -30,6 +30,8 @@ public struct ModelSignature: Codable, Hashable, Sendable {
     public let classes: [OutputClass]?
     /// Steps of arithmetic for a pixel, and bytes in memory.
     public let cost, bytes: Int
+    /// Is nil unless the file says how its training table was made.
+    public var recipe: TrainingRecipe?
 
     public init(
         arguments: Int, names: [String]?, results: Int, classes: [OutputClass]?, cost: Int, bytes: Int

@@ -11,6 +11,12 @@ extension MosaicRequest {
         }
     }
 
+    /// The outputs that subtract a later period from an earlier one, so that a positive value is a loss.
+    public var reversedChanges: Set<String> {
+        let outputs = (try? RequestedOutputs(self).all) ?? []
+        return Set(outputs.filter { $0.planes[0].terms.isEarlierMinusLater }.map(\.name))
+    }
+
     /// The caption of its only output, where that compares two periods.
     public func changeCaption(latitude: Double) -> String? {
         guard let outputs = try? RequestedOutputs(self).all, outputs.count == 1, outputs[0].isExpression,
@@ -64,5 +70,32 @@ extension MosaicRequest {
             return "\(names[0]) to \(names[names.count - 1])"
         }
         return ["winter", "spring", "summer", "autumn"][(months[0] / 3 + (latitude < 0 ? 2 : 0)) % 4]
+    }
+}
+
+extension [ExpressionTerm] {
+    /// Whether the difference that gives the result has the earlier dates first. Dates without a bracket
+    /// count as the present.
+    fileprivate var isEarlierMinusLater: Bool {
+        let present = 1e11
+        var stack: [(time: Double?, isReversed: Bool)] = []
+        for term in self {
+            let operands = stack.suffix(term.operands).map(\.self)
+            stack.removeLast(term.operands)
+            var value = (
+                time: operands.compactMap(\.time).first, isReversed: operands.first?.isReversed ?? false
+            )
+            switch term {
+            case .during(let dates): value.time = ((dates.start ?? 0) + (dates.end ?? present)) / 2
+            case .along(let window): value.time = (value.time ?? present) - Double(window.lag)
+            case .statistic(let rule, _) where rule.statistic == .earliest:
+                value.time = (value.time ?? present) - 1
+            case .operation(.subtract):
+                value.isReversed = (operands[0].time ?? present) < (operands[1].time ?? present)
+            default: break
+            }
+            stack.append(value)
+        }
+        return stack[0].isReversed
     }
 }

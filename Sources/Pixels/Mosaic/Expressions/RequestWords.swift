@@ -20,6 +20,7 @@ extension MosaicRequest {
     public func calling(_ models: [String: PlannedModel]?) -> MosaicRequest {
         var request = self
         request.words.models = models?.mapValues(\.signature) ?? [:]
+        request.adoptTrainingOptions()
         return request
     }
 

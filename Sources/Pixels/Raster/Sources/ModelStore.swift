@@ -45,6 +45,14 @@ public enum ModelStore {
         }
     }
 
+    /// Reads a model to evaluate it outside a job.
+    public static func evaluator(at path: String) throws -> (
+        model: any ModelEvaluator, signature: ModelSignature
+    ) {
+        let model = try read("file", at: path, from: SourceLocations()).model
+        return (model, model.signature)
+    }
+
     private static func cached(_ digest: String) -> Loaded? {
         cache.withLock { $0.first { $0.digest == digest } }
     }
@@ -109,6 +117,8 @@ public enum ModelStore {
 /// The models of one plan, read when the first pixel needs them. A failure is not remembered.
 final class PlanModels: Sendable {
     private let loaded = Mutex<ModelEvaluators?>(nil)
+
+    func use(_ models: ModelEvaluators) { loaded.withLock { $0 = models } }
 
     func unload() { _ = loaded.withLockIfAvailable { $0 = nil } }
 

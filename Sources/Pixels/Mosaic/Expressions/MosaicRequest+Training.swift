@@ -1,0 +1,77 @@
+// Applies the options of a training table to the request that calls its model.
+extension MosaicRequest {
+    /// The models that some formula calls without writing their arguments, with what their files say.
+    private var implicitModels: [(name: String, signature: ModelSignature)] {
+        words.models.sorted { $0.key < $1.key }.filter { name, _ in
+            formulas.contains { Self.callsImplicitly(name, in: $0.formula) }
+        }.map { ($0.key, $0.value) }
+    }
+
+    private static func callsImplicitly(_ model: String, in formula: String) -> Bool {
+        formula.lowercased().matches(of: compiled(/(\w+) *\([ \d]*\)/)).contains { $0.1 == model }
+    }
+
+    /// Takes the options that the request leaves open from the training table. That would also change
+    /// other outputs, so it happens only if every output comes from a model.
+    mutating func adoptTrainingOptions() {
+        guard !words.isLegacy, let (name, model) = implicitModels.first else { return }
+        let recipe = model.recipe
+        words.columnPeriods = words.columnPeriods ?? recipe?.each ?? each
+        let defined = Set(formulas.map(\.name)).union((recipe?.formulas ?? [:]).keys).union(words.own).union(
+            (layers ?? [:]).keys)
+        let period = model.names?.lazy.filter { !defined.contains($0) }.compactMap { [words] in
+            ColumnPeriod.split($0, known: words.columnPeriods, months: nil)?.period
+        }.first
+        if period == nil { words.columnPeriods = nil }
+        guard let outputs = try? RequestedOutputs(self).all,
+            outputs.allSatisfy({ $0.planes[0].terms.hasStatistic && $0.planes[0].columnModels.contains(name) }
+            )
+        else { return }
+        if select == .first || select.rules.count > 1 {
+            select = recipe?.select.flatMap { $0.rules.count == 1 ? $0 : nil } ?? .first
+        }
+        (step, fill, months) = (step ?? recipe?.step, fill ?? recipe?.fill, months ?? recipe?.months)
+        condition = condition ?? recipe?.condition
+        // The periods are the model's arguments, so there is one result for all of them.
+        guard let period, each == nil || each == period.rule else { return }
+        (each, step) = (nil, step ?? (fill == nil ? nil : period.rule))
+    }
+
+    /// Compares the job's options with those of the training tables.
+    ///
+    /// - Returns: a warning for each model with an option that the user has set differently.
+    /// - Throws: `RequestError` if the job lacks the steps or the filling of the training.
+    func trainingDifferences(_ outputs: RequestedOutputs) throws -> [String] {
+        let planes = outputs.all.flatMap(\.planes)
+        return try Set(planes.flatMap(\.columnModels)).sorted().compactMap { name in
+            guard let recipe = words.models[name]?.recipe else { return nil }
+            let steps = recipe.step ?? (recipe.fill == nil ? nil : recipe.each)
+            let usesSelect =
+                recipe.select?.rules.count == 1 && (steps != nil || planes.contains(where: \.terms.hasOutput))
+            let options: [(key: String, trained: String?, given: String?)] = [
+                ("select", usesSelect ? recipe.select?.rawValue : select.rawValue, select.rawValue),
+                ("step", steps?.rawValue, timeRules.steps?.rawValue),
+                ("fill", recipe.fill.map { "\($0)" }, fill.map { "\($0)" }),
+                ("months", recipe.months?.description, months?.description),
+                ("where", recipe.condition.map { "'\($0)'" }, condition.map { "'\($0)'" }),
+            ]
+            let differing = options.filter { $0.trained != $0.given }
+            guard !differing.isEmpty else { return nil }
+            let text =
+                "model \(name) was trained on values that were computed differently; "
+                + differing.map { key, trained, _ in
+                    trained.map { "use `\(key)=\($0)`" } ?? "leave out `\(key)`"
+                }.joined(separator: ", ")
+            guard !differing.contains(where: { ["step", "fill"].contains($0.key) && $0.given == nil }) else {
+                throw RequestError(text)
+            }
+            return text
+        }
+    }
+
+    /// The features of its models that it computes, unless the scenes have bands of these names.
+    public func derivedFeatures() throws -> Set<String> {
+        words.models.isEmpty
+            ? [] : try Set(RequestedOutputs(self).all.flatMap(\.planes).flatMap(\.derivedFeatures))
+    }
+}
