@@ -16,7 +16,10 @@ struct Arbutus: ParsableCommand {
             'arbutus help expressions' lists the language of formulas.
             """,
         version: "arbutus \(ArbutusVersion.string)",
-        subcommands: [RenderTaskCommand.self, MeasureTransferCommand.self, ThumbnailCommand.self],
+        subcommands: [
+            RenderTaskCommand.self, MeasureTransferCommand.self, ThumbnailCommand.self,
+            EvaluateModelCommand.self,
+        ],
         groupedSubcommands: [
             CommandGroup(
                 name: "Mosaic and table",

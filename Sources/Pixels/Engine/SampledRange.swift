@@ -52,7 +52,9 @@ enum SampledRange {
         of formula: IndexFormula, in scenes: [Scene], clamp: ClampRule, _ sources: any SourceOpener
     ) -> ValueRange {
         guard case .program(let program) = formula else { return range(of: []) }
-        return range(of: scenes.prefix(Self.scenes).flatMap { Self.values(of: program, $0, clamp, sources) })
+        let scenes = scenes.lazy.filter { scene in program.bands.allSatisfy { scene.bands[$0] != nil } }
+        return range(
+            of: Array(scenes.prefix(Self.scenes)).flatMap { Self.values(of: program, $0, clamp, sources) })
     }
 
     private static func range(of sample: [Double]) -> ValueRange {

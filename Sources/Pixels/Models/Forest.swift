@@ -10,6 +10,8 @@ struct Forest {
     /// The sums that leaves add to.
     private(set) var used = 0...0
     let features, targets: Int
+    /// The lowest and the highest threshold of each feature that some tree tests.
+    private(set) var thresholds: [ClosedRange<Double>?]
 
     /// A node of a tree. `low` is for keys up to the limit, and −1 in a leaf.
     private struct Branch {
@@ -63,6 +65,7 @@ struct Forest {
     init(_ node: OnnxNode, leaves word: String, features: Int, targets: Int) throws {
         (self.features, self.targets) = (features, targets)
         guard features <= ARB_TREE_FEATURES else { throw node.unsupported("with \(features) features") }
+        thresholds = Array(repeating: nil, count: features)
         let lists = try Lists(node, leaves: word)
         let (nodes, leaves) = (Self.runs(of: lists.tree), Self.runs(of: lists.leafTree))
         guard let low = lists.target.min(), let high = lists.target.max(), low >= 0, high < targets,
@@ -109,6 +112,8 @@ struct Forest {
             guard (0..<features).contains(feature), !threshold.isNaN else {
                 throw ModelError.damaged("a feature or threshold of a tree is out of range")
             }
+            // Converters write huge thresholds for splits on missing values.
+            if abs(threshold) < 1e30 { thresholds[feature].include(threshold) }
             var (low, high) = (try place(lists.yes[entry]), try place(lists.no[entry]))
             if mode == .atLeast || mode == .greater || mode == .unequal { swap(&low, &high) }
             let (near, key) = (Double(Float(threshold)), arb_tree_key(Float(threshold)))
@@ -183,5 +188,12 @@ struct Forest {
         for target in 0..<targets {
             for pixel in 0..<count { out[target * count + pixel] = sums[pixel * stride + target] }
         }
+    }
+}
+
+extension ClosedRange<Double>? {
+    /// Widens the range, or begins one, so that it contains a number.
+    mutating func include(_ value: Double) {
+        self = min(self?.lowerBound ?? value, value)...max(self?.upperBound ?? value, value)
     }
 }

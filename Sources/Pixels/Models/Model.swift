@@ -1,10 +1,11 @@
 import CKernels
+import Foundation
 public import Mosaic
 
 /// A trained model, read from ONNX (Models.md). All threads share one.
 public struct Model: ModelEvaluator {
     public private(set) var signature: ModelSignature
-    private let program: ModelProgram
+    let program: ModelProgram
     /// The row of each result.
     private let results: [Int]
 
@@ -40,6 +41,13 @@ public struct Model: ModelEvaluator {
         signature = ModelSignature(
             arguments: compiler.arguments, names: names, results: results.count, classes: classes?.classes,
             cost: program.cost, bytes: program.bytes)
+        if let text = try file.messages(14).first(where: { try $0.text(1) == "arbutus_training" })?.text(2) {
+            guard let recipe = try? JSONDecoder().decode(TrainingRecipe.self, from: Data(text.utf8)) else {
+                throw ModelError(
+                    "its metadata arbutus_training is invalid; save the model again with save_model")
+            }
+            signature.recipe = recipe
+        }
         if classes != nil, !givesProbabilities { signature.results = 1 }
     }
 
@@ -86,6 +94,14 @@ public struct Model: ModelEvaluator {
         _ arguments: [UnsafePointer<Float>], into wanted: [(result: Int, plane: UnsafeMutablePointer<Float>)],
         count: Int
     ) {
+        evaluate(arguments, into: wanted, count: count) { _, _, _ in }
+    }
+
+    /// - Parameter inspect: gets the computed rows of some pixels, their stride, and the number of pixels.
+    func evaluate(
+        _ arguments: [UnsafePointer<Float>], into wanted: [(result: Int, plane: UnsafeMutablePointer<Float>)],
+        count: Int, inspect: (UnsafePointer<Double>, Int, Int) -> Void
+    ) {
         precondition(arguments.count == signature.arguments, "\(arguments.count) arguments")
         var gaps = [Float](repeating: 0, count: count)
         gaps.withUnsafeMutableBufferPointer { gaps in
@@ -105,6 +121,7 @@ public struct Model: ModelEvaluator {
                 }
             }
             for step in program.steps { step(rows, size) }
+            inspect(rows, size, pixels.count)
             for (result, plane) in wanted {
                 for (place, pixel) in pixels.enumerated() {
                     let value = Float(rows[results[result] * size + place])

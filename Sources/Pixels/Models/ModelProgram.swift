@@ -13,6 +13,8 @@ struct ModelProgram: Sendable {
     /// Steps of arithmetic for a pixel, roughly.
     private(set) var cost = 0
     private(set) var bytes = 0
+    /// For each row that trees test, its number among their features and the range of their thresholds.
+    private(set) var splits: [Int: (feature: Int, thresholds: ClosedRange<Double>?)] = [:]
 
     mutating func reserve(_ count: Int) throws -> [Int] {
         guard (1...Self.maxRows).contains(count), rows + count <= Self.maxRows, cost <= PlanGraph.maxCost
@@ -109,6 +111,11 @@ struct ModelProgram: Sendable {
     }
 
     mutating func trees(_ a: [Int], _ forest: Forest) throws -> [Int] {
+        for case (let feature, let range?) in forest.thresholds.enumerated() {
+            for end in [range.lowerBound, range.upperBound] {
+                splits[a[feature], default: (feature, nil)].thresholds.include(end)
+            }
+        }
         cost += forest.trees.reduce(0) { $0 + 4 * $1.depth + $1.width }
         bytes += 8 * forest.slots.count + 4 * forest.weights.count
         let out = try reserve(forest.targets)

@@ -1,3 +1,4 @@
+import Models
 public import Mosaic
 
 /// A look at some of the values that a plan's outputs are going to have.
@@ -12,11 +13,13 @@ public enum OutputSample {
     /// read.
     ///
     /// - Throws: `RasterError` when the plan's clip cannot be read.
-    public static func values(of plan: MosaicPlan, from sources: any SourceOpener) throws -> [[Double]] {
-        let renderer = try BlockRenderer(
-            RenderContext(
-                plan: thinned(plan), cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing
-            ))
+    public static func values(
+        of plan: MosaicPlan, from sources: any SourceOpener, models: ModelEvaluators? = nil
+    ) throws -> [[Double]] {
+        let context = RenderContext(
+            plan: thinned(plan), cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing)
+        if let models { context.use(models) }
+        let renderer = try BlockRenderer(context)
         var found = plan.indices.map { _ in [Double]() }
         let mosaics = plan.mosaicsOfTasks
         let deepest = plan.tasks.sorted {
@@ -25,7 +28,8 @@ public enum OutputSample {
             )
         }
         for task in deepest.prefix(attempts) where found.contains(where: \.isEmpty) {
-            let own = task.window
+            // Only the blocks under the fields of a table are read.
+            let own = plan.fields == nil ? task.window : plan.blocks(of: task).first ?? task.window
             let window = PixelWindow(
                 x: own.x + (own.width - side) / 2, y: own.y + (own.height - side) / 2, width: side,
                 height: side
@@ -39,6 +43,34 @@ public enum OutputSample {
             }
         }
         return found
+    }
+
+    /// Warns of each model whose features miss all its thresholds in a sample.
+    public static func thresholdWarnings(of plan: MosaicPlan, from sources: any SourceOpener) throws
+        -> [JobWarning]
+    {
+        guard plan.rules.models != nil else { return [] }
+        let probes = try ModelStore.evaluators(of: plan, from: sources).compactMapValues {
+            ($0 as? Model).map(ThresholdProbe.init)
+        }
+        guard probes.values.contains(where: \.hasThresholds) else { return [] }
+        _ = try values(of: plan, from: sources, models: probes)
+        func text(_ range: ClosedRange<Double>) -> String {
+            "\(range.lowerBound.brief) to \(range.upperBound.brief)"
+        }
+        return probes.sorted { $0.key < $1.key }.compactMap { name, probe in
+            let misses = probe.misses
+            guard let first = misses.first else { return nil }
+            let others = misses.dropFirst().prefix(5).map(\.feature).joined(separator: ", ")
+            return JobWarning(
+                .scene,
+                "model \(name) gets \(first.feature) from \(text(first.values)) in a sample, but all its "
+                    + "thresholds are from "
+                    + "\(text(first.thresholds))\(others.isEmpty ? "" : " (likewise \(others))"); "
+                    + "if it was trained on another scale or unit, convert the arguments, "
+                    + "such as \(name)(red * 10000, …)"
+            )
+        }
     }
 
     /// Where a chunk is a whole map, the sample would decode all of a cube. Some of its dates then stand for
