@@ -116,7 +116,8 @@ class Learned(Forest):
 
         wanted = {
             "min(ndvi - lag(ndvi, 1))": (ndvi - ndvi.shift(1)).min(),
-            "sum(lag(ndvi, -2)[2019])": year.shift(-2).sum(),
+            "sum(lag(ndvi, -2)[2019])": ndvi.shift(-2).loc["2019"].sum(),
+            "sum(lag(ndvi[2019], -2))": year.shift(-2).sum(),
             "mean(moving(ndvi[2019], 5))": year.rolling(5, min_periods=1).mean().where(year.notna()).mean(),
             "kendall(ndvi)": ndvi.apply(kendall),
             "kendall(min(ndvi, 0.75))": ndvi.clip(upper=0.75).apply(kendall),

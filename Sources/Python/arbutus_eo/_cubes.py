@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import json
+import warnings
 from pathlib import Path
 from typing import Any
 
@@ -35,12 +36,31 @@ def write_cube(data: Any, folder: Path) -> str:
     for name, band in bands.items():
         is_unpacked = (band.encoding.get("scale_factor", 1), band.encoding.get("add_offset", 0)) != (1, 0)
         facts = {key: value for key, value in band.attrs.items() if not (is_unpacked and key in _PACKED)}
+        if _is_scaled(band):
+            facts = {key: facts[key] for key in facts if key not in (*_PACKED, "scale_factor", "add_offset")}
+            warnings.warn(
+                f"ignoring the attributes scale_factor and add_offset of {name}, because its values look "
+                "scaled already; if they are not, apply both yourself. Delete them to end this warning",
+                stacklevel=5,
+            )
         _write(
             folder / name.replace("/", "_").lstrip("."),
             band.variable.transpose(..., *space),
             facts | {"grid_mapping": "crs", "coordinates": ""},
         )
     return str(folder)
+
+
+def _is_scaled(band: Any) -> bool:
+    """Returns whether an array is unpacked although it declares a scale, as arithmetic leaves it.
+
+    Packed numbers are integers, or means of them that are larger than any unpacked 16-bit number.
+    """
+    scale, offset = band.attrs.get("scale_factor", 1), band.attrs.get("add_offset", 0)
+    if band.dtype.kind != "f" or (scale, offset) == (1, 0):
+        return False
+    sample = band[tuple(slice(None, None, 1 + size // 64) for size in band.shape)].compute()
+    return bool((sample % 1 > 0).any() and abs(sample).median() <= 65535 * abs(scale) + abs(offset))
 
 
 def _bands(array: Any) -> list[tuple[str, Any]]:

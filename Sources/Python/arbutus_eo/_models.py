@@ -12,18 +12,29 @@ from pathlib import Path
 from typing import Any
 
 from ._errors import ArbutusError
+from ._model_check import verify
+from ._training import read_samples, recipe_of
 
 
-def save_model(estimator: Any, path: str | os.PathLike[str], features: Iterable[str] | None = None) -> None:
+def save_model(
+    estimator: Any, path: str | os.PathLike[str], features: Iterable[str] | None = None, samples: Any = None
+) -> None:
     """Writes a fitted estimator of scikit-learn, LightGBM or XGBoost as ONNX, for `--model` and `model=`.
 
+    It first checks that Arbutus computes from the file what the estimator predicts.
     Needs `pip install 'arbutus_eo[models]'`.
 
     Args:
         features: The names of its arguments, by which `crop()` finds them (default: the columns of the frame
             that it was fitted on).
+        samples: The training table: a frame, an array, or the path of `pixels.csv` or of its folder. The
+            check uses its rows (default: inputs around the model's thresholds), and the file stores the
+            formulas and options that made it (default: those of the matching `Mosaic.table()`).
+
+    Raises:
+        ArbutusError: Arbutus cannot run the model, or would compute other values. No file is written.
     """
-    Path(path).expanduser().write_bytes(_onnx(estimator, features))
+    Path(path).expanduser().write_bytes(_onnx(estimator, features, read_samples(samples)))
 
 
 def model_of(model: Any) -> str | bytes:
@@ -47,7 +58,7 @@ def for_nodes(model: str | bytes) -> str:
     return "data:;base64," + b64encode(model).decode()
 
 
-def _onnx(estimator: Any, features: Iterable[str] | None) -> bytes:
+def _onnx(estimator: Any, features: Iterable[str] | None, samples: Any = None) -> bytes:
     estimator = getattr(estimator, "best_estimator_", estimator)
     known = getattr(estimator, "feature_names_in_", None)
     if hasattr(estimator, "feature_name"):  # the boosters have words of their own
@@ -58,15 +69,17 @@ def _onnx(estimator: Any, features: Iterable[str] | None) -> bytes:
         model = deepcopy(estimator) if hasattr(estimator, "SerializeToString") else _converted(estimator)
     except ImportError as error:
         raise ImportError(f"{error.name} is missing: pip install 'arbutus_eo[models]'") from None
-    except (RuntimeError, ValueError, TypeError, AttributeError) as error:
+    except (RuntimeError, ValueError, TypeError, AttributeError, LookupError, AssertionError) as error:
         reason = str(error).partition("\n")[0]
         raise ArbutusError(f"cannot convert this {type(estimator).__name__} to ONNX: {reason}") from error
     model.graph.name = "model"  # a random one would make the same job a new one
     model.opset_import.sort(key=lambda own: own.domain)
-    if names and names[0] != "Column_0":
-        entries = {entry.key: entry for entry in model.metadata_props}
-        entry = entries.get("feature_names") or model.metadata_props.add(key="feature_names")
-        entry.value = json.dumps(names)
+    names = [] if names[:1] == ["Column_0"] else names
+    entries = {entry.key: entry for entry in model.metadata_props}
+    for key, value in {"feature_names": names, "arbutus_training": recipe_of(names, samples)}.items():
+        if value:
+            (entries.get(key) or model.metadata_props.add(key=key)).value = json.dumps(value)
+    verify(estimator, model, names, samples)
     return bytes(model.SerializeToString())
 
 

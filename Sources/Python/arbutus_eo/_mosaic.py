@@ -21,6 +21,7 @@ from ._legend import colour_bar, grid_words
 from ._program import call, program
 from ._request import fields as request_of
 from ._tables import read_table
+from ._training import note_table
 
 if TYPE_CHECKING:
     import pandas
@@ -226,6 +227,7 @@ class Mosaic:
         if not frames:
             raise ArbutusError("the job made no table, because it had no fields: use table(fields)")
         if list(frames) == ["pixels"] and list(frames["pixels"])[1:3] != ["from", "to"]:
+            note_table(frames["pixels"], self._read("provenance.json"))
             return frames["pixels"]
         # A kept column of that name makes room, as those do that the table has itself.
         frames = {key: frame.rename(columns={"index": "index_1"}) for key, frame in frames.items()}

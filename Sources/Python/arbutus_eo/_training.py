@@ -1,0 +1,58 @@
+"""Carries the formulas and options of a table of pixels into the models that are trained on it."""
+
+from __future__ import annotations
+
+import json
+import os
+import warnings
+from collections import deque
+from pathlib import Path
+from typing import Any
+
+Recipe = dict[str, Any]
+
+# An estimator keeps only the names of its columns, so the latest tables are remembered by these.
+_tables: deque[tuple[frozenset[str], Recipe]] = deque(maxlen=100)
+
+
+def note_table(table: Any, provenance: bytes) -> None:
+    """Records how a table of pixels was made, in its `attrs` and for `recipe_of`."""
+    request = json.loads(provenance)["request"]
+    recipe = {
+        key: request[key] for key in ("select", "each", "step", "fill", "months", "where") if key in request
+    }
+    named = [*request.get("lets", ()), *request.get("expressions", ())]
+    recipe["formulas"] = {one["name"]: one["formula"] for one in named}
+    custom = (text.split("=", 1) for text in request.get("indices", ()) if "=" in text)
+    recipe["indices"] = {name.strip(): formula.strip() for name, formula in custom}
+    table.attrs["training"] = recipe
+    _tables.append((frozenset(table.columns), recipe))
+
+
+def read_samples(samples: Any) -> Any:
+    """Reads `pixels.csv` if `samples` is its path or its folder, and returns anything else as it is."""
+    if not isinstance(samples, (str, os.PathLike)):
+        return samples
+    import pandas
+
+    path = Path(samples).expanduser()
+    path = path / "pixels.csv" if path.is_dir() else path
+    table = pandas.read_csv(path)
+    if path.with_name("provenance.json").exists():
+        note_table(table, path.with_name("provenance.json").read_bytes())
+    return table
+
+
+def recipe_of(features: list[str], samples: Any) -> Recipe | None:
+    """Returns how the samples were made, or else the table of this process that has all the features."""
+    if "training" in getattr(samples, "attrs", ()):
+        return dict(samples.attrs["training"])
+    found = [recipe for columns, recipe in _tables if features and columns.issuperset(features)]
+    if any(recipe != found[0] for recipe in found):
+        warnings.warn(
+            "several tables have the model's features, with different formulas or options, so the model "
+            "stores none; name the right one with save_model(…, samples=table)",
+            stacklevel=4,
+        )
+        return None
+    return found[0] if found else None
