@@ -25,6 +25,7 @@ enum ExpressionHelp {
             STATISTICS OVER TIME (they skip clouds and no data)
               mean median min max sum std count earliest latest
               p1 to p99                      percentiles, such as p90(ndvi)
+              mode                           the most frequent value, for classes
               slope sen                      trends per year
               kendall(X)  welch(A, B)        p-values of a trend, and of a difference
 

@@ -11,7 +11,7 @@ import Testing
     private static let expected: [String: Float] = [
         "first": 2, "last": 10, "newest": 8, "least-cloud": 4, "mean": 5, "median": 4, "quartile": 2,
         "medoid": 4, "min": 1, "max": 10, "count": 5, "sum": 25, "std": 3.872_983, "earliest": 1, "latest": 8,
-        "slope": 25 / 14.8, "sen": 1.5, "geomedian": 4, "p90": 9.2, "kendall": 0.0864,
+        "slope": 25 / 14.8, "sen": 1.5, "geomedian": 4, "p90": 9.2, "kendall": 0.0864, "mode": 1,
     ]
 
     @Test(arguments: Statistic.all.map(\.name) + ["p90"]) func itsValueAndThatOfNothing(name: String) throws {

@@ -52,7 +52,11 @@ struct TaskGridAnswer: Codable {
         bbox = grid.area.map { [$0.west, $0.south, $0.unwrappedEast, $0.north] }
         indices = grid.indices.enumerated().map { number, index in
             var answer = IndexAnswer(index, period: grid.periods.isEmpty ? nil : grid.periods[number])
+            let isReversed = grid.reversedChanges.contains {
+                index.name == $0 || !grid.periods.isEmpty && index.name.hasPrefix($0 + "_")
+            }
             answer.caption = grid.captions[index.name]
+            answer.isReversed = isReversed ? true : nil
             return answer
         }
         brackets = grid.brackets.map(\.interval)
@@ -99,6 +103,8 @@ struct IndexAnswer: Codable {
     let classes: [Member]?
     /// What it shows, where its formula has a known form.
     var caption: String?
+    /// Is set if a positive value of this change is a loss.
+    var isReversed: Bool?
     /// Whether `classes` of the job counts its hectares; nil: no.
     let hasAreas: Bool?
 

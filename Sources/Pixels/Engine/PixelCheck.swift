@@ -2,7 +2,7 @@ import Mosaic
 import Raster
 
 /// Holds the description of a plan's bands, and the numbers in its formulas, against a sample of the pixels
-/// (Description.md, Held against the pixels). It only warns: no pixel depends on it.
+/// (Description.md, Held against the pixels). No pixel depends on it.
 struct PixelCheck {
     let plan: MosaicPlan
     let request: MosaicRequest
@@ -36,13 +36,14 @@ struct PixelCheck {
             lines.append(looks.lazy.compactMap { undeclaredFill(in: name, $0.band, $0.numbers) }.first)
             lines += [
                 blended(name, bands, looks[0].numbers), hiddenZero(in: name, first), units(of: name, bands),
+                scaledTwice(name, first, looks[0].numbers), unscaledBeside(name, first),
             ]
         }
         return lines.compactMap { $0.map { JobWarning(.scene, $0) } }
     }
 
     /// Stored numbers that are data, sorted. Of a file that cannot be read none: its tasks say why.
-    private func numbers(of band: Band) -> [Double] {
+    func numbers(of band: Band) -> [Double] {
         let sample = try? sources.sampled(band.file).look(band: band.number, side: Self.side, rest: .nan)
         return (sample?.values ?? []).filter { band.reflectance(of: $0) != nil }.sorted()
     }
@@ -131,6 +132,34 @@ struct PixelCheck {
             "\(name) has only \(Set(numbers).count) different whole numbers, "
             + "and is blended onto another grid; "
             + "if they are classes, set `resampling=nearest`"
+    }
+
+    /// Programs keep the tags of a packed file when they write its unpacked values.
+    private func scaledTwice(_ name: String, _ band: Band, _ numbers: [Double]) -> String? {
+        guard band.radiometry.origin == .fileScaleAndOffset, abs(band.radiometry.scale) < 1,
+            2 * numbers.count(where: { $0 != $0.rounded() }) > numbers.count
+        else { return nil }
+        return
+            "\(name) is multiplied by the scale \(band.radiometry.scale.brief) that its file "
+            + "declares, although its "
+            + "numbers have fractions; if they are scaled already, "
+            + "set `product='{name: own, scale: 1, offset: 0}'`"
+    }
+
+    /// A scale that is assumed for reflectance does not reach a band whose name is unknown.
+    private func unscaledBeside(_ name: String, _ band: Band) -> String? {
+        guard band.radiometry.origin == .plain, band.isClasses != true, band.unit == nil,
+            let scene = plan.scenes.first(where: { $0.bands[name] != nil }),
+            let other = scene.bands.sorted(by: { $0.key < $1.key }).first(where: {
+                $1.radiometry.scale != 1 && $1.radiometry.keepsSign != true && $1.sample == band.sample
+                    && $1.grid == band.grid
+            })
+        else { return nil }
+        let (scale, offset) = (other.value.radiometry.scale, other.value.radiometry.offset)
+        return
+            "\(other.key) is scaled by \(scale.brief) as reflectance, and \(name) is not; "
+            + "if it is reflectance too, set "
+            + "`scale=\(scale)`" + (offset == 0 ? "" : " and `offset=\(offset.brief)`")
     }
 
     private func hiddenZero(in name: String, _ band: Band) -> String? {

@@ -25,6 +25,8 @@ public struct JobGrid: Sendable {
     public let warnings: [JobWarning]
     /// What expressions show, by their names.
     public internal(set) var captions: [String: String] = [:]
+    /// The outputs in which a positive value is a loss.
+    public internal(set) var reversedChanges: Set<String> = []
     /// The periods that they name.
     public let brackets: [DateRange]
     /// Where the files lie that a large mosaic is cut into; nil for other ones.

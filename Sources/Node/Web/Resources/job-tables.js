@@ -8,7 +8,7 @@ import { landLayer } from './land-layer.js';
 import { legend } from './legend.js';
 import { reasons, table } from './series.js';
 import { chart, enough, isDoubtful } from './series-plot.js';
-import { valuesOf } from './table-rows.js';
+import { ofClass, valuesOf } from './table-rows.js';
 
 /** Bytes of a table, and fields, up to which a browser shows them quickly; further curves in a chart. */
 const most = { bytes: 20e6, fields: 20000, curves: 7 };
@@ -49,6 +49,8 @@ export class JobTables {
   #box = h('div', { class: 'map', role: 'application', 'aria-label': 'Map of the fields' });
   #index = h('select', { 'aria-label': 'Index', onchange: () => this.#load() });
   #date = h('input', { type: 'range', 'aria-label': 'Date', min: '0', oninput: () => this.#choose(this.#field, this.#date.value) });
+  #class = h('select', { 'aria-label': 'Class', onchange: () => this.#showClass() });
+  #areas = h('div', { class: 'areas' });
   #dateText = h('output', { class: 'num' });
   #name = h('select', { 'aria-label': 'Field', onchange: () => this.#choose(this.#name.value, this.#period) });
   #colours = h('div', { class: 'grow' });
@@ -76,6 +78,7 @@ export class JobTables {
       if (size > most.bytes) throw new Error('The tables are too large to be shown here. Download them.');
       const [{ features }, { indices }] = await Promise.all([ask(`/jobs/${this.job}/fields`), ask('/indices')]);
       this.known = indices;
+      this.by = (await ask(`/jobs/${this.job}/request`)).inputs.by;
       this.#fields = features.length;
       if (!this.element.isConnected) return;
       this.#arrange(features);
@@ -105,8 +108,8 @@ export class JobTables {
     this.#other.hidden = features.length < 2;
     this.#index.hidden = this.files.length < 2;
     const field = h('label', {}, 'Field', this.#name);
-    const choices = h('div', { class: 'row' }, this.#index, this.#dates, field, this.#other);
-    fill(this.element, choices, this.#curve, this.#box, this.#colours, this.#numbers, this.#problem);
+    const choices = h('div', { class: 'row' }, this.#index, this.#dates, field, this.by && h('label', {}, 'Class', this.#class), this.#other);
+    fill(this.element, choices, this.#areas, this.#curve, this.#box, this.#colours, this.#numbers, this.#problem);
     if (features.length > most.fields) this.#box.hidden = true;
     else this.#draw(features);
   }
@@ -133,13 +136,23 @@ export class JobTables {
     try {
       const text = await ask(`/artifacts/${this.job}/${encodeURIComponent(name)}.csv`);
       if (name !== this.#index.value) return;
-      this.values = valuesOf(text);
+      this.groups = valuesOf(text, this.by);
+      if (this.groups.length % this.#fields) throw new Error('Fields of the same name cannot be told apart here. Download the table.');
       say(this.#problem, '');
     } catch (error) {
       say(this.#problem, error.message);
       return;
     }
-    this.scale = scaleOf(name, this.known, this.values);
+    const classes = new Map(this.groups.flat().map(({ key, title }) => [key, title]));
+    const keys = [...classes.keys()].sort((a, b) => (a === '') - (b === '') || a - b);
+    fill(this.#class, keys.map((value) => h('option', { value }, classes.get(value))));
+    this.#showClass();
+  }
+
+  /** Shows the rows of the chosen class, which are all rows of a table without classes. */
+  #showClass() {
+    this.values = ofClass(this.groups, this.#class.value);
+    this.scale = scaleOf(this.#index.value, this.known, this.values);
     fill(this.#colours, legend(this.scale));
     const last = Math.max(0, this.values.length / this.#fields - 1);
     this.#date.max = last;
@@ -168,6 +181,15 @@ export class JobTables {
     this.#shapes.forEach((shape, number) => shape.setStyle(this.#style(this.values[first + number], number)));
     this.#shapes[this.#field]?.bringToFront();
     this.#plot();
+    if (this.by) this.#listAreas(this.groups[first + this.#field]);
+  }
+
+  /** Lists the classes of one field in one period. */
+  #listAreas(rows) {
+    const whole = rows.reduce((sum, { area }) => sum + area, 0) || 1;
+    const line = (tag, name, ...numbers) => h('tr', {}, h(tag, {}, name), numbers.map((text) => h(tag, { class: 'n' }, text)));
+    const lines = rows.map(({ title, area }) => line('td', title, (area / 1e4).toFixed(2), ((100 * area) / whole).toFixed(1)));
+    fill(this.#areas, h('table', {}, h('thead', {}, line('th', this.by, 'Hectares', 'Percent')), h('tbody', {}, lines)));
   }
 
   #style({ value, valid }, number) {
@@ -195,7 +217,7 @@ export class JobTables {
     return Array.from({ length: this.values.length / this.#fields }, (_, place) => {
       const row = this.values[place * this.#fields + field];
       const { time, value, valid: share } = row;
-      return { time, value, share, label: period(row), why: reasons[row.reason], isChosen: place === this.#period };
+      return { time, value, share, label: period(row), why: row.reason === 'absent' ? 'not in this field' : reasons[row.reason], isChosen: place === this.#period };
     });
   }
 

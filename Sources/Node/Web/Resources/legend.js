@@ -12,6 +12,7 @@ import { fill, h } from './dom.js';
  * @property {number} high the value of the last colour
  * @property {string} [kind] what its numbers are, such as `day` or `slope`
  * @property {string} [unit]
+ * @property {boolean} [isReversed] whether a change subtracts the later period from the earlier one
  * @property {string} [caption] what it shows, such as `NDVI, summer 2020 minus summer 2016`
  * @property {boolean} [hasAreas] whether the node counts the hectares of its values
  * @property {string} [colormap] the name of its colours
@@ -48,7 +49,10 @@ function label(index, value) {
 export const titleOf = (index) => (index.caption ?? index.title) + (index.unit ? ` (${index.unit})` : '');
 
 /** What the colours of a change mean; none where zero is not between its ends. @param {Index} index */
-export const sensesOf = ({ kind, low, high }) => (['difference', 'slope'].includes(kind) && low < 0 && high > 0 ? ['loss', '', 'gain'] : []);
+export const sensesOf = ({ kind, low, high, isReversed }) => {
+  if (!['difference', 'slope'].includes(kind) || !(low < 0 && high > 0)) return [];
+  return isReversed ? ['gain', '', 'loss'] : ['loss', '', 'gain'];
+};
 
 /** The values of its first, middle and last colour. @param {Index} index */
 export const marksOf = (index) =>

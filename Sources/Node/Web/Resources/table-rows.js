@@ -29,19 +29,24 @@ function reason(row) {
 /**
  * A field in a period.
  * @typedef {{ field: string, from: string, to: string, time: number, value?: number, valid: number,
- *   reason: string }} FieldValue
+ *   reason: string, key: string, title: string, area: number }} FieldValue
  */
 
 /**
  * Reads a table.
  * @param {string} text
- * @returns {FieldValue[]} period by period, each with all fields in the same order
+ * @param {string} [by] the output or layer whose classes have a row each
+ * @returns {FieldValue[][]} the rows of each field, period by period, with the fields in the same order
  */
-export function valuesOf(text) {
+export function valuesOf(text, by) {
   const [names = [], ...rows] = cellsOf(text);
-  return rows.map((cells) => {
+  const values = rows.map((cells) => {
     const row = Object.fromEntries(names.map((name, place) => [name, cells[place] ?? '']));
+    const key = by ? cells[names.indexOf('no_scene') + 1] : '';
     return {
+      key,
+      title: key === '' ? 'Unclassified' : `${key} ${row[`${by}_name`] ?? ''}`.trim(),
+      area: Number(row.area),
       field: row.field,
       from: row.from,
       to: row.to,
@@ -51,4 +56,22 @@ export function valuesOf(text) {
       reason: row.mean === '' ? reason(row) : 'valid',
     };
   });
+  // Fields may share a name. The classes of one field ascend, and its unclassified row comes last.
+  const rank = ({ key }) => (key === '' ? Infinity : Number(key));
+  const groups = [];
+  for (const row of values) {
+    const last = groups.at(-1)?.at(-1);
+    const continues = last && ['field', 'from', 'to'].every((name) => last[name] === row[name]) && rank(last) < rank(row);
+    if (continues) groups.at(-1).push(row);
+    else groups.push([row]);
+  }
+  return groups;
 }
+
+/**
+ * Returns the row of one class for each field and period, without a value where the class is absent.
+ * @param {FieldValue[][]} groups
+ * @param {string} key
+ */
+export const ofClass = (groups, key) =>
+  groups.map((rows) => rows.find((row) => row.key === key) ?? { ...rows[0], value: undefined, valid: 0, reason: 'absent' });

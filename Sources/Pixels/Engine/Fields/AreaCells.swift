@@ -26,6 +26,7 @@ struct AreaCells {
     /// - Throws: `EngineError` where the values of `by` are no classes.
     mutating func cells(of sum: FieldSum, _ key: Double?) throws -> [UInt8] {
         var text: [UInt8] = []
+        if let by, let key, abs(key) > 0x1p24 { throw EngineError(PixelCheck.longCodes(in: by)) }
         if let by, let key, seen.insert(key).inserted,
             key != key.rounded() || seen.count > AreaRules.maxClasses
         {

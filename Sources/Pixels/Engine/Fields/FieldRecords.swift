@@ -78,8 +78,8 @@ struct FieldRecords {
         wait(task)
     }
 
-    /// Passes on the sum of a field's records, or one for each of its classes; each field is asked for once,
-    /// in ascending order.
+    /// Passes on the sum of each class of a field, and then that of the rest, with nil as its key. Each field
+    /// is asked for once, in ascending order.
     ///
     /// - Throws: `EngineError` when a blob is damaged.
     mutating func forEachSum(of field: Int, _ body: (_ key: Double?, FieldSum) throws -> Void) throws {
@@ -87,11 +87,17 @@ struct FieldRecords {
         while let task = takeTask(of: field) {
             let keys = rules?.by == nil ? [] : try numbers(of: task)
             if keys.isEmpty { try add(task, to: &whole) }
-            for key in keys { try add(task, to: &parts[key, default: FieldSum()]) }
+            for key in keys {
+                if key.isFinite {
+                    try add(task, to: &parts[key, default: FieldSum()])
+                } else {
+                    try add(task, to: &whole)
+                }
+            }
             finish(task)
         }
-        guard !parts.isEmpty else { return try body(nil, whole) }
         for (key, sum) in parts.sorted(by: { $0.key < $1.key }) { try body(key, sum) }
+        try body(nil, whole)
     }
 
     private mutating func add(_ task: Int, to sum: inout FieldSum) throws {

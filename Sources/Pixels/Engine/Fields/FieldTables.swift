@@ -103,8 +103,27 @@ final class FieldTables: Sendable {
                     last = (touching, Array(",\(own.from),\(own.to),\(touching.count)".utf8))
                 }
                 let area = place.map { outlines[$0].areas[$1] } ?? fields.areas[field]
-                try records.forEachSum(of: field) { key, sum in
-                    let row = FieldRow(sum, area: key == nil ? area : sum.ground.pixels)
+                var classified = 0.0
+                try records.forEachSum(of: field) { key, measured in
+                    var (sum, pixels) = (measured, key == nil ? area - classified : measured.ground.pixels)
+                    if key != nil {
+                        classified += pixels
+                    } else if plan.rules.areas?.by != nil {
+                        let (seen, unseen) = (
+                            sum.record.weight + sum.record.masked + sum.record.noData,
+                            pixels - sum.ground.pixels
+                        )
+                        if plan.rules.clip != nil, classified > 0 { pixels = seen }
+                        guard classified == 0 || seen > 0 || pixels > 1e-6 * area else { return }
+                        if plan.rules.clip == nil, unseen > 1e-6 * area {
+                            sum.ground.addUnseen(
+                                squareMetres: try unseen
+                                    * (place.map {
+                                        try zones[$0].grid.pixelArea(amid: outlines[$0].window(of: $1))
+                                    } ?? plan.grid.pixelArea(amid: fields.window(of: field))))
+                        }
+                    }
+                    let row = FieldRow(sum, area: pixels)
                     table.text += names[field]
                     table.text += last?.cells ?? []
                     row.appendStatistics(to: &table.text)

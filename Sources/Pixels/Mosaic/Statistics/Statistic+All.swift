@@ -4,7 +4,7 @@ extension Statistic {
     /// Those of one series but the percentiles, in the order of the help.
     static let all = [
         first, last, newest, leastCloud, mean, median, quartile, medoid, min, max, count, sum, std, earliest,
-        latest, slope, sen, kendall, geomedian,
+        latest, slope, sen, kendall, geomedian, mode,
     ]
 
     /// The statistic of this name, `p1` to `p99` among them.
@@ -97,6 +97,29 @@ extension Statistic {
             metadata: ": the first quartile of the index of each scene"),
         unit: .input, scratchBytes: selectionBytes,
         kernel: { arb_quartile($0.values, $0.dates, $0.results[0], $0.pixels, $0.scratch) })
+
+    /// The most frequent value, and the lowest of equally frequent ones.
+    static let mode = Statistic(
+        name: "mode", title: "most frequent value", unit: .input, scratchBytes: { dates, _ in 4 * dates },
+        cost: sortCost,
+        kernel: { call in
+            let values = call.scratch.assumingMemoryBound(to: Float.self)
+            for pixel in 0..<call.pixels {
+                var count = 0
+                for case let plane? in call.values where !plane[pixel].isNaN {
+                    values[count] = plane[pixel] + 0
+                    count += 1
+                }
+                var sorted = UnsafeMutableBufferPointer(start: values, count: count)
+                sorted.sort()
+                var (best, length) = (Float.nan, 0)
+                // A value that equals the one `length` places earlier has a longer run than any before it.
+                for place in 0..<count where values[place] == values[place - length] {
+                    (best, length) = (values[place], length + 1)
+                }
+                call.results[0]?[pixel] = best
+            }
+        })
 
     static func percentile(_ percent: Int) -> Statistic {
         Statistic(

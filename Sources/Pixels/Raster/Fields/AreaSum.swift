@@ -9,6 +9,12 @@ public struct AreaSum {
 
     public init() {}
 
+    /// The key under which a task lists the part of a field that has no class.
+    public static let unclassified = Float.infinity
+
+    /// Adds ground that no task has measured.
+    public mutating func addUnseen(squareMetres: Double) { area += squareMetres }
+
     /// The value with the largest area; the lowest of equals.
     public var mode: Float? { areas.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key }
 

@@ -59,7 +59,7 @@ final class FieldMeter {
                 for plane in planes where plan.rules.areas?.by != nil { plane.append(keys.map(Double.init)) }
                 // A field without a class keeps its row.
                 for key in keys.isEmpty ? [nil] : keys.map(Optional.some) {
-                    measure(field, of: fields, own, in: task.window, only: key)
+                    measure(field, of: fields, own, in: task.window, only: key, plan.rules)
                 }
                 continue
             }
@@ -111,35 +111,45 @@ final class FieldMeter {
         -> [Float]
     {
         var (found, last, isOpen) = (Set<Float>(), Float.nan, true)
+        var hasGaps = false
         let values = classes.pointer(for: window.count)
         strips(of: field, of: fields, own) { strip, shares in
             strip.forEachShare(shares, in: window) { _, place in
+                if !values[place].isFinite { hasGaps = true }
                 guard isOpen, values[place] != last, values[place].isFinite else { return }
                 last = values[place] + 0
                 found.insert(last)
                 isOpen = found.count <= AreaRules.maxClasses && last == last.rounded()
             }
         }
-        return found.sorted()
+        return found.sorted() + (hasGaps ? [AreaSum.unclassified] : [])
     }
 
     /// Adds a field's records, or those of one of its classes.
     private func measure(
-        _ field: Int, of fields: FieldOutlines, _ own: PixelWindow, in window: PixelWindow, only key: Float?
+        _ field: Int, of fields: FieldOutlines, _ own: PixelWindow, in window: PixelWindow, only key: Float?,
+        _ rules: RenderRules
     ) {
+        // Unclassified land counts whether it has a value or not, unless a clip has cut it off.
+        let isUnclassified = key == AreaSum.unclassified
+        let counted = Reason.allCases.map {
+            $0 == .valid || isUnclassified && ($0 != .outside || rules.clip == nil)
+        }
         for plane in planes { plane.open(room: own.count) }
         strips(of: field, of: fields, own) { strip, shares in
             if let key {
                 let values = classes.pointer(for: window.count)
-                strip.forEachShare(shares, in: window) { if values[$1] != key { shares[$0] = 0 } }
+                strip.forEachShare(shares, in: window) {
+                    if isUnclassified ? values[$1].isFinite : values[$1] != key { shares[$0] = 0 }
+                }
             }
             for plane in planes { plane.gather(shares, in: strip) }
             guard let areas else { return }
             let ground = ground.pointer(for: strip.count + strip.height)
             areas.fill(strip, into: ground, stride: strip.width + 1)
-            for plane in planes { plane.weigh(shares, by: ground, in: strip) }
+            for plane in planes { plane.weigh(shares, by: ground, in: strip, counting: counted) }
         }
-        let isInside = window.contains(fields.window(of: field))
+        let isInside = !isUnclassified && window.contains(fields.window(of: field))
         for plane in planes {
             let count = plane.count
             let area = key == nil ? fields.areas[field] : plane.sum.pixels
@@ -222,15 +232,22 @@ private final class FieldPlane {
     }
 
     /// Adds their square metres.
-    func weigh(_ part: UnsafePointer<Double>, by ground: UnsafePointer<Double>, in strip: PixelWindow) {
+    ///
+    /// - Parameter counted: says for each `Reason` whether its pixels add to the area.
+    func weigh(
+        _ part: UnsafePointer<Double>, by ground: UnsafePointer<Double>, in strip: PixelWindow,
+        counting counted: [Bool]
+    ) {
         let (values, reasons) = (values.pointer(for: window.count), reasons.pointer(for: window.count))
         let wantsMode = rules?.columns.contains(.mode) == true
         var own = sum
         strip.forEachShare(part, in: window) { share, place in
             own.pixels += part[share]
-            guard reasons[place] == Reason.valid.rawValue else { return }
+            guard counted[Int(reasons[place])] else { return }
             let area = part[share] * ground[share]
-            (own.area, own.total) = (own.area + area, own.total + area * Double(values[place]))
+            own.area += area
+            guard reasons[place] == Reason.valid.rawValue else { return }
+            own.total += area * Double(values[place])
             if wantsMode { own.areas[AreaSum.bin(values[place]), default: 0] += area }
         }
         sum = own

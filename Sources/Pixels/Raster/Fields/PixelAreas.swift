@@ -1,5 +1,5 @@
 import Foundation
-import Mosaic
+public import Mosaic
 
 /// The square metres of the pixels of a window on the WGS 84 ellipsoid. They are measured every few
 /// kilometres, and interpolated between.
@@ -67,5 +67,16 @@ struct PixelAreas {
                 }
             }
         }
+    }
+}
+
+extension Grid {
+    /// Returns the square metres of the pixel in the middle of a window.
+    public func pixelArea(amid window: PixelWindow) throws -> Double {
+        let pixel = PixelWindow(
+            x: window.x + window.width / 2, y: window.y + window.height / 2, width: 1, height: 1)
+        var area = 0.0
+        try PixelAreas(pixel, of: self).fill(pixel, into: &area, stride: 1)
+        return area
     }
 }
