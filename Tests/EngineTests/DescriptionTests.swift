@@ -138,6 +138,8 @@ import Testing
         trial.request.resampling = .nearest
         #expect(try trial.run().values().prefix(4) == [11, 12, 13, 14])
         try ProductFile("b/rain_20200702.tif", [10], pixel: 120).write(in: trial.folder + "/in")
+        #expect(try trial.job().plan.warnings.contains { $0.contains("heat is missing on 1 of 2 dates") })
+        trial.request.expressions = [NamedExpression(name: "x", formula: "sum(heat + rain)")]
         #expect(sentence { try trial.job() }.contains("no other scene of 2020-07-02 and of its place"))
         try ProductFile("b/rain_b_20200701.tif", [10], pixel: 120).write(in: trial.folder + "/in/c")
         #expect(sentence { try trial.job() }.contains("have rain on 2020-07-01; remove one"))

@@ -49,6 +49,12 @@ struct OwnRasters {
             if !band.sample.isInteger, band.isClasses == nil, try describer.sample().lookLikeClasses {
                 band.isClasses = true
             }
+            // Bytes and a few distinct integers may be classes. Heights and counts have many values.
+            if band.sample.isInteger, band.isClasses == nil,
+                try band.radiometry.scale != 1 || band.sample.bytes > 1 && Set(describer.sample()).count > 64
+            {
+                band.isClasses = false
+            }
             layers[name] = band
         }
         return layers.isEmpty ? nil : layers

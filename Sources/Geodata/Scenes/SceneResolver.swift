@@ -107,11 +107,14 @@ public struct SceneResolver: Sendable {
                 "`bands` has no effect here, because it is only for single rasters; the file "
                     + "names say which bands they are")
         }
-        let ownBands = drafts.ownBands(among: wishes.words ?? [])
+        let features = try request.derivedFeatures().filter { name in drafts.contains { $0.has(name) } }
+        let ownBands = features.union(drafts.ownBands(among: wishes.words ?? [])).sorted()
         let needed = try needed.map {
             ownBands.isEmpty ? $0 : try request.reading(own: ownBands).neededBands()
         }
-        if needed?.isSubset(of: BandName.common) == false { try request.checkWords(among: drafts.bandNames) }
+        if needed?.isSubset(of: BandName.common) == false {
+            try request.reading(own: features).checkWords(among: drafts.bandNames)
+        }
         if request.maskFile != nil, request.mask != .none {
             for index in drafts.indices {
                 // Formulas may still read it.
@@ -119,17 +122,18 @@ public struct SceneResolver: Sendable {
                 drafts[index].moreMasks += [own].compactMap(\.self)
             }
         }
-        let rules = DescriptionRules(
+        var rules = DescriptionRules(
             needed: needed, ownBands: ownBands, known: Set(drafts.flatMap { $0.bands(among: needed ?? []) }),
             models: models, checksRadiometry: checkingRadiometry, appliesOwnMasks: true)
+        drafts = try joined(SceneDuplicates.dropped(drafts), &lost, &rules)
         let describer = try SceneDescriber(request, rules, owners, ledger)
-        drafts = try joined(SceneDuplicates.dropped(drafts), &lost, needed: needed)
         let scenes = SceneDuplicates.withoutCopies(
             try scenes(of: drafts, by: describer, &lost))
         let notes: [(JobWarning.Code, String?)] = [
             (.scenesUnusable, try lost.warning(besides: scenes.count)), (.scenesLeftOut, chosen.note),
             (.notScenes, NoScene.warning(about: found.strays)), (.scenesLeftOut, met.note ?? listed.note),
             (.time, SceneDuplicates.warning(about: scenes)),
+            (.time, rules.groups.flatMap { Self.warning(about: scenes, in: $0) }),
         ]
         // A request may come from elsewhere.
         let searched = (request.found ?? []).lazy.flatMap { $0.warnings ?? [] }.prefix(3)
@@ -157,12 +161,22 @@ public struct SceneResolver: Sendable {
     }
 
     /// With the parts of each scene together, and without found parts that nothing completes.
-    private func joined(_ drafts: [SceneDraft], _ lost: inout LostScenes, needed: Set<String>?) throws
-        -> [SceneDraft]
+    private func joined(_ drafts: [SceneDraft], _ lost: inout LostScenes, _ rules: inout DescriptionRules)
+        throws -> [SceneDraft]
     {
-        guard let needed, needed.count > 1 else { return drafts }
-        var join = SceneJoin(needed: needed)
-        return try join.joined(drafts, by: work).filter { draft in
+        guard let all = rules.needed, all.count > 1 else { return drafts }
+        func join(_ drafts: [SceneDraft], by bands: Set<String>) throws -> [SceneDraft] {
+            var join = SceneJoin(needed: bands)
+            return try join.joined(drafts, by: work)
+        }
+        let groups = try BandGroups(request.reading(own: rules.ownBands))
+        let maySplit = groups.groups.count > 1 && groups.all == all && rules.known == all
+        var joined = maySplit && groups.separatesRadar ? drafts : try join(drafts, by: all)
+        if maySplit, joined.contains(where: { $0.joinedBands(among: all) != all }) {
+            (joined, rules.groups) = (try groups.groups.reduce(drafts, join), groups)
+        }
+        return joined.filter { draft in
+            let needed = rules.groups?.required(of: draft.bands(among: all)) ?? all
             guard draft.isFound, draft.parts.isEmpty,
                 let band = needed.subtracting(draft.bands(among: needed)).min()
             else { return true }
@@ -174,6 +188,24 @@ public struct SceneResolver: Sendable {
                         + BandWords.pointer))
             return false
         }
+    }
+
+    /// Bands that share most of their dates probably should share all.
+    private static func warning(about scenes: [Scene], in groups: BandGroups) -> String? {
+        let days = groups.groups.compactMap { $0.min() }.map { band in
+            (
+                band: band,
+                days: Set(scenes.filter { $0.bands[band] != nil }.compactMap(\.acquired).map(Timestamp.day))
+            )
+        }
+        let all = Set(days.flatMap(\.days))
+        guard !groups.separatesRadar, 2 * days.reduce(all, { $0.intersection($1.days) }).count >= all.count,
+            let short = days.first(where: { $0.days != all }), let day = all.subtracting(short.days).min()
+        else { return nil }
+        return
+            "\(short.band) is missing on \(all.count - short.days.count) of \(all.count) dates, "
+            + "such as \(day); "
+            + "each statistic uses the dates that have its bands"
     }
 
     /// The scenes that can be used, with the offsets that their pixels have.

@@ -10,4 +10,6 @@ struct DescriptionRules: Codable, Sendable {
     var models: [String: PlannedModel]?
     var checksRadiometry = false
     var appliesOwnMasks = false
+    /// Is set if a scene needs only some of the bands.
+    var groups: BandGroups?
 }

@@ -62,7 +62,8 @@ struct SceneDescriber: Sendable {
         var (scene, bands) = try assembler.assemble(draft)
         scene.warnings += draft.announcements(of: scene)
         let witnesses = rules.checksRadiometry ? assembler.witnesses(of: &scene, draft) : [:]
-        scene = RadiometryGuard(witnesses: witnesses, sources: ledger).settled(scene)
+        let excluded = SampleGaps(values: assembler.request.nodata ?? [], valid: assembler.request.valid)
+        scene = RadiometryGuard(witnesses: witnesses, sources: ledger, excluded: excluded).settled(scene)
         scene.warnings += assembler.radiometryWarnings(scene)
         return (scene, bands)
     }
@@ -98,6 +99,10 @@ struct SceneDescriber: Sendable {
         try SceneFiles.describe(files, by: work)
         let addresses = drafts.lazy.flatMap { $0.sources.values.lazy.map(\.address) }
         return try work.map(drafts, as: .checking, reading: addresses) { draft in
+            var assembler = assembler
+            if let groups = rules.groups {
+                assembler.needed = groups.required(of: draft.joinedBands(among: groups.all))
+            }
             let first = draft.parts.isEmpty ? assembler : assembler.restricted(to: draft, isFirst: true)
             var whole = try scene(of: draft, by: first).scene
             for part in draft.parts {

@@ -24,6 +24,7 @@ struct SceneJoin {
     mutating func joined(_ drafts: [SceneDraft], by work: PlanningWork) throws -> [SceneDraft] {
         let partial = drafts.enumerated().compactMap {
             number, draft -> (number: Int, bands: Set<String>, file: String)? in
+            guard draft.parts.isEmpty else { return nil }
             let bands = draft.bands(among: needed)
             let source = bands.min().flatMap(draft.band(meant:)).flatMap { draft.sources[$0] }
             return bands == needed ? nil : source.map { (number, bands, $0.address) }
@@ -155,5 +156,12 @@ extension Scene {
         first.parts = nil
         classification?.parts = (own.parts ?? []) + [first] + (mask.parts ?? [])
         reading?.mask? += " and \(title)"
+    }
+}
+
+extension SceneDraft {
+    /// Returns those of some bands that it has, itself or in the parts that were joined to it.
+    func joinedBands(among words: Set<String>) -> Set<String> {
+        Set(([self] + parts).flatMap { $0.bands(among: words) })
     }
 }

@@ -4,7 +4,7 @@ title: plain numbers
 # Bands with a common name, such as red and nir, are reflectance.
 # Beside such bands, these are reflectance, too.
 reflectances: [swir, "swir#", "swir##", "swir_#", "nir#", "nir_#", nir_narrow, nir_broad, narrow_nir, rededge,
-  "rededge#", "rededge_#", red_edge, "red_edge#", "red_edge_#", "re#", yellow, pan, coastal_aerosol, coastal_blue]
+  "rededge#", "rededge_#", red_edge, "red_edge#", "red_edge_#", re, "re#", yellow, pan, coastal_aerosol, coastal_blue]
 # Bands with these words hold classes or bits.
 class_names: ["*_qa_*", "*_qc_*", "*_flag_*", "*_flags_*", "*_class_*", "*_classes_*", "*_classification_*",
   "*_landcover_*", "*_land_cover_*", "*_landuse_*", "*_land_use_*", "*_lulc_*", "*_worldcover_*", "*_lc_type#_*",

@@ -26,6 +26,8 @@ struct RadiometryGuard: Sendable {
     let witnesses: [String: ReferenceBand]
     /// Says how files are read here.
     let sources: any SourceOpener
+    /// The numbers that the request declares to be nodata, which say nothing about the offset.
+    var excluded: SampleGaps?
 
     /// The scene with the offset that its samples have, and a warning that says so where it is another.
     ///
@@ -110,7 +112,10 @@ struct RadiometryGuard: Sendable {
         for (name, band) in bands.sorted(by: { $0.key < $1.key }) where samples[name] == nil {
             do {
                 let sample = try sources.sampled(band.file).look(band: band.number, side: side)
-                samples[name] = band.nodata.map(sample.without) ?? sample
+                let gaps = [excluded, scene.bands[name]?.gaps].compactMap(\.self)
+                samples[name] = sample.without { number in
+                    number == band.nodata || gaps.contains { $0.contains(number) }
+                }
             } catch {
                 let warning = "checking the radiometry without \(name): \(error)"
                 if !scene.warnings.contains(warning) { scene.warnings.append(warning) }
@@ -161,7 +166,7 @@ extension Scene {
 
 extension BandSample {
     /// The sample with 0 where the file has no data.
-    fileprivate func without(_ nodata: Double) -> BandSample {
-        BandSample(columns: columns, rows: rows, values: values.map { $0 == nodata ? 0 : $0 })
+    fileprivate func without(_ isNodata: (Double) -> Bool) -> BandSample {
+        BandSample(columns: columns, rows: rows, values: values.map { isNodata($0) ? 0 : $0 })
     }
 }

@@ -16,6 +16,16 @@ public struct BandUses: Sendable {
         var isWithin = true
     }
 
+    /// A computation that makes new values between those of a band or a model.
+    public struct Blend: Hashable, Sendable {
+        /// A band, or a model with `()` behind its name.
+        public let name: String
+        /// As the user wrote it: `median`, `moving`, or an option.
+        public let cause: String
+        /// The mean of zeros and ones is a frequency, and so no mistake.
+        public let isMean: Bool
+    }
+
     private enum Operand {
         case number(Float)
         case values(Source)
@@ -27,6 +37,11 @@ public struct BandUses: Sendable {
     /// Those that are tested for bits, or for being equal to a code.
     public private(set) var classes: Set<String> = []
     public private(set) var bits: Set<String> = []
+    public private(set) var blends: [Blend] = []
+    /// The bands and layers that are compared with a code that float32 cannot hold.
+    public private(set) var longCodes: Set<String> = []
+    private var select = SelectionRule.first
+    private var fills = false
     public private(set) var thresholds: [Threshold] = []
     /// By the names of the outputs that have a band's unit.
     public private(set) var sources: [String: Source] = [:]
@@ -42,12 +57,17 @@ public struct BandUses: Sendable {
         let rules = request.select.rules
         for named in outputs.all where named.planes.count == 1 {
             for rule in rules {
+                (select, fills) = (rule, request.fill != nil)
                 let name = rules.count == 1 ? named.name : "\(named.name)_\(rule.rawValue)"
                 let reduces = request.step != nil || !named.hasStatistic
                 let own = named.isOwnIndex ? named.inputs[0].termsOfBands : named.planes[0].terms
                 let terms = own + (reduces ? [.statistic(rule, text: "")] : [])
-                // Steps are reduced before the formula sees them.
-                sources[name] = read(terms, steps: request.timeRules.steps == nil ? nil : rule).source
+                // A custom index is computed before the steps are.
+                let steps = request.timeRules.steps == nil || named.isOwnIndex ? nil : rule
+                var result = read(own, steps: steps)
+                if !named.hasStatistic { noteBlend(of: result, by: rule, isOption: true) }
+                if reduces { result = Self.reduced(result, by: rule) }
+                sources[name] = result.source
                 if request.fill != nil { sources[name]?.isExact = false }
                 for case .statistic(let rule, _) in terms
                 where rule.statistic.minValues > needs[name]?.values ?? 1 {
@@ -74,16 +94,34 @@ public struct BandUses: Sendable {
             case .input(let formula):
                 let name = formula.isReflectance ? formula.bands.first : BuiltInIndex.of(formula)?.name
                 let input = name.map { Operand.values(Source(name: $0)) } ?? .other
+                if let steps { noteBlend(of: input, by: steps, isOption: true) }
+                if steps != nil, fills { noteBlend(of: input, "`fill`", isMean: true) }
                 stack.append(steps.map { Self.reduced(input, by: $0) } ?? input)
             case .during: stack.append(operands[0])
             case .along(let window):
+                if window.length > 1 { noteBlend(of: operands[0], "moving", isMean: true) }
                 stack.append(window.length == 1 ? operands[0] : Self.reduced(operands[0], by: .mean))
-            case .output(let own): stack.append(read(own, steps: steps))
-            case .statistic(let rule, _): stack.append(Self.reduced(operands[0], by: rule))
+            case .output(let own, let column):
+                let value = read(own, steps: steps)
+                if !own.hasStatistic { noteBlend(of: value, by: column.rule ?? select, isOption: true) }
+                stack.append(value)
+            case .statistic(let rule, _):
+                noteBlend(of: operands[0], by: rule, isOption: false)
+                stack.append(Self.reduced(operands[0], by: rule))
             case .operation(let step): stack.append(result(of: step, operands))
             }
         }
         return stack[0]
+    }
+
+    private mutating func noteBlend(of operand: Operand, by rule: SelectionRule, isOption: Bool) {
+        guard rule == .mean || rule == .geomedian || rule.statistic.percent != nil else { return }
+        noteBlend(of: operand, isOption ? "`select=\(rule)`" : "\(rule)", isMean: rule == .mean)
+    }
+
+    private mutating func noteBlend(of operand: Operand, _ cause: String, isMean: Bool) {
+        guard let source = operand.source, source.isExact else { return }
+        _ = blends.place(adding: Blend(name: source.name, cause: cause, isMean: isMean))
     }
 
     private static func reduced(_ operand: Operand, by rule: SelectionRule) -> Operand {
@@ -105,6 +143,8 @@ public struct BandUses: Sendable {
         case .constant(let value): return .number(value)
         case .layer(let name): return .values(Source(name: name))
         case .keep: return operands[0]
+        case .model(let name, _, 0): return .values(Source(name: name + "()", isWithin: false))
+        case .choose: return operands.dropFirst().first { $0.source?.name.hasSuffix("()") == true } ?? .other
         case .bit:
             bits.formUnion(sources.prefix(1).map(\.name))
             classes.formUnion(bits)
@@ -112,6 +152,7 @@ public struct BandUses: Sendable {
             // Dry days are `rain == 0`, and rain has no classes.
             guard let number, number != 0, number == number.rounded() else { break }
             classes.formUnion(sources.filter(\.isExact).map(\.name))
+            if abs(number) >= 0x1p24 { longCodes.formUnion(sources.map(\.name)) }
         case .less, .lessOrEqual, .greater, .greaterOrEqual:
             guard let number, let source = sources.first else { break }
             let threshold = Threshold(name: source.name, value: Double(number))

@@ -3,7 +3,9 @@ extension MosaicPlan {
     /// reflectance chooses its scenes for itself.
     public mutating func describeOutputs(by uses: BandUses) {
         let shown = indices.filter { $0.formula.isReflectance && !$0.isTrueColour }.flatMap(\.bands)
-        let lone = shown.filter { name in scenes.allSatisfy { $0.bands[name]?.radiometry.keepsSign == true } }
+        let lone = shown.filter { name in
+            scenes.allSatisfy { $0.bands[name].map { $0.radiometry.keepsSign == true } ?? true }
+        }
         if rules.select.pick == .first, indices.count > 1, !lone.isEmpty { rules.loneBands = lone.sorted() }
         for (place, index) in indices.enumerated() {
             guard let source = uses.sources[index.name] else { continue }
