@@ -12,7 +12,7 @@ public struct EngineFingerprint: Sendable {
     public let text: String
     /// Counts the changes to what a pixel's value is, or a plan may say, that the self-test does not show. In
     /// a cluster of two versions a job then runs on the nodes of one of them.
-    private static let rules = 4
+    private static let rules = 5
     /// Counts what plans may say in addition, such as another index, where all that earlier plans say has the
     /// same pixels as before. No part of tasks' keys, so their results stay.
     private static let plans = 9

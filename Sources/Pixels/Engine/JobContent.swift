@@ -97,7 +97,8 @@ public struct JobContent: Codable, Sendable {
     /// - Parameter fingerprint: of the engine that makes the part; nil: this one's.
     /// - Throws: `PlanError` when there is no such part.
     public func part(_ part: SheetPart, fingerprint: String? = nil) throws -> JobContent {
-        let plan = try (cut?.whole(of: plan) ?? plan).part(part, each: request.each)
+        let plan = try (cut?.whole(of: plan) ?? plan).part(
+            part, each: self.plan.periods == nil ? nil : request.each)
         let files = Set(
             plan.scenes.flatMap(\.allBands).flatMap(\.files).map(\.address) + plan.sideFiles)
         var request = request

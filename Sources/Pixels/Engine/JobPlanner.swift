@@ -128,10 +128,11 @@ public struct JobPlanner {
         let models = try resolver.readModels()
         let like = try resolver.likeGrid()
         let (found, warnings, ownBands) = try resolver.resolved(checkingRadiometry: checkRadiometry)
-        var placed = request.reading(own: ownBands).calling(models)
+        var placed = try request.reading(own: ownBands).calling(models).measuringWindows(on: found)
         let bands = try placed.neededBands()
-        for scene in found { try check(scene, has: bands) }
-        let scenes = try request.select.order(found).map { found[$0] }
+        let groups = try BandGroups(placed)
+        for scene in found { try check(scene, has: groups.required(of: Set(scene.bands.keys))) }
+        let scenes = try placed.select.order(found).map { found[$0] }
         placed.area = try like.map { try Area(covering: $0.bounds, in: $0.crs) } ?? request.area
         let fields = try JobFields(placed, owners)
         let given = Given(
@@ -151,14 +152,18 @@ public struct JobPlanner {
         plan.indices = try SpectralIndex.resolve(request, ranges: ranges)
         let uses = try BandUses(request)
         plan.describeOutputs(by: uses)
-        let all =
-            try warnings + request.expressionWarnings() + plan.shortSeries(by: uses)
-            + (checkRadiometry
-                ? PixelCheck(plan: plan, request: request, uses: uses, sources: sources).warnings : [])
-            + [
-                plan.trendWarning, request.seasonWarning(for: plan.scenes),
-                request.changeWarning(for: plan.scenes),
-            ].compactMap(\.self)
+        let check = PixelCheck(plan: plan, request: request, uses: uses, sources: sources)
+        var all = try warnings + request.expressionWarnings() + plan.shortSeries(by: uses)
+        if checkRadiometry {
+            all +=
+                try check.checkClasses() + check.warnings
+                + OutputSample.thresholdWarnings(of: plan, from: sources)
+        }
+        all += plan.gridWarnings(for: request)
+        all += try [
+            plan.trendWarning, plan.referenceWarning, request.seasonWarning(for: plan.scenes),
+            request.changeWarning(for: plan.scenes),
+        ].compactMap(\.self)
         plan.jobWarnings = all.isEmpty ? nil : all
         return (plan, sources)
     }
@@ -200,6 +205,7 @@ public struct JobPlanner {
             area: fields?.widened(bounds, placements) ?? bounds)
         if fields == nil, like == nil { try area.check(wide, placements) }
         let grid = try area.cut(like ?? wide)
+        if request.resampling != .nearest { AdjoiningTiles.join(&scenes, &placements, on: grid) }
         let largest =
             indices.count > TaskDepth.manyOutputs
             ? MosaicPlan.blockEdge : request.makesTables ? JobFields.largestEdge : .max

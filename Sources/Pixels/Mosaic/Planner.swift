@@ -89,10 +89,7 @@ public enum Planner {
         guard !window.isEmpty else {
             throw PlanError("the area is smaller than a pixel; check `bbox`")
         }
-        let corner = lattice.bounds(of: window)
-        return Grid(
-            crs: lattice.crs, originX: corner.left, originY: corner.top, pixelWidth: lattice.pixelWidth,
-            pixelHeight: lattice.pixelHeight, columns: window.width, rows: window.height)
+        return lattice.part(window)
     }
 
     /// The side of a task in pixels: 1024 where that leaves some dozens of tasks to share, less for a smaller

@@ -63,6 +63,7 @@ public struct Band: Codable, Hashable, Sendable {
     /// true: it declares no value without data, and the `usualFill` of its type is none.
     public var assumesFill: Bool?
     /// true: its numbers are codes, which are never blended.
+    /// It is false for a layer of integers that are known to be measurements.
     public var isClasses: Bool?
     /// true for a mask that a formula reads as it is stored.
     public var isMask: Bool?
@@ -81,6 +82,8 @@ public struct Band: Codable, Hashable, Sendable {
     public var parts: [Band]?
     /// Of a band of a cube.
     public var chunks: BandChunks?
+    /// The extent of all adjoining tiles of its date, if the job averages them into coarser pixels.
+    public var tiling: Grid?
     public var radiometry: Radiometry
     /// How often columns and rows were halved. Set while a task is rendered, and nil in plans (`halved`).
     public var halvings: Int?

@@ -30,7 +30,9 @@ extension MosaicPlan {
         if let period = task.period { bytes.append("period \(period)") }
         for number in numbers {
             describe(scenes[number], bands, &bytes)
-            if isDated { bytes.append(scenes[number].acquired) }
+            if isDated || scenes[number].bands.values.contains(where: { $0.tiling != nil }) {
+                bytes.append(scenes[number].acquired)
+            }
             if isOverTime { bytes.append(scenes[number].cloudCover) }
             // Where a warped scene comes to lie depends on the grid files that PROJ finds.
             let extent = extents[number]
@@ -160,7 +162,8 @@ extension MosaicPlan {
             bytes.append("without \(gaps.values), within \(gaps.valid.map { [$0.low, $0.high] } ?? [])")
         }
         if band.assumesFill == true { bytes.append("without the usual fill") }
-        if band.isClasses == true { bytes.append("classes") }
+        if let isClasses = band.isClasses { bytes.append(isClasses ? "classes" : "measurements") }
+        if let tiling = band.tiling { bytes.append(tiling) }
         for part in band.parts ?? [] {
             bytes.append("and the mask")
             describe(part, &bytes)

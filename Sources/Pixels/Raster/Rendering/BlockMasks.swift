@@ -11,6 +11,8 @@ struct MaskGroup {
 
     struct Mask {
         let table: [UInt8]
+        /// Whether pixels are means of many samples, so that the class at their centre hides nothing.
+        let isAveraged: Bool
         let samples: HiddenSamples
         /// The window's pixels: 1 where they are hidden.
         let plane: UnsafeMutablePointer<UInt8>
@@ -38,10 +40,7 @@ struct BlockMasks {
 
     /// The pixels whose classes decide the mask of a window.
     func reach(of window: PixelWindow) -> PixelWindow {
-        let halo = Int(rules.maskBuffer.rounded(.up))
-        return PixelWindow(
-            x: window.x - halo, y: window.y - halo, width: window.width + 2 * halo,
-            height: window.height + 2 * halo)
+        window.widened(by: Int(rules.maskBuffer.rounded(.up)))
     }
 
     /// Of some choices those for which a classification does not hide the whole window.
@@ -57,19 +56,21 @@ struct BlockMasks {
     }
 
     /// - Parameter reach: the mask buffer in pixels of the classification.
-    func groups(of choices: [Int], _ scene: Scene, _ window: PixelWindow, reach: Double) -> [MaskGroup] {
+    func groups(of choices: [Int], _ scene: Scene, _ window: PixelWindow, reach: Double, averaged: Set<Int>)
+        -> [MaskGroup]
+    {
         guard let classification = scene.classification, rules.mask != .none else {
             return [MaskGroup(choices: choices)]
         }
         do {
-            return try groups(of: choices, classification, window, reach: reach)
+            return try groups(of: choices, classification, window, reach: reach, averaged: averaged)
         } catch {
             return [MaskGroup(choices: choices, problem: RasterError(error))]
         }
     }
 
     private func groups(
-        of choices: [Int], _ classification: Band, _ window: PixelWindow, reach: Double
+        of choices: [Int], _ classification: Band, _ window: PixelWindow, reach: Double, averaged: Set<Int>
     ) throws -> [MaskGroup] {
         let wide = self.reach(of: window)
         let halo = window.x - wide.x
@@ -78,19 +79,25 @@ struct BlockMasks {
         var groups: [MaskGroup] = []
         for choice in choices {
             guard let table = masks[choice]?.table else { continue }
-            if let same = groups.firstIndex(where: { $0.mask?.table == table }) {
+            let isAveraged = averaged.contains(choice)
+            if let same = groups.firstIndex(where: {
+                $0.mask?.table == table && $0.mask?.isAveraged == isAveraged
+            }) {
                 groups[same].choices.append(choice)
                 continue
             }
             let plane = sampler.scratch.octets(.plane(4 + groups.count), atLeast: window.count)
-            if halo == 0 {
+            if isAveraged {
+                plane.update(repeating: 0, count: window.count)
+            } else if halo == 0 {
                 arb_mask_classes(classes, table, plane, window.count)
             } else {
                 grow(classes, table, wide, window, into: plane)
             }
             let samples = HiddenSamples(classification, table: table, reach: reach)
             let mask = MaskGroup.Mask(
-                table: table, samples: samples, plane: plane, classes: classes + halo * wide.width + halo,
+                table: table, isAveraged: isAveraged, samples: samples, plane: plane,
+                classes: classes + halo * wide.width + halo,
                 stride: wide.width)
             groups.append(MaskGroup(choices: [choice], mask: mask))
         }

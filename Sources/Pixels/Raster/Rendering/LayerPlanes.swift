@@ -39,8 +39,10 @@ final class LayerPlanes {
         defer { (sampler.fillsCorners, sampler.stripRows) = before }
         (sampler.fillsCorners, sampler.stripRows) = (false, MosaicPlan.blockEdge)
         // Whole numbers may be classes, which have no mean.
-        let method = band.sample.isInteger ? .nearest : band.resampling(rules.resampling)
-        let sampled = SampledBand(band, ratio: try sampler.ratio(to: band.grid), job: job, resampling: method)
+        let ratio = try sampler.ratio(to: band.grid)
+        let isAveraged = band.isClasses == false && ratio >= AdjoiningTiles.minRatio
+        let method = band.sample.isInteger && !isAveraged ? .nearest : band.resampling(rules.resampling)
+        let sampled = SampledBand(band, ratio: ratio, job: job, resampling: method)
         let plane = Plane(count: window.count)
         try sampler.sample(sampled, window, method, without: nil, into: plane.values)
         let (scale, offset) = (band.radiometry.scale, band.radiometry.offset)

@@ -98,6 +98,9 @@ public final class RenderContext: Sendable {
     /// - Throws: `RasterError` when the file of one cannot be read.
     func models() throws -> ModelEvaluators { try (whole ?? self).loaded.get(of: plan, from: sources) }
 
+    /// Replaces the models of the plan.
+    func use(_ models: ModelEvaluators) { loaded.use(models) }
+
     /// Loads the models ahead of the first pixel. Rendering meets any failure again, and reports it.
     public func loadModels() { _ = Result { try models() } }
 

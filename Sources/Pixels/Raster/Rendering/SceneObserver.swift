@@ -22,17 +22,6 @@ struct SceneValues {
 /// bit of its coordinate) and on the plan. Windows are the blocks of the job grid, whatever the thread or the
 /// memory, so neither changes a byte.
 final class SceneObserver {
-    /// What a scene offers, ready to be sampled.
-    struct Prepared {
-        let bands: [String: SampledBand]
-        let radiometry: [String: Radiometry]
-        /// The finest grid of the bands of each choice: what one covers does not depend on the others.
-        let grids: [Grid]
-        /// The mask buffer in pixels of the classification.
-        let maskReach: Double
-        let date: DateNumbers
-    }
-
     /// An input for which a scene is looked at, and what it does not need of it any more.
     struct Target {
         /// Its place among the inputs of the graph.
@@ -61,7 +50,7 @@ final class SceneObserver {
     let choices: SceneChoices
     private let usedBands: [String]
 
-    private var prepared: [Int: Prepared] = [:]
+    private var prepared: [Int: PreparedScene] = [:]
     /// Whether bands are read even where the classification hides all that is wanted of a scene.
     var readsHidden = false
     var shortcuts = Shortcuts.all
@@ -86,7 +75,7 @@ final class SceneObserver {
         _ number: Int, in window: PixelWindow, for targets: [Target],
         found: (Target, SceneValues) -> Void
     ) -> [RasterError] {
-        let scene: Prepared
+        let scene: PreparedScene
         let covers: [Cover]
         do {
             scene = try prepare(number)
@@ -100,7 +89,9 @@ final class SceneObserver {
             covers[$0.choice].inside > 0 && isOpen($0, covers[$0.choice], but: nil, 0..<window.count)
         }
         guard !open.isEmpty else { return [] }
-        let groups = masks.groups(of: open.map(\.choice), plan.scenes[number], window, reach: scene.maskReach)
+        let groups = masks.groups(
+            of: open.map(\.choice), plan.scenes[number], window, reach: scene.maskReach,
+            averaged: scene.averaged)
         var failures: [RasterError] = []
         for group in groups {
             let own = open.filter { group.choices.contains($0.choice) }
@@ -125,7 +116,7 @@ final class SceneObserver {
 
     /// The same for the targets that share a mask and strips.
     private func observe(
-        _ scene: Prepared, _ views: [View], _ group: MaskGroup, _ window: PixelWindow,
+        _ scene: PreparedScene, _ views: [View], _ group: MaskGroup, _ window: PixelWindow,
         _ found: (Target, SceneValues) -> Void
     ) -> [RasterError] {
         let seen = views.filter { $0.hidden != [0..<window.height] }.map(\.target)
@@ -161,7 +152,7 @@ final class SceneObserver {
 
     /// 1 where the scene shows a pixel. A gap in a measurement is a place of its series; the land beside the
     /// swath of a picture is none.
-    private func cover(of scene: Prepared, _ view: View, _ mask: MaskGroup.Mask?, _ window: PixelWindow)
+    private func cover(of scene: PreparedScene, _ view: View, _ mask: MaskGroup.Mask?, _ window: PixelWindow)
         -> SceneValues
     {
         let values = view.target.destination ?? scratch.floats(.plane(1), atLeast: window.count)
@@ -222,7 +213,7 @@ final class SceneObserver {
     }
 
     private func values(
-        of scene: Prepared, _ sampled: SampledBands, _ view: View, _ mask: MaskGroup.Mask?,
+        of scene: PreparedScene, _ sampled: SampledBands, _ view: View, _ mask: MaskGroup.Mask?,
         _ window: PixelWindow
     ) throws -> SceneValues {
         let choice = choices.all[view.target.choice]
@@ -310,7 +301,7 @@ final class SceneObserver {
 
     /// The bands that a choice reads, for several outputs with their dark pixels (`DarkPixels`).
     private func bands(
-        of choice: SceneChoice, _ scene: Prepared, _ sampled: SampledBands, _ count: Int
+        of choice: SceneChoice, _ scene: PreparedScene, _ sampled: SampledBands, _ count: Int
     ) -> [String: UnsafeMutablePointer<Float>] {
         guard choice.planes.count > 1 else { return sampled.planes }
         var planes = sampled.planes
@@ -337,7 +328,9 @@ final class SceneObserver {
         if plan.rules.mask != .none, let classification = plan.scenes[number].classification,
             try isPatient || sampler.isNear(classification, window)
         {
-            visible = try masks.visible(wanted, in: window, of: classification)
+            visible =
+                try masks.visible(wanted, in: window, of: classification)
+                + prepare(number).averaged.intersection(wanted)
         }
         return Set(visible.flatMap { choices.all[$0].reads }).sorted()
     }
@@ -356,56 +349,23 @@ final class SceneObserver {
     private typealias Cover = (plane: UnsafeMutablePointer<UInt8>, inside: Int)
 
     /// The cover of each choice.
-    private func covers(of scene: Prepared, _ window: PixelWindow) throws -> [Cover] {
-        var known: [Grid: Cover] = [:]
+    private func covers(of scene: PreparedScene, _ window: PixelWindow) throws -> [Cover] {
+        var known: [Grid?: Cover] = [:]
         return try scene.grids.map { grid in
             if let cover = known[grid] { return cover }
             let plane = scratch.octets(.covered(known.count), atLeast: window.count)
-            let cover = (plane, try sampler.coverage(of: grid, window, into: plane))
+            let cover = (plane, try grid.map { try sampler.coverage(of: $0, window, into: plane) } ?? 0)
             known[grid] = cover
             return cover
         }
     }
 
-    func prepare(_ number: Int) throws -> Prepared {
+    func prepare(_ number: Int) throws -> PreparedScene {
         if let known = prepared[number] { return known }
-        let scene = plan.scenes[number]
-        var bands: [String: SampledBand] = [:]
-        var radiometry: [String: Radiometry] = [:]
-        for name in usedBands {
-            guard let band = scene.bands[name] else {
-                throw RasterError(
-                    "scene \(scene.id) has no band \(name); remove the scene, or choose another index")
-            }
-            let ratio = try sampler.ratio(to: band.grid)
-            bands[name] = SampledBand(
-                band, ratio: ratio, job: plan.grid, resampling: band.resampling(plan.rules.resampling),
-                halvings: try halvings(of: band, ratio))
-            radiometry[name] = band.radiometry
-        }
-        let grids = try choices.all.map { choice in
-            let grids = choice.bands.compactMap { scene.bands[$0]?.grid }
-            guard let finest = grids.min(by: { $0.pixelWidth < $1.pixelWidth }) else {
-                throw RasterError("scene \(scene.id) has none of the bands \(choice.bands)")
-            }
-            return finest
-        }
-        let buffer = plan.rules.maskBuffer
-        let ratio = buffer > 0 ? try scene.classification.map { try sampler.ratio(to: $0.grid) } : nil
-        let result = Prepared(
-            bands: bands, radiometry: radiometry, grids: grids, maskReach: buffer * (ratio ?? 0),
-            date: DateNumbers(secondsSince1970: scene.acquired, season: plan.rules.season))
+        let result = try PreparedScene(number, of: plan, bands: usedBands, choices, sampler)
         if prepared.count >= Self.maxPrepared { prepared.removeAll() }
         prepared[number] = result
         return result
-    }
-
-    /// How often a band may be halved before its samples are averaged.
-    private func halvings(of band: Band, _ ratio: Double) throws -> (times: Int, by: CoarserLevels)? {
-        let rule = plan.rules.averaging ?? .samples
-        guard rule != .samples, ratio > 1.9 else { return nil }
-        let found = try reader.halvings(of: band)
-        return found.by == .wavelet || rule == .overviews ? found : nil
     }
 
     /// Bands of a scene at the pixels of a window, by name.
@@ -422,7 +382,7 @@ final class SceneObserver {
         var unmet: UnsafeMutablePointer<UInt8>?
     }
 
-    private func sample(_ scene: Prepared, for wanted: [Int], _ group: MaskGroup, _ window: PixelWindow)
+    private func sample(_ scene: PreparedScene, for wanted: [Int], _ group: MaskGroup, _ window: PixelWindow)
         -> SampledBands
     {
         var sampled = SampledBands()

@@ -37,6 +37,13 @@ final class HiddenSamples {
         return hidden
     }
 
+    /// Returns the same rule for the mask of an adjoining tile, which may hide samples of this scene's
+    /// pixels.
+    func continued(by mask: Band) -> HiddenSamples {
+        met = true
+        return HiddenSamples(mask, table: table, reach: reach)
+    }
+
     func takeMet() -> Bool {
         defer { met = false }
         return met

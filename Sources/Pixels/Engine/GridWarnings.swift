@@ -1,0 +1,57 @@
+import Mosaic
+import Raster
+
+// Warns where the job's grid loses detail that another grid would keep.
+
+extension MosaicPlan {
+    func gridWarnings(for request: MosaicRequest) -> [JobWarning] {
+        ([shiftWarning(request)].compactMap(\.self) + samplingWarnings).map { JobWarning(.scene, $0) }
+    }
+
+    /// `resolution` and `crs` put the grid on multiples of the pixel size, where Landsat's pixels are not.
+    private func shiftWarning(_ request: MosaicRequest) -> String? {
+        guard request.resolution != nil || request.crs != nil, zones == nil else { return nil }
+        let names = usedBands
+        let bands = scenes.flatMap { scene in names.compactMap { scene.bands[$0] } }
+        let alike = bands.filter {
+            $0.grid.crs == grid.crs && abs($0.grid.pixelWidth / grid.pixelWidth - 1) < 1e-6
+        }
+        guard let first = alike.first, alike.allSatisfy({ grid.offset(in: $0.grid) == nil }) else {
+            return nil
+        }
+        let options = [request.resolution.map { _ in "`resolution`" }, request.crs.map { _ in "`crs`" }]
+            .compactMap(\.self).joined(separator: " and ")
+        let isDefault = bands.allSatisfy {
+            $0.grid.crs == grid.crs && $0.grid.pixelWidth >= first.grid.pixelWidth
+        }
+        return
+            "with \(options), the grid is shifted against the scenes' own pixels of that size, "
+            + "so they are resampled; "
+            + "to copy them, leave out \(options)\(isDefault ? ", or instead use" : " and use") "
+            + "`like=\(first.file.address)`"
+    }
+
+    /// Classes have no mean, so a coarse pixel takes the one at its centre.
+    private var samplingWarnings: [String] {
+        guard rules.resampling != .nearest, let job = zones == nil ? grid : zones?.first?.grid else {
+            return []
+        }
+        let layers = (rules.layers ?? [:]).filter { $1.isClasses ?? $1.sample.isInteger }
+        let bands = (scenes.first?.bands ?? [:]).filter { $1.isClasses == true }
+        return layers.merging(bands) { layer, _ in layer }.sorted { $0.key < $1.key }.compactMap {
+            name, band in
+            let middle = job.bounds(of: PixelWindow(x: job.columns / 2, y: job.rows / 2, width: 1, height: 1))
+            guard let pixel = try? CoordinateTransform(from: job.crs, to: band.grid.crs).bounds(of: middle)
+            else { return nil }
+            let ratio = min(
+                (pixel.right - pixel.left) / band.grid.pixelWidth,
+                (pixel.top - pixel.bottom) / band.grid.pixelHeight)
+            guard ratio >= AdjoiningTiles.minRatio else { return nil }
+            return
+                "\(name) is \(ratio.rounded().brief) times finer than the job's pixels and is read "
+                + "as classes, so only "
+                + "the nearest sample counts; to use all its samples, "
+                + "compute on its grid with `like=\(band.file.address)`"
+        }
+    }
+}

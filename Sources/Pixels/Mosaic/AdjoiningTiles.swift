@@ -1,0 +1,105 @@
+/// Finds the scenes that are tiles of one image, so that a coarse pixel on a seam is the mean of the samples
+/// on both sides (Grid.md, Resampling).
+public enum AdjoiningTiles {
+    /// How many job pixels beyond its edge a tile reads of its neighbours, which suffices for cubic
+    /// resampling.
+    public static let margin = 3
+    /// From this ratio of a job pixel to a sample on, samples are averaged.
+    public static let minRatio = 1.95
+
+    private struct TileGroup: Hashable {
+        let band: String
+        let crs: CRS
+        let numbers: [Double?]
+    }
+
+    /// Sets `Band.tiling`, and widens the extents of such scenes, so that a task has all the tiles that it
+    /// reads.
+    public static func join(_ scenes: inout [Scene], _ placements: inout [Placement], on job: Grid) {
+        let coarse = scenes.indices.filter {
+            placements[$0].ratio(of: job, to: placements[$0].finest) >= minRatio
+        }
+        guard coarse.count > 1 else { return }
+        let passes = Overpasses(scenes).numbers
+        var groups: [TileGroup: [(scene: Int, grid: Grid)]] = [:]
+        for number in coarse {
+            for (name, band) in scenes[number].bands
+            where band.isClasses != true && placements[number].ratio(of: job, to: band.grid) >= minRatio {
+                let numbers = [
+                    scenes[passes[number]].acquired, Double(Float(band.grid.pixelWidth)),
+                    band.radiometry.scale, band.radiometry.offset,
+                ]
+                groups[TileGroup(band: name, crs: band.grid.crs, numbers: numbers), default: []].append(
+                    (number, band.grid))
+            }
+        }
+        var joined: Set<Int> = []
+        for (key, members) in groups {
+            let first = members[0].grid
+            let tiles = members.compactMap { scene, grid in
+                first.window(of: grid).map { (scene: scene, window: $0) }
+            }
+            let windows = Set(tiles.map(\.window))
+            let touching = tiles.filter { tile in
+                windows.contains { $0 != tile.window && !$0.intersection(tile.window.widened(by: 1)).isEmpty }
+            }
+            guard let left = touching.map(\.window.x).min(), let top = touching.map(\.window.y).min(),
+                let right = touching.map(\.window.endX).max(), let bottom = touching.map(\.window.endY).max()
+            else { continue }
+            let whole = first.part(PixelWindow(x: left, y: top, width: right - left, height: bottom - top))
+            for tile in touching { scenes[tile.scene].bands[key.band]?.tiling = whole }
+            joined.formUnion(touching.map(\.scene))
+        }
+        for number in joined {
+            placements[number].extent = job.bounds(
+                of: job.windowCovering(placements[number].extent).widened(by: margin))
+        }
+    }
+}
+
+extension MosaicPlan {
+    /// Returns the other scenes that continue a band of a scene beyond its edges.
+    public func tiles(adjoining number: Int, band name: String) -> [Scene] {
+        guard let band = scenes[number].bands[name], band.tiling != nil else { return [] }
+        let scene = scenes[number]
+        let tolerance = Overpass(scene)?.longest ?? 0
+        return scenes.indices.filter { other in
+            guard extents[other].intersects(extents[number]),
+                abs((scenes[other].acquired ?? 0) - (scene.acquired ?? 0)) <= tolerance,
+                let next = scenes[other].bands[name]
+            else { return false }
+            return next.tiling == band.tiling && next.grid != band.grid
+                && next.radiometry.scale == band.radiometry.scale
+                && next.radiometry.offset == band.radiometry.offset
+        }.map { scenes[$0] }
+    }
+}
+
+extension Placement {
+    /// Returns the size of a job pixel in pixels of one of the scene's bands.
+    fileprivate func ratio(of job: Grid, to band: Grid) -> Double {
+        min(job.pixelWidth / pixelWidth, job.pixelHeight / pixelHeight) * finest.pixelWidth / band.pixelWidth
+    }
+}
+
+extension Grid {
+    /// Returns where another grid lies in this one; nil if their pixels differ.
+    public func window(of other: Grid) -> PixelWindow? {
+        other.offset(in: self).map { other.window.offset(x: $0.x, y: $0.y) }
+    }
+
+    /// Returns a window as a grid of its own.
+    public func part(_ window: PixelWindow) -> Grid {
+        let corner = bounds(of: window)
+        return Grid(
+            crs: crs, originX: corner.left, originY: corner.top, pixelWidth: pixelWidth,
+            pixelHeight: pixelHeight, columns: window.width, rows: window.height)
+    }
+}
+
+extension PixelWindow {
+    /// Returns the window with a margin on all four sides.
+    public func widened(by margin: Int) -> PixelWindow {
+        PixelWindow(x: x - margin, y: y - margin, width: width + 2 * margin, height: height + 2 * margin)
+    }
+}

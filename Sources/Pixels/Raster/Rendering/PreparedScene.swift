@@ -1,0 +1,57 @@
+import Mosaic
+
+/// The bands of a scene, ready to be sampled on the job's grid.
+struct PreparedScene {
+    let bands: [String: SampledBand]
+    let radiometry: [String: Radiometry]
+    /// The finest grid of the bands of each choice, so that what one covers does not depend on the others.
+    /// It is nil where the scene lacks these bands, as a radar scene lacks those of NDVI.
+    let grids: [Grid?]
+    /// The choices whose pixels each span several pixels of the mask.
+    let averaged: Set<Int>
+    /// The mask buffer in pixels of the classification.
+    let maskReach: Double
+    let date: DateNumbers
+
+    init(
+        _ number: Int, of plan: MosaicPlan, bands names: [String], _ choices: SceneChoices,
+        _ sampler: BandSampler
+    ) throws {
+        let (scene, rules) = (plan.scenes[number], plan.rules)
+        var bands: [String: SampledBand] = [:]
+        for name in names {
+            guard let band = scene.bands[name] else { continue }
+            let ratio = try sampler.ratio(to: band.grid)
+            let halvings =
+                (rules.averaging ?? .samples) == .samples || ratio <= 1.9
+                ? nil : try sampler.reader.halvings(of: band)
+            bands[name] = SampledBand(
+                band, ratio: ratio, job: plan.grid, resampling: band.resampling(rules.resampling),
+                halvings: halvings?.by == .wavelet || rules.averaging == .overviews ? halvings : nil,
+                adjoining: plan.tiles(adjoining: number, band: name).compactMap { tile in
+                    tile.bands[name].map { ($0, tile.classification) }
+                })
+        }
+        grids = try choices.all.map { choice in
+            let grids = choice.bands.compactMap { scene.bands[$0]?.grid }
+            if !grids.isEmpty || scene.bands.isEmpty,
+                let missing = choice.reads.first(where: { bands[$0] == nil })
+            {
+                throw RasterError(
+                    "scene \(scene.id) has no band \(missing); remove the scene, or choose another index")
+            }
+            return grids.min { $0.pixelWidth < $1.pixelWidth }
+        }
+        let coarse = choices.all.indices.filter { choice in
+            let read = choices.all[choice].bands.compactMap { bands[$0] }
+            return read.contains { $0.factor > 1 } && !read.contains { $0.band.isClasses == true }
+        }
+        let mask = rules.maskBuffer > 0 || !coarse.isEmpty ? scene.classification : nil
+        let maskRatio = try mask.map { try sampler.ratio(to: $0.grid) } ?? 0
+        (self.bands, radiometry) = (bands, bands.mapValues(\.band.radiometry))
+        (averaged, maskReach) = (
+            maskRatio < AdjoiningTiles.minRatio ? [] : Set(coarse), rules.maskBuffer * maskRatio
+        )
+        date = DateNumbers(secondsSince1970: scene.acquired, season: rules.season)
+    }
+}
