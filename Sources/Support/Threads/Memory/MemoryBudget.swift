@@ -46,7 +46,11 @@ public final class MemoryBudget: Sendable {
 
     /// Is called once, before any work or cache exists.
     public func setLimit(_ bytes: Int) {
-        state.withLock { $0.ledger = MemoryLedger(limit: bytes) }
+        state.withLock {
+            $0.ledger = MemoryLedger(limit: bytes)
+            // The first reservations may come before the next measurement is due.
+            $0.ledger.measured(resident: resident())
+        }
         limitBytes.store(bytes, ordering: .relaxed)
     }
 
