@@ -82,7 +82,17 @@ public struct JobFetch: Sendable {
         files += try await ordered.concurrentMap(limit: Self.parallelFiles) {
             try await copy($0.key, $0.value, from: holders, tally)
         }
+        try removePartialDownloads(of: Set(files.map(\.name)))
         return files.sorted { $0.name < $1.name }
+    }
+
+    /// A file that was computed again may have another checksum, so its earlier download is never continued.
+    private func removePartialDownloads(of names: Set<String>) throws {
+        for entry in try FileManager.default.contentsOfDirectory(atPath: folder)
+        where entry.hasPrefix(".") && entry.hasSuffix(".part") {
+            let name = entry.split(separator: ".").dropLast(2).joined(separator: ".")
+            if names.contains(name) { unlink("\(folder)/\(entry)") }
+        }
     }
 
     /// Mosaics of single periods that have no valid pixel, and so no files, as the fetched STAC item names
