@@ -4,7 +4,7 @@ import PackageDescription
 // The program can do without the data share: ARBUTUS_SHARE=no leaves it and the tests out.
 let hasShare = Context.environment["ARBUTUS_SHARE"] != "no"
 
-// ARBUTUS_TESTS=RasterTests,EngineTests builds these test targets alone.
+// ARBUTUS_TESTS=PixelTests,EngineTests builds these test targets alone.
 let chosenTests = Context.environment["ARBUTUS_TESTS"]?.split(separator: ",").map(String.init)
 
 // These small modules draw whole scenes and maps, or read all sources: many minutes without it.
@@ -36,23 +36,64 @@ let package = Package(
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
         .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
+        .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
+        .systemLibrary(name: "CPNG", pkgConfig: "libpng", providers: [.apt(["libpng-dev"])]),
         .target(name: "CKernels", cSettings: [.unsafeFlags(["-O3", "-ffp-contract=off"])]),
-        .target(name: "Mosaic", dependencies: ["CKernels"], plugins: ["EmbedProfiles"]),
-        .target(name: "Models", dependencies: ["Mosaic", "CKernels"], swiftSettings: optimized),
+        .target(name: "Basics", dependencies: ["Blobs", "CGDAL", "Threads"]),
+        .target(name: "Platform", dependencies: ["Basics", "CISAL", "CKernels", "Threads"]),
+        .target(name: "Requests", dependencies: ["Basics", "CKernels"], plugins: ["EmbedFiles"]),
+        .target(name: "Plans", dependencies: ["Basics", "CKernels", "Requests"]),
+        .target(
+            name: "Models", dependencies: ["Basics", "CKernels", "Plans", "Requests"],
+            swiftSettings: optimized),
         .target(name: "Threads"),
         .target(name: "Cluster", swiftSettings: simulated),
         .target(name: "Simulator", dependencies: ["Cluster"], swiftSettings: simulated),
         .target(
-            name: "Raster",
-            dependencies: ["Mosaic", "Models", "Threads", "HTTP", "Blobs", "CGDAL", "CISAL", "CKernels"]),
+            name: "Files",
+            dependencies: [
+                "Basics", "Blobs", "CGDAL", "CISAL", "CKernels", "HTTP", "Platform", "Requests", "Threads",
+            ]),
+        .target(name: "Projection", dependencies: ["Basics", "CGDAL", "Files", "Plans"]),
+        .target(
+            name: "Formats",
+            dependencies: [
+                "Basics", "Blobs", "CGDAL", "CISAL", "CKernels", "Files", "Models", "Plans", "Platform",
+                "Projection", "Requests", "Threads",
+            ]),
+        .target(
+            name: "Functions",
+            dependencies: ["Basics", "Blobs", "CKernels", "Plans", "Projection", "Requests", "Threads"],
+            plugins: ["EmbedFiles"]),
+        .target(
+            name: "Render",
+            dependencies: [
+                "Basics", "CGDAL", "CKernels", "Files", "Formats", "Functions", "Models", "Plans", "Platform",
+                "Projection", "Requests", "Tables", "Threads", "Writers",
+            ]),
+        .target(
+            name: "Writers",
+            dependencies: [
+                "Basics", "CGDAL", "CISAL", "CKernels", "CPNG", "Files", "Plans", "Platform", "Projection",
+                "Requests",
+            ]),
+        .target(
+            name: "MapTiles",
+            dependencies: [
+                "Basics", "CGDAL", "Files", "Formats", "Plans", "Platform", "Projection", "Requests",
+                "Writers",
+            ]),
+        .target(
+            name: "Tables",
+            dependencies: ["Basics", "CKernels", "MapTiles", "Plans", "Projection", "Requests"]),
         .target(name: "Journals", dependencies: [.product(name: "GRDB", package: "GRDB.swift")]),
         .target(name: "Sodium", dependencies: ["CSodium"]),
-        .target(name: "Cipher", dependencies: ["Sodium", "COpenSSL"]),
-        .target(name: "Blobs", dependencies: ["CKernels", "CISAL"]),
+        .target(name: "Cipher", dependencies: ["COpenSSL", "Sodium"]),
+        .target(name: "Blobs", dependencies: ["CISAL", "CKernels"]),
         .target(
             name: "Transport",
             dependencies: [
-                "Cluster", "Sodium", "Cipher",
+                "Cipher", "Cluster", "Sodium",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
             ]),
@@ -60,33 +101,85 @@ let package = Package(
             name: "Wire",
             dependencies: ["Cluster", .product(name: "SwiftProtobuf", package: "swift-protobuf")],
             exclude: ["Protos"]),
-        .target(name: "Features", dependencies: ["Mosaic", "CISAL"]),
-        .target(name: "Vectors", dependencies: ["Features", "Mosaic", "Raster", "Threads", "CGDAL"]),
-        .target(name: "Archives", dependencies: ["Raster", "CGDAL"]),
-        .target(name: "ObjectStorage", dependencies: ["Raster", "CGDAL"]),
-        .target(name: "Gazetteer", dependencies: ["Mosaic", "Raster", "CGDAL"], swiftSettings: optimized),
+        .target(name: "Features", dependencies: ["Basics", "CExpat", "CISAL"]),
+        .target(
+            name: "Vectors",
+            dependencies: [
+                "Basics", "CGDAL", "Features", "Files", "Formats", "Plans", "Projection", "Requests",
+                "Threads",
+            ]),
+        .target(name: "Archives", dependencies: ["Basics", "CGDAL", "Files"]),
+        .target(name: "ObjectStorage", dependencies: ["Basics", "CGDAL", "Files"]),
+        .target(
+            name: "Gazetteer",
+            dependencies: ["Basics", "CGDAL", "Files", "Formats", "Platform", "Projection"],
+            swiftSettings: optimized),
         .target(
             name: "Scenes",
             dependencies: [
-                "Mosaic", "Raster", "Vectors", "Archives", "Cipher", "Threads", "CKernels", "Yams",
-            ],
-            exclude: ["Profiles"], plugins: ["EmbedProfiles"]),
-        .plugin(name: "EmbedProfiles", capability: .buildTool()),
+                "Archives", "Basics", "Files", "Formats", "Plans", "Products", "Projection", "Requests",
+                "Threads", "Vectors",
+            ]),
         .target(
-            name: "Sample", dependencies: ["Mosaic", "Raster", "Scenes", "CGDAL"], swiftSettings: optimized),
-        .target(name: "Engine", dependencies: ["Mosaic", "Raster", "Blobs", "Scenes", "Vectors", "Threads"]),
+            name: "Catalogues",
+            dependencies: ["Basics", "Formats", "Products", "Projection", "Requests", "Scenes", "Writers"]),
+        .target(
+            name: "Products",
+            dependencies: ["Basics", "CKernels", "Cipher", "Files", "Formats", "Requests", "Yams"],
+            exclude: ["Profiles"], plugins: ["EmbedFiles"]),
+        .plugin(name: "EmbedFiles", capability: .buildTool()),
+        .target(
+            name: "Sample", dependencies: ["Basics", "CGDAL", "Files", "Products", "Projection"],
+            swiftSettings: optimized),
+        .target(
+            name: "Engine",
+            dependencies: [
+                "Basics", "Blobs", "Files", "Formats", "Functions", "Plans", "Platform", "Products",
+                "Projection",
+                "Render", "Requests", "Scenes", "Tables", "Threads", "Vectors", "Writers",
+            ]),
+        .target(
+            name: "NodeState",
+            dependencies: [
+                "API", "Basics", "Blobs", "Cluster", "Engine", "Plans", "Projection", "Requests", "Sodium",
+                "Threads", "Transport", "Wire",
+            ]),
+        .target(
+            name: "NodeDisk",
+            dependencies: [
+                "API", "Blobs", "Cluster", "Engine", "Journals", "NodeState", "ObjectStorage", "Platform",
+                "Sodium", "Wire", "Writers", .product(name: "Logging", package: "swift-log"),
+            ]),
+        .target(
+            name: "Transfers",
+            dependencies: [
+                "Basics", "Blobs", "Cipher", "Cluster", "Engine", "Files", "Journals", "NodeDisk",
+                "NodeState", "Platform", "Sodium", "Threads", "Transport", "Wire",
+                .product(name: "Logging", package: "swift-log"),
+            ]),
+        .target(
+            name: "NodeScenes",
+            dependencies: [
+                "Basics", "Catalogues", "Cluster", "Engine", "Journals", "NodeState", "Requests", "Scenes",
+                "Threads", "Transfers", "Wire", .product(name: "Logging", package: "swift-log"),
+            ]),
         .target(
             name: "NodeRuntime",
             dependencies: [
-                "Cluster", "Transport", "Wire", "Sodium", "Cipher", "Engine", "Mosaic", "Raster", "Scenes",
-                "Blobs", "Journals", "Threads", "ObjectStorage", "Vectors", "API",
+                "API", "Basics", "Blobs", "Catalogues", "Cluster", "Engine", "Files", "Formats", "Functions",
+                "Journals",
+                "MapTiles", "NodeDisk", "NodeScenes", "NodeState", "ObjectStorage", "Plans", "Platform",
+                "Products", "Projection", "Render", "Requests", "Scenes", "Sodium", "Threads", "Transfers",
+                "Transport", "Vectors", "Wire", "Writers",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
             name: "Web",
             dependencies: [
-                "NodeRuntime", "Cluster", "Wire", "Mosaic", "Raster", "Scenes", "Sodium", "Blobs",
-                "Transport", "Gazetteer", "API", "Engine", "Vectors", "Threads", "Cipher",
+                "API", "Basics", "Blobs", "Catalogues", "Cipher", "Cluster", "Engine", "Files", "Gazetteer",
+                "MapTiles", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "Plans", "Platform",
+                "Products", "Projection", "Requests", "Sodium", "Tables", "Threads", "Transfers", "Transport",
+                "Vectors", "Wire",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "HummingbirdTLS", package: "hummingbird"),
@@ -95,37 +188,42 @@ let package = Package(
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ], resources: [.copy("Resources")]),
-        .target(name: "HTTP", dependencies: ["CCurl"]),
-        .target(name: "Services", dependencies: ["HTTP", "Mosaic", "Scenes", "Sodium"]),
+        .target(name: "HTTP", dependencies: ["CCurl", "Sodium"]),
+        .target(
+            name: "Services",
+            dependencies: ["Basics", "Catalogues", "HTTP", "Products", "Requests", "Scenes"]),
         .target(name: "API"),
-        .target(name: "Client", dependencies: ["API", "Sodium", "HTTP"]),
-        .target(name: "Entries", dependencies: ["Features", "Mosaic"]),
+        .target(name: "Client", dependencies: ["API", "HTTP", "Requests", "Sodium"]),
+        .target(name: "Entries", dependencies: ["Basics", "Features"]),
         .target(
             name: "ShareNode",
             dependencies: [
-                "NodeRuntime", "Cluster", "Transport", "Wire", "Engine", "Entries", "Mosaic", "Raster",
-                "Blobs",
-                "Sodium", "Threads", .product(name: "Logging", package: "swift-log"),
+                "Basics", "Blobs", "Cluster", "Entries", "MapTiles", "NodeDisk", "NodeRuntime", "NodeState",
+                "Platform", "Sodium", "Threads", "Transfers", "Transport", "Wire",
+                .product(name: "Logging", package: "swift-log"),
             ]),
         .target(
             name: "ShareWeb",
             dependencies: [
-                "Web", "ShareNode", "NodeRuntime", "Entries", "Mosaic", "Raster", "Vectors", "Blobs",
+                "API", "Basics", "Blobs", "Entries", "NodeRuntime", "ShareNode", "Vectors", "Web",
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "NIOCore", package: "swift-nio"),
             ], resources: [.copy("Resources")]),
         .target(
             name: "DataShare",
             dependencies: [
-                "CPostgres", "NodeRuntime", "Cluster", "Entries", "Mosaic", "Raster",
+                "Basics", "CPostgres", "Cluster", "Entries", "NodeState", "Platform", "Requests",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .executableTarget(
             name: "arbutus",
             dependencies: [
-                "Mosaic", "Raster", "Blobs", "Scenes", "Engine", "Sample", "Cluster", "Simulator",
-                "NodeRuntime", "Web", "Client", "Services", "Threads", "Vectors", "ObjectStorage", "API",
-                "Cipher", "Yams",
+                "API", "Basics", "Blobs", "Catalogues", "Cipher", "Client", "Cluster", "Engine", "Files",
+                "Formats", "Functions", "HTTP", "MapTiles", "NodeDisk", "NodeRuntime", "NodeScenes",
+                "NodeState",
+                "ObjectStorage", "Plans", "Platform", "Products", "Projection", "Render", "Requests",
+                "Sample", "Scenes", "Services", "Simulator", "Threads", "Transfers", "Vectors", "Web",
+                "Writers", "Yams",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ] + (hasShare ? ["DataShare", "Entries", "ShareNode", "ShareWeb"] : []),
@@ -135,41 +233,55 @@ let package = Package(
         .target(name: "CDiskFaults", path: "Tests/CDiskFaults"),
         .target(name: "RealData", path: "Tests/RealData"),
         .testTarget(name: "ThreadsTests", dependencies: ["Threads"]),
-        .testTarget(name: "MosaicTests", dependencies: ["Mosaic", "Models", "CKernels", "Fuzzing"]),
+        .testTarget(
+            name: "LanguageTests",
+            dependencies: ["Basics", "CKernels", "Fuzzing", "Models", "Plans", "Requests"]),
         .testTarget(name: "ClusterTests", dependencies: ["Cluster"]),
         .testTarget(
             name: "SimulatorTests", dependencies: ["Cluster", "Simulator"], exclude: ["kept-runs.txt"]),
         .testTarget(name: "StyleTests", swiftSettings: optimized),
         .testTarget(name: "HTTPTests", dependencies: ["HTTP"]),
         .testTarget(
-            name: "RasterTests",
-            dependencies: ["Raster", "Mosaic", "Features", "Vectors", "Archives", "CKernels", "CGDAL"]),
-        .testTarget(name: "GeodataTests", dependencies: ["ObjectStorage", "Gazetteer", "Raster", "Mosaic"]),
+            name: "InputTests",
+            dependencies: [
+                "Basics", "CGDAL", "Features", "Files", "Formats", "Plans", "Platform", "Projection",
+                "Requests", "Vectors",
+            ]),
+        .testTarget(
+            name: "PixelTests",
+            dependencies: [
+                "Basics", "CGDAL", "CKernels", "CPNG", "Files", "Formats", "MapTiles", "Platform",
+                "Projection", "Render", "Requests", "Tables", "Writers",
+            ]),
+        .testTarget(name: "GeodataTests", dependencies: ["Basics", "Gazetteer", "ObjectStorage"]),
         .testTarget(
             name: "JournalsTests", dependencies: ["Journals", .product(name: "GRDB", package: "GRDB.swift")]),
         .testTarget(name: "BlobsTests", dependencies: ["Blobs", "CKernels", "Sodium"]),
         .testTarget(
             name: "NodeRuntimeTests",
             dependencies: [
-                "NodeRuntime", "Cluster", "Transport", "Wire", "Engine", "Mosaic", "Raster", "Blobs",
-                "Journals", "Scenes", "Sample", "CGDAL", "Entries", "ShareNode", "ObjectStorage", "API",
+                "API", "Basics", "Blobs", "CGDAL", "Catalogues", "Cluster", "Engine", "Entries", "Files",
+                "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "ObjectStorage", "Plans",
+                "Platform", "Projection", "Requests", "Sample", "Scenes", "ShareNode", "Threads", "Transfers",
+                "Transport", "Wire", "Writers",
                 .product(name: "GRDB", package: "GRDB.swift"),
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .testTarget(
             name: "TransportTests",
             dependencies: [
-                "Transport", "Sodium", "Cipher", "CSodium", "Cluster",
+                "CSodium", "Cipher", "Cluster", "Sodium", "Transport",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
             ]),
-        .testTarget(name: "WireTests", dependencies: ["Wire", "Cluster"]),
+        .testTarget(name: "WireTests", dependencies: ["Cluster", "Wire"]),
         .testTarget(
             name: "WebTests",
             dependencies: [
-                "Web", "arbutus", "NodeRuntime", "Cluster", "Engine", "Mosaic", "Raster", "Sample",
-                "Services", "Transport", "ShareNode", "ShareWeb", "Entries", "Fuzzing", "API",
-                "ObjectStorage", "Vectors",
+                "API", "Basics", "Cluster", "Engine", "Entries", "Files", "Formats", "Fuzzing", "NodeRuntime",
+                "NodeScenes", "NodeState", "ObjectStorage", "Plans", "Platform", "Projection", "Requests",
+                "Sample", "Services", "ShareNode", "ShareWeb", "Transport", "Vectors", "Web", "Writers",
+                "arbutus",
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOEmbedded", package: "swift-nio"),
                 .product(name: "NIOFoundationEssentialsCompat", package: "swift-nio"),
@@ -179,35 +291,42 @@ let package = Package(
         .testTarget(
             name: "ClientTests",
             dependencies: [
-                "Client", "arbutus", "Web", "NodeRuntime", "Cluster", "Engine", "Sample", "Mosaic",
-                "API", "ShareNode", "ShareWeb",
+                "API", "Client", "Cluster", "Engine", "NodeRuntime", "NodeState", "Platform", "Requests",
+                "Sample", "ShareNode", "ShareWeb", "Web", "arbutus",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
         .testTarget(
             name: "EngineTests",
             dependencies: [
-                "Engine", "Mosaic", "Raster", "Scenes", "Blobs", "CGDAL", "RealData", "Fuzzing",
-                "CDiskFaults",
+                "Basics", "Blobs", "CDiskFaults", "CGDAL", "Engine", "Files", "Formats", "Fuzzing",
+                "MapTiles", "Plans", "Platform", "Projection", "RealData", "Render", "Requests", "Scenes",
+                "Threads", "Writers",
             ]),
         .testTarget(
             name: "ScenesTests",
-            dependencies: ["Mosaic", "Raster", "Scenes", "Archives", "CGDAL", "RealData"]),
-        .testTarget(name: "ServicesTests", dependencies: ["Services", "HTTP", "Mosaic", "Scenes"]),
+            dependencies: [
+                "Archives", "Basics", "CGDAL", "Catalogues", "Files", "Formats", "Products", "Projection",
+                "RealData", "Requests", "Scenes",
+            ]),
+        .testTarget(
+            name: "ServicesTests",
+            dependencies: ["Basics", "Catalogues", "HTTP", "Requests", "Scenes", "Services"]),
         .testTarget(
             name: "DataShareTests",
             dependencies: [
-                "DataShare", "NodeRuntime", "Cluster", "Entries", "Mosaic",
+                "Basics", "Cluster", "DataShare", "Entries", "NodeState", "Requests",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         .testTarget(name: "EntriesTests", dependencies: ["Entries", "Features", "Fuzzing"]),
-        .testTarget(name: "SampleTests", dependencies: ["Sample", "Mosaic", "Raster"]),
-        .testTarget(name: "EndToEndTests", dependencies: ["arbutus", "Raster", "CGDAL", "Fuzzing"]),
+        .testTarget(name: "SampleTests", dependencies: ["Basics", "Formats", "Projection", "Sample"]),
+        .testTarget(name: "EndToEndTests", dependencies: ["CGDAL", "Files", "Fuzzing"]),
         .testTarget(
             name: "ArbutusTests",
             dependencies: [
-                "arbutus", "Mosaic", "Engine", "Raster", "Services", "NodeRuntime", "Web", "Cluster", "CGDAL",
-                "Client", "API", "RealData", "Yams",
+                "API", "Basics", "CGDAL", "Client", "Cluster", "Engine", "Files", "NodeRuntime", "NodeScenes",
+                "Plans", "Platform", "Projection", "RealData", "Render", "Requests", "Services", "Web",
+                "Yams", "arbutus",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
     ],
@@ -216,14 +335,22 @@ let package = Package(
 
 // The folders below Sources; Sources/README.md says what each is for.
 let groups = [
-    "Pixels": ["Mosaic", "Raster", "Engine", "Models", "CKernels", "Blobs", "Sample"],
-    "Geodata": ["Scenes", "Services", "Features", "Vectors", "Archives", "ObjectStorage", "Gazetteer"],
-    "Protocol": ["Cluster", "Wire", "Transport", "Simulator"],
-    "Node": ["NodeRuntime", "Journals", "Web", "Client", "API"],
-    "Share": ["Entries", "ShareNode", "ShareWeb", "DataShare"],
+    "Language": ["Plans", "Requests"],
+    "Input": [
+        "Archives", "Catalogues", "Features", "Files", "Formats", "Gazetteer", "Products", "Projection",
+        "Scenes", "Services", "Vectors",
+    ],
+    "Compute": ["CKernels", "Functions", "Models", "Render", "Sample"],
+    "Output": ["MapTiles", "ObjectStorage", "Tables", "Writers"],
+    "Jobs": ["Blobs", "Engine"],
+    "Protocol": ["Cluster", "Simulator", "Transport", "Wire"],
+    "Node": [
+        "API", "Client", "Journals", "NodeDisk", "NodeRuntime", "NodeScenes", "NodeState", "Transfers", "Web",
+    ],
+    "Share": ["DataShare", "Entries", "ShareNode", "ShareWeb"],
     "Support": [
-        "HTTP", "Threads", "Sodium", "Cipher", "CCurl", "CGDAL", "CISAL", "COpenSSL", "CPostgres", "CSodium",
-        "EmbedProfiles",
+        "Basics", "CCurl", "CExpat", "CGDAL", "CISAL", "COpenSSL", "CPNG", "CPostgres", "CSodium", "Cipher",
+        "EmbedFiles", "HTTP", "Platform", "Sodium", "Threads",
     ],
 ]
 for target in package.targets {
