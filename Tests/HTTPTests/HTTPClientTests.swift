@@ -4,10 +4,11 @@ import Testing
 
 @testable import HTTP
 
+/// Tests the responses, retries, errors and streaming of `HTTPClient` against a local server.
 @Suite(.tags(.sockets), .serialized, .timeLimit(.minutes(1))) struct HTTPClientTests {
     private var client: HTTPClient {
         var client = HTTPClient()
-        client.firstPause = 0.01
+        (client.policy.firstPause, client.policy.maxAttempts, client.policy.seconds) = (0.01, 6, 300)
         return client
     }
 
@@ -17,106 +18,109 @@ import Testing
         return request
     }
 
-    @Test func anAnswerHasStatusFieldsAndBody() async throws {
-        let server = ScriptedServer { _, _ in ScriptedServer.says(404, "X-Word: one\r\nx-word: two\r\n") }
+    @Test func aResponseHasStatusHeadersAndBody() async throws {
+        let server = ScriptedServer { _, _ in ScriptedServer.response(404, "X-Word: one\r\nx-word: two\r\n") }
         let answer = try await client.send(request(server.url("/a?b=c")))
         #expect(answer.status == 404 && answer.body == Data("hello".utf8))
         #expect(answer.head.field("X-WORD") == "one" && answer.head.url == server.url("/a?b=c"))
-        #expect(server.asked[0].hasPrefix("GET /a?b=c HTTP/1.1\r\n"))
+        #expect(server.receivedRequests[0].hasPrefix("GET /a?b=c HTTP/1.1\r\n"))
     }
 
-    @Test func whatMayBeRepeatedIs() async throws {
+    @Test func anIdempotentRequestIsRetried() async throws {
         let server = ScriptedServer { _, number in
             switch number {
-            case 0: ScriptedServer.says(429, "Retry-After: 0\r\n")
-            case 1: ScriptedServer.says(502)
+            case 0: ScriptedServer.response(429, "Retry-After: 0\r\n")
+            case 1: ScriptedServer.response(502)
             case 2: Data("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf".utf8)
-            default: ScriptedServer.says(200)
+            default: ScriptedServer.response(200)
             }
         }
         #expect(try await client.send(request(server.url())).status == 200)
-        #expect(server.asked.count == 4)
+        #expect(server.receivedRequests.count == 4)
     }
 
-    @Test func whoKnowsWhatMayPassIsAskedFirst() async throws {
-        let server = ScriptedServer { _, number in ScriptedServer.says(number < 2 ? 429 : 502) }
+    @Test func theCallerCanChooseWhichStatusesToRetry() async throws {
+        let server = ScriptedServer { _, number in ScriptedServer.response(number < 2 ? 429 : 502) }
         var client = client
-        client.repeats = { $0 == 429 }
+        client.shouldRetry = { $0 == 429 }
         #expect(try await client.send(request(server.url())).status == 502)
-        #expect(server.asked.count == 3)
+        #expect(server.receivedRequests.count == 3)
     }
 
-    /// What is the matter with a certificate decides what helps.
+    /// The remedy depends on what is wrong with the certificate.
     @Test(arguments: [
-        (10, "its certificate has expired", "clock"), (62, "its certificate is for another name", "name"),
-        (20, "the authority of its certificate is not trusted", "CURL_CA_BUNDLE"),
+        (10, "its certificate has expired", "clock"),
+        (62, "its certificate is for another host name", "name"),
+        (20, "its certificate authority is not trusted", "CURL_CA_BUNDLE"),
     ])
     func aCertificateIsRefusedWithARemedy(_ flaw: Int, _ reason: String, _ remedy: String) {
         let error = HTTPError.certificate(flaw)
-        #expect(error.reason == reason && !error.mayPass)
+        #expect(error.reason == reason && !error.isTransient)
         // The environment may name another file of certificates.
         #expect(error.remedy?.contains(remedy) == true || error.remedy?.contains("SSL_CERT_FILE") == true)
         #expect("\(error)" == "\(reason); \(error.remedy ?? "")")
     }
 
-    @Test func whatChangesSomethingIsAskedOnce() async throws {
-        let server = ScriptedServer { _, _ in ScriptedServer.says(503) }
+    @Test func aPostIsNotRetriedByDefault() async throws {
+        let server = ScriptedServer { _, _ in ScriptedServer.response(503) }
         var post = HTTPRequest(server.url(), json: Data("{}".utf8))
         post.usesProxy = false
         #expect(try await client.send(post).status == 503)
-        #expect(server.asked.count == 1 && server.asked[0].hasSuffix("\r\n\r\n{}"))
-        post.isRepeatable = true
+        #expect(server.receivedRequests.count == 1 && server.receivedRequests[0].hasSuffix("\r\n\r\n{}"))
+        post.isIdempotent = true
         #expect(try await client.send(post).status == 503)
-        #expect(server.asked.count == 1 + client.attempts)
+        #expect(server.receivedRequests.count == 1 + client.policy.maxAttempts)
     }
 
     @Test func aServerThatAsksForTooLongAPauseIsLeftAlone() async throws {
-        let server = ScriptedServer { _, _ in ScriptedServer.says(429, "Retry-After: 86400\r\n") }
+        let server = ScriptedServer { _, _ in ScriptedServer.response(429, "Retry-After: 86400\r\n") }
         #expect(try await client.send(request(server.url())).status == 429)
-        #expect(server.asked.count == 1)
+        #expect(server.receivedRequests.count == 1)
     }
 
-    @Test func aRedirectIsAnAnswer() async throws {
-        let server = ScriptedServer { _, _ in ScriptedServer.says(302, "Location: file:///etc/hostname\r\n") }
+    @Test func aRedirectIsReturnedAndNotFollowed() async throws {
+        let server = ScriptedServer { _, _ in
+            ScriptedServer.response(302, "Location: file:///etc/hostname\r\n")
+        }
         let answer = try await client.send(request(server.url()))
         #expect(answer.status == 302 && answer.head.field("location") == "file:///etc/hostname")
-        await #expect(throws: HTTPError(.badAddress, "this is not an HTTP address")) {
+        await #expect(throws: HTTPError(.badAddress, "this is not an HTTP URL")) {
             try await client.send(request("file:///etc/hostname"))
         }
     }
 
     @Test func failuresHaveTheirKind() async throws {
         var once = client
-        once.attempts = 1
+        once.policy.maxAttempts = 1
         let gone = ScriptedServer { _, _ in nil }
         let silent = ScriptedServer { _, _ in nil }
         gone.stop()
-        await #expect(throws: HTTPError(.nobodyListens, "nothing listens at this address")) {
+        await #expect(throws: HTTPError(.unreachable, "nothing listens at this address")) {
             try await once.send(request("http://127.0.0.1:1/"))
         }
         var asking = request(silent.url())
         asking.timeouts.answer = 0.3
-        await #expect(throws: HTTPError(.tooSlow, "no answer in time")) { try await once.send(asking) }
+        await #expect(throws: HTTPError(.timedOut, "no answer in time")) { try await once.send(asking) }
         let halved = ScriptedServer { _, _ in Data("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nhalf".utf8)
         }
         await #expect(throws: HTTPError(.broken, "it closed the connection")) {
             try await once.send(request(halved.url()))
         }
         once.bodyLimit = 3
-        let long = ScriptedServer { _, _ in ScriptedServer.says(200) }
+        let long = ScriptedServer { _, _ in ScriptedServer.response(200) }
         await #expect { try await once.send(request(long.url())) } throws: {
             ($0 as? HTTPError)?.kind == .tooLong
         }
     }
 
-    /// More than is kept for a reader: the server has to wait, and nothing is lost.
+    /// The body exceeds the reader's buffer, so the transfer must pause without losing bytes.
     @Test func aSlowReaderGetsEveryByte() async throws {
         var bytes = Data()
         for number in 0..<96 {
             bytes += Data("\(number)".utf8) + Data(repeating: UInt8(number), count: 1 << 18)
         }
         let body = bytes
-        let server = ScriptedServer { _, _ in ScriptedServer.says(200, "", body) }
+        let server = ScriptedServer { _, _ in ScriptedServer.response(200, "", body) }
         let (head, pieces) = try await client.open(request(server.url()))
         #expect(head.status == 200)
         try await Task.sleep(for: .milliseconds(300))
@@ -129,7 +133,7 @@ import Testing
         var asking = request(silent.url())
         asking.timeouts.answer = 3600
         let work = Task { [client, asking] in try await client.send(asking) }
-        while silent.asked.isEmpty { try await Task.sleep(for: .milliseconds(5)) }
+        while silent.receivedRequests.isEmpty { try await Task.sleep(for: .milliseconds(5)) }
         work.cancel()
         await #expect(throws: CancellationError.self) { try await work.value }
     }

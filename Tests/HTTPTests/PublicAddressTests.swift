@@ -4,26 +4,26 @@ import Testing
 
 @testable import HTTP
 
-/// Addresses that a server named may lead to public servers alone.
+/// Tests the check that keeps URLs supplied by a server from reaching this machine or a private network.
 @Suite(.tags(.sockets), .timeLimit(.minutes(1))) struct PublicAddressTests {
     @Test(arguments: [
         "127.0.0.1", "127.1", "0x7f000001", "10.1.2.3", "172.31.0.1", "192.168.1.5", "169.254.1.1",
         "100.64.0.1", "0.0.0.0", "224.0.0.1", "255.255.255.255", "[::1]", "[::]", "[fe80::1]", "[fd00::1]",
         "[::ffff:10.0.0.1]", "[64:ff9b::a00:1]", "[2002:7f00:1::]", "localhost", "web.localhost.",
     ])
-    func privateAndSpecialHostsAreNoPublicServers(_ host: String) {
-        #expect(!PublicAddress.mayBe(host))
+    func privateAndSpecialHostsAreRejected(_ host: String) {
+        #expect(!PublicAddress.mayBePublic(host))
     }
 
     @Test(arguments: [
         "1.1.1.1", "172.32.0.1", "192.167.1.1", "100.128.0.1", "[2606:4700::1111]", "[64:ff9b::101:101]",
         "files.example.org",
     ])
-    func othersMayBe(_ host: String) {
-        #expect(PublicAddress.mayBe(host))
+    func otherHostsAreAccepted(_ host: String) {
+        #expect(PublicAddress.mayBePublic(host))
     }
 
-    /// The check that holds when a name is resolved: it sees the address of the connection.
+    /// This check runs after name resolution, on the IP address of the connection.
     @Test func aSocketAddressIsJudgedByItsBytes() throws {
         func isPublic(_ host: String, _ family: Int32) throws -> Bool {
             var found: UnsafeMutablePointer<addrinfo>?
@@ -44,14 +44,14 @@ import Testing
     }
 
     @Test func aRequestForPublicServersDoesNotReachThisMachine() async throws {
-        let server = ScriptedServer { _, _ in ScriptedServer.says(200) }
+        let server = ScriptedServer { _, _ in ScriptedServer.response(200) }
         var request = HTTPRequest(server.url())
         request.usesProxy = false
         #expect(try await HTTPClient().send(request).status == 200)
         request.isForPublicServers = true
-        await #expect(throws: HTTPError(.badAddress, "its address is not that of a public server")) {
+        await #expect(throws: HTTPError(.badAddress, "its address is not a public IP address")) {
             _ = try await HTTPClient().send(request)
         }
-        #expect(server.asked.count == 1)
+        #expect(server.receivedRequests.count == 1)
     }
 }

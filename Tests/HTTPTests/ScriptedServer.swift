@@ -1,16 +1,17 @@
 import Foundation
 import Synchronization
 
-/// A server on loopback that says what a test wants, one connection after the other.
+/// An HTTP server on loopback that sends the responses which a test supplies, one connection at a time.
 final class ScriptedServer: Sendable {
     let port: Int
     private let socket: Int32
     private let requests = Mutex<[String]>([])
 
-    /// What was asked, head and body, in order.
-    var asked: [String] { requests.withLock { $0 } }
+    /// The requests received so far, with headers and body.
+    var receivedRequests: [String] { requests.withLock { $0 } }
 
-    /// - Parameter answer: gets a request and its number from 0; nil: says nothing and keeps the connection.
+    /// - Parameter answer: gets a request and its index. If it returns nil, the connection stays open without
+    ///   a response.
     init(_ answer: @escaping @Sendable (String, Int) -> Data?) {
         let socket = Foundation.socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
         var address = sockaddr_in()
@@ -57,8 +58,8 @@ final class ScriptedServer: Sendable {
 
     func url(_ path: String = "/", host: String = "127.0.0.1") -> String { "http://\(host):\(port)\(path)" }
 
-    /// An answer with its length.
-    static func says(_ status: Int, _ fields: String = "", _ body: Data = Data("hello".utf8)) -> Data {
+    /// Builds a response with a `Content-Length` header.
+    static func response(_ status: Int, _ fields: String = "", _ body: Data = Data("hello".utf8)) -> Data {
         Data(
             "HTTP/1.1 \(status) X\r\nContent-Length: \(body.count)\r\nConnection: close\r\n\(fields)\r\n".utf8
         ) + body

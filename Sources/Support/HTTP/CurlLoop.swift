@@ -2,11 +2,11 @@ import CCurl
 import Foundation
 import Synchronization
 
-/// What libcurl gave. `@unchecked` stands for the rule of `CurlLoop`: its thread alone uses it, but for
-/// `curl_multi_wakeup`, which any thread may call.
+/// Wraps a libcurl pointer to make it `Sendable`. This is safe because only the thread of `CurlLoop` uses it,
+/// except in `curl_multi_wakeup`, which any thread may call.
 struct CurlPointer<Raw>: @unchecked Sendable { let raw: Raw }
 
-/// The thread that all transfers run on. libcurl's handles are touched there alone; others leave it commands.
+/// The event loop that runs all HTTP transfers on one thread. Other threads queue commands for it.
 final class CurlLoop: Sendable {
     static let shared = CurlLoop()
 
@@ -17,15 +17,15 @@ final class CurlLoop: Sendable {
     }
 
     private let commands = Mutex<[Command]>([])
-    private let shared: CurlPointer<UnsafeMutableRawPointer>
+    private let multiHandle: CurlPointer<UnsafeMutableRawPointer>
 
     private let cookies: CurlPointer<UnsafeMutableRawPointer?>
-    private var multi: UnsafeMutableRawPointer { shared.raw }
+    private var multi: UnsafeMutableRawPointer { multiHandle.raw }
 
     private init() {
         curl_global_init(Int(CURL_GLOBAL_DEFAULT))
         guard let multi = curl_multi_init() else { preconditionFailure("libcurl is out of memory") }
-        shared = CurlPointer(raw: multi)
+        multiHandle = CurlPointer(raw: multi)
         cookies = CurlPointer(raw: curl_new_cookie_jar())
         // Otherwise libcurl closes connections whenever few transfers run.
         curl_keep_connections(multi, 96)
@@ -34,17 +34,17 @@ final class CurlLoop: Sendable {
         thread.start()
     }
 
-    func begin(_ transfer: CurlTransfer) { give(.begin(transfer)) }
+    func begin(_ transfer: CurlTransfer) { enqueue(.begin(transfer)) }
 
-    /// Ends it with an error, unless it has ended.
+    /// Fails a transfer, unless it has already ended.
     func end(_ transfer: CurlTransfer, _ error: any Error) {
-        if !transfer.hasEnded { give(.end(transfer, error)) }
+        if !transfer.hasEnded { enqueue(.end(transfer, error)) }
     }
 
-    /// Reads on, after the reader was slower than the server.
-    func resume(_ transfer: CurlTransfer) { give(.resume(transfer)) }
+    /// Resumes a transfer that was paused for a slow reader.
+    func resume(_ transfer: CurlTransfer) { enqueue(.resume(transfer)) }
 
-    private func give(_ command: Command) {
+    private func enqueue(_ command: Command) {
         commands.withLock { $0.append(command) }
         curl_multi_wakeup(multi)
     }
@@ -56,12 +56,16 @@ final class CurlLoop: Sendable {
         sigaddset(&pipe, SIGPIPE)
         pthread_sigmask(SIG_BLOCK, &pipe, nil)
         var transfers: [UnsafeMutableRawPointer: CurlTransfer] = [:]
+        var stale = StaleConnections()
         while true {
             for command in commands.withLock({ list in
                 defer { list = [] }
                 return list
             }) {
-                obey(command, &transfers)
+                if case .begin(let transfer) = command {
+                    stale.avoid(for: transfer, beside: transfers.values)
+                }
+                execute(command, &transfers)
             }
             var running: Int32 = 0
             curl_multi_perform(multi, &running)
@@ -69,20 +73,23 @@ final class CurlLoop: Sendable {
             while let handle = curl_next_ended(multi, &code) {
                 curl_multi_remove_handle(multi, handle)
                 guard let transfer = transfers.removeValue(forKey: handle) else { continue }
+                if code == CURLE_OPERATION_TIMEDOUT { stale.recordTimeout(of: transfer) }
                 transfer.finish(code == CURLE_OK ? nil : transfer.error(code))
             }
             let now = ContinuousClock.now
             for (handle, transfer) in transfers where transfer.isLate(now) {
                 curl_multi_remove_handle(multi, handle)
                 transfers[handle] = nil
-                transfer.finish(HTTPError(.tooSlow, "no answer in time"))
+                stale.recordTimeout(of: transfer)
+                transfer.finish(HTTPError(.timedOut, "no answer in time"))
             }
-            // libcurl wakes up for its own times; ours may come a little late.
+            // libcurl wakes up for its own timeouts. Ours are polled, and may fire a little late.
             curl_multi_poll(multi, nil, 0, transfers.isEmpty ? 60_000 : 250, nil)
+            if .now - now > .seconds(10) { BodyBuffer.releaseSpare() }
         }
     }
 
-    private func obey(_ command: Command, _ transfers: inout [UnsafeMutableRawPointer: CurlTransfer]) {
+    private func execute(_ command: Command, _ transfers: inout [UnsafeMutableRawPointer: CurlTransfer]) {
         // The handle of a transfer that has ended may serve another one by now.
         func isRunning(_ transfer: CurlTransfer) -> Bool { transfers[transfer.handle] === transfer }
         switch command {

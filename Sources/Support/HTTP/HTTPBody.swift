@@ -1,8 +1,8 @@
 public import Foundation
 
-/// The body of an answer, piece by piece. The server waits while the reader does.
+/// Streams the body of an HTTP response in chunks. A slow reader pauses the transfer.
 public final class HTTPBody: AsyncSequence, Sendable {
-    /// Some bytes.
+    /// A chunk of the body.
     public typealias Element = Data
 
     private let transfer: CurlTransfer
@@ -11,7 +11,7 @@ public final class HTTPBody: AsyncSequence, Sendable {
 
     deinit { CurlLoop.shared.end(transfer, CancellationError()) }
 
-    /// Takes the pieces; keeps the transfer alive.
+    /// Iterates over the chunks and keeps the transfer alive.
     public struct AsyncIterator: AsyncIteratorProtocol {
         let body: HTTPBody
 
@@ -28,10 +28,10 @@ public final class HTTPBody: AsyncSequence, Sendable {
         }
     }
 
-    /// Begins behind the bytes that were taken before.
+    /// Returns an iterator that continues after the bytes already read.
     public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(body: self) }
 
-    /// All of it.
+    /// Reads the rest of the body into memory.
     ///
     /// - Throws: `HTTPError`, also when it is longer than `limit`; `CancellationError`.
     public func whole(upTo limit: Int) async throws -> Data {

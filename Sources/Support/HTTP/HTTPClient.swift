@@ -1,79 +1,64 @@
 import Foundation
 
-/// Asks servers over HTTP, by libcurl.
+/// An HTTP client on top of libcurl, with asynchronous, blocking and streaming requests.
 public struct HTTPClient: Sendable {
-    /// Attempts at a request that may be repeated, at most.
-    public var attempts = 6
-    /// Seconds before the second attempt; each further pause is twice as long, and at least what the server
-    /// asks for.
-    public var firstPause = 0.5
-    /// Seconds that a server may ask us to wait; one that asks for more is not asked again.
-    public var longestPause = 120.0
-    /// Bytes of an answer that is read whole, at most.
+    /// Decides for how long `send` repeats a request.
+    public var policy = RetryPolicy()
+    /// The maximum size in bytes of a response body that is read into memory.
     public var bodyLimit = 64 << 20
-    /// Whether a request is worth another attempt after an answer with this status; nil: after none.
-    public var repeats: @Sendable (_ status: Int?) -> Bool = { $0.map(isBusy) ?? true }
+    /// Decides whether to retry after this HTTP status, which is nil if there was no response.
+    public var shouldRetry: @Sendable (_ status: Int?) -> Bool = { $0.map(isBusy) ?? true }
 
-    /// The defaults.
+    /// Creates a client with the default settings.
     public init() {}
 
-    /// The whole answer, whatever its status. What may be repeated is asked again when the server is busy
-    /// (408, 425, 429, 5xx) or the connection fails, unless `repeats` says otherwise.
+    /// Returns the complete response, whatever its status. By default, an idempotent request is retried when
+    /// the server is busy (408, 425, 429, 5xx) or the connection fails.
     ///
     /// - Throws: `HTTPError`, `CancellationError`.
-    public func send(_ request: HTTPRequest) async throws -> HTTPAnswer {
-        var backoff = (attempt: 1, seconds: firstPause)
+    public func send(_ request: HTTPRequest) async throws -> BufferedResponse {
+        var (request, retries) = (request, Retries(host: HTTPOrigin(request.url)?.name ?? "", policy: policy))
         while true {
-            let outcome: Result<HTTPAnswer, HTTPError>
+            let outcome: Result<BufferedResponse, HTTPError>
             do { outcome = .success(try await sendOnce(request)) } catch let error as HTTPError {
                 outcome = .failure(error)
             }
-            guard let pause = pause(after: outcome, of: request, &backoff) else { return try outcome.get() }
+            guard request.isIdempotent, let pause = pause(after: outcome, &retries) else {
+                return try outcome.get()
+            }
             try await Task.sleep(for: .seconds(pause))
+            request.options.reusesConnection = false
         }
     }
 
-    /// As `send`, on a thread that may block. A body beyond the limit is cut.
-    ///
-    /// - Parameter retries: gets the outcome and number of an attempt that would be repeated, and may say no.
-    public func wait(for request: HTTPRequest, retries: (Result<HTTPAnswer, HTTPError>, Int) -> Bool)
-        throws(HTTPError) -> HTTPAnswer
-    {
-        var backoff = (attempt: 1, seconds: firstPause)
-        while true {
-            // A range of compressed bytes could not be unpacked.
-            let unpacks = request.method == "GET" && request.fields["Range"] == nil
-            let transfer = try CurlTransfer(request, unpacks: unpacks, wholeLimit: bodyLimit)
-            CurlLoop.shared.begin(transfer)
-            let (outcome, attempt) = (transfer.wait(), backoff.attempt)
-            guard let pause = pause(after: outcome, of: request, &backoff), retries(outcome, attempt) else {
-                return try outcome.get()
-            }
-            Thread.sleep(forTimeInterval: pause)
-        }
+    /// Sends a request once, and blocks until the response is complete. The body is truncated at the limit.
+    public func wait(for request: HTTPRequest) throws(HTTPError) -> BufferedResponse {
+        // A range of compressed bytes could not be unpacked.
+        let unpacks = request.method == "GET" && request.fields["Range"] == nil
+        let transfer = try CurlTransfer(request, unpacks: unpacks, wholeLimit: bodyLimit)
+        CurlLoop.shared.begin(transfer)
+        return try transfer.wait().get()
     }
 
     /// Seconds before the next attempt; nil when there is none.
-    private func pause(
-        after outcome: Result<HTTPAnswer, HTTPError>, of request: HTTPRequest,
-        _ backoff: inout (attempt: Int, seconds: Double)
-    ) -> Double? {
-        guard backoff.attempt < attempts, request.isRepeatable else { return nil }
+    private func pause(after outcome: Result<BufferedResponse, HTTPError>, _ retries: inout Retries)
+        -> Double?
+    {
         switch outcome {
         case .success(let answer):
-            let wish = Self.wait(answer.head.field("Retry-After"), now: Date()) ?? 0
-            guard repeats(answer.status), wish <= longestPause else { return nil }
-            backoff.seconds = max(backoff.seconds, wish)
+            if !Self.isBusy(answer.status) { retries.answered() }
+            guard shouldRetry(answer.status) else { return nil }
+            return retries.pause(
+                after: answer.status == 500 ? .failedQuery : .busy,
+                reason: "it is busy or failing (HTTP \(answer.status))", requested: answer.head.retryAfter)
         case .failure(let error):
-            guard error.mayPass, repeats(nil) else { return nil }
+            guard let fault = retries.fault(of: error), shouldRetry(nil) else { return nil }
+            return retries.pause(after: fault, reason: error.reason)
         }
-        defer { backoff = (backoff.attempt + 1, 2 * backoff.seconds) }
-        // Spread, so that many who were refused together do not come back together.
-        return backoff.seconds * .random(in: 1...1.25)
     }
 
-    /// The head of the answer, and its body as it comes; asked once. The transfer ends when nobody holds the
-    /// body any more.
+    /// Sends a request once, and returns the headers and a stream of the body. Releasing the body cancels the
+    /// transfer.
     ///
     /// - Throws: `HTTPError`, `CancellationError`.
     public func open(_ request: HTTPRequest) async throws -> (HTTPHead, HTTPBody) {
@@ -92,14 +77,14 @@ public struct HTTPClient: Sendable {
         return (head, body)
     }
 
-    private func sendOnce(_ request: HTTPRequest) async throws -> HTTPAnswer {
+    private func sendOnce(_ request: HTTPRequest) async throws -> BufferedResponse {
         let (head, body) = try await open(request, unpacks: true)
-        return HTTPAnswer(head: head, body: try await body.whole(upTo: bodyLimit))
+        return BufferedResponse(head: head, body: try await body.whole(upTo: bodyLimit))
     }
 
     /// Whether a status says that the same request may succeed soon.
     public static func isBusy(_ status: Int) -> Bool {
-        [408, 425, 429, 500, 502, 503, 504].contains(status)
+        [408, 425, 429, 500, 502, 503, 504].contains(status) || (520...524).contains(status)
     }
 
     /// The seconds that `Retry-After` asks for: a number, or a date.
@@ -108,4 +93,9 @@ public struct HTTPClient: Sendable {
         if let seconds = Double(field) { return max(0, seconds) }
         return HTTPHead.date(field).map { max(0, $0.timeIntervalSince(now)) }
     }
+}
+
+extension HTTPHead {
+    /// The seconds that the server asks us to wait before the next attempt.
+    public var retryAfter: Double? { HTTPClient.wait(field("Retry-After"), now: date ?? Date()) }
 }

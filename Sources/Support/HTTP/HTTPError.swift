@@ -1,26 +1,26 @@
 import Foundation
 
-/// Why there is no answer, or not all of it.
+/// The reason why an HTTP request got no response, or an incomplete one.
 public struct HTTPError: Error, Equatable, Sendable, CustomStringConvertible {
     /// What went wrong.
     public enum Kind: Equatable, Sendable {
         /// The address is not an HTTP URL.
         case badAddress
-        /// The name has no address.
+        /// The host name cannot be resolved.
         case unknownName
-        /// Nobody listens at the address.
-        case nobodyListens
-        /// The time for a connection, the head or the next bytes is over.
-        case tooSlow
-        /// The connection ended before the answer did.
+        /// The connection was refused, or the host is unreachable.
+        case unreachable
+        /// Connecting or receiving has timed out.
+        case timedOut
+        /// The connection closed before the response was complete.
         case broken
         /// The server's certificate is not trusted.
         case untrusted
-        /// The server speaks no TLS, or none that we know.
+        /// The TLS handshake failed.
         case unencrypted
         /// The proxy does not let the request through.
         case proxy
-        /// The answer is longer than was allowed.
+        /// The response exceeds the size limit.
         case tooLong
         /// Anything else.
         case other
@@ -28,10 +28,10 @@ public struct HTTPError: Error, Equatable, Sendable, CustomStringConvertible {
 
     /// What went wrong.
     public let kind: Kind
-    /// A part of a sentence, without the address: "nobody listens there".
+    /// A clause for error messages, without the URL, such as "the connection timed out".
     public let reason: String
 
-    /// What to do where the kind does not tell.
+    /// A remedy that is more specific than the default for this kind.
     private var advice: String?
 
     /// An error with its reason in words.
@@ -41,7 +41,7 @@ public struct HTTPError: Error, Equatable, Sendable, CustomStringConvertible {
         (kind, self.reason, self.advice) = (.untrusted, reason, advice)
     }
 
-    /// The file of trusted certificates is no good.
+    /// The file of trusted certificates is unreadable or invalid.
     static let noTrust = HTTPError(
         untrusted: "the file of trusted certificates cannot be read", "check CURL_CA_BUNDLE and SSL_CERT_FILE"
     )
@@ -49,27 +49,29 @@ public struct HTTPError: Error, Equatable, Sendable, CustomStringConvertible {
     /// A proxy has answered in place of the server.
     static func proxy(status: Int) -> HTTPError {
         HTTPError(
-            status >= 500 ? .nobodyListens : .proxy,
-            "the proxy \(status == 407 ? "wants a login" : "does not connect to it") (HTTP \(status))")
+            status >= 500 ? .unreachable : .proxy,
+            "the proxy \(status == 407 ? "requires a login" : "cannot reach the server") (HTTP \(status))"
+        )
     }
 
-    /// - Parameter flaw: OpenSSL's number for it; 0 and 1 where it minds nothing, and libcurl does the name.
+    /// - Parameter flaw: OpenSSL's verification result. With 0 or 1, libcurl's host name check has failed.
     static func certificate(_ flaw: Int) -> HTTPError {
         let renewal = "check this machine's clock, or have the certificate renewed"
         return switch flaw {
+        // The numbers are OpenSSL's X509_V_ERR codes. 62 and 64 are mismatches of host name and IP address.
         case 9: HTTPError(untrusted: "its certificate is not valid yet", renewal)
         case 10: HTTPError(untrusted: "its certificate has expired", renewal)
         case 0, 1, 62, 64:
             HTTPError(
-                untrusted: "its certificate is for another name", "use the name that the certificate has")
-        default: HTTPError(untrusted: "the authority of its certificate is not trusted", nil)
+                untrusted: "its certificate is for another host name", "use the host name in the certificate")
+        default: HTTPError(untrusted: "its certificate authority is not trusted", nil)
         }
     }
 
-    /// What to do about it, as the end of a sentence; nil where the address is to be looked at.
+    /// The remedy that ends an error message, or nil if the user should check the URL.
     public var remedy: String? {
         switch kind {
-        case .untrusted: advice ?? Self.trust
+        case .untrusted: advice ?? Self.trustAdvice
         case .unencrypted: "use http:// for a server without TLS, or check its port"
         case .proxy: "check https_proxy and http_proxy; a login is written as http://USER:PASSWORD@HOST:PORT"
         case .badAddress, .tooLong: nil
@@ -77,16 +79,16 @@ public struct HTTPError: Error, Equatable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// How a certificate comes to be trusted: that of an authority of one's own, too.
-    private static var trust: String {
+    /// Advice on how to trust a certificate authority, including a private one.
+    private static var trustAdvice: String {
         let names = ["CURL_CA_BUNDLE", "SSL_CERT_FILE"]
         let set = names.first { ProcessInfo.processInfo.environment[$0]?.isEmpty == false }
-        return set.map { "add the certificate of its authority to the file that \($0) names" }
-            ?? "name the certificate of its authority with CURL_CA_BUNDLE=FILE, or install ca-certificates"
+        return set.map { "add its CA certificate to the file named by \($0)" }
+            ?? "give its CA certificate with CURL_CA_BUNDLE=FILE, or install ca-certificates"
     }
 
-    /// Whether the next attempt may fare better.
-    public var mayPass: Bool { [.nobodyListens, .tooSlow, .broken, .other, .unknownName].contains(kind) }
+    /// Whether the error is transient, so that a retry may succeed.
+    public var isTransient: Bool { [.unreachable, .timedOut, .broken, .other, .unknownName].contains(kind) }
 
     public var description: String {
         [.untrusted, .unencrypted, .proxy].contains(kind) ? "\(reason); \(remedy ?? "")" : reason

@@ -1,33 +1,33 @@
 import CCurl
 
-/// Logins, proxies and certificates of a request, where they are not those of the environment.
+/// The login, proxy and certificate settings of a request, which override those of the environment.
 public struct HTTPOptions: Hashable, Sendable {
-    /// The address of a proxy; empty: none.
+    /// The URL of a proxy. An empty string disables proxies.
     public var proxy: String?
-    /// `USER:PASSWORD`.
+    /// The credentials, as `USER:PASSWORD`.
     public var login, proxyLogin: String?
     /// `BASIC`, `NTLM`, `NEGOTIATE`, `DIGEST` or `ANY`.
     public var loginScheme, proxyLoginScheme: String?
     /// Whether hosts get the logins of `~/.netrc`.
     public var usesNetrc = false
-    /// Stands for `~/.netrc`.
+    /// A file to use instead of `~/.netrc`.
     public var netrcFile: String?
     /// Whether the cookies of servers are kept in memory, and sent back to them.
     public var keepsCookies = false
     /// `NAME=VALUE; …`, and a file with further cookies.
     public var cookie, cookieFile: String?
-    /// Further trusted authorities.
+    /// Additional trusted CA certificates.
     public var authorityFile, authorityFolder: String?
     /// Whether the server's certificate is checked.
     public var verifies = true
-    /// What the client proves itself with.
+    /// The client certificate and its key, for mutual TLS.
     public var certificateFile, certificateType, keyFile, keyPassword: String?
     /// Whether HTTP/2 is offered.
     public var offersHTTP2 = true
     /// Whether an open connection may be used.
     public var reusesConnection = true
 
-    /// The defaults.
+    /// Creates the default options.
     public init() {}
 
     func apply(to handle: UnsafeMutableRawPointer) {

@@ -1,14 +1,14 @@
 import Foundation
 
-/// The server of an address, which decides where credentials may go.
+/// The scheme, host and port of a URL, which decide where credentials may be sent.
 public struct HTTPOrigin: Hashable, Sendable {
-    /// Whether it speaks HTTPS.
+    /// Whether the scheme is HTTPS.
     public let isEncrypted: Bool
-    /// In small letters.
+    /// The host name in lower case.
     public let host: String
     private let port: Int?
 
-    /// nil for what is no address of HTTP.
+    /// Returns nil unless the text is an HTTP or HTTPS URL.
     public init?(_ url: String) {
         let parts = url.utf8.split(maxSplits: 3, omittingEmptySubsequences: false) { "/?#".utf8.contains($0) }
         guard parts.count > 2, let server = URLComponents(string: String(url[..<parts[2].endIndex])),
@@ -18,7 +18,7 @@ public struct HTTPOrigin: Hashable, Sendable {
         (isEncrypted, self.host, port) = (scheme == "https", host.lowercased(), server.port)
     }
 
-    /// The host, with the port if the address names one.
+    /// The host, with the port if the URL has one.
     public var name: String { port.map { "\(host):\($0)" } ?? host }
 
     /// The scheme, the host, and the port unless it is the default one.
@@ -26,8 +26,8 @@ public struct HTTPOrigin: Hashable, Sendable {
         (isEncrypted ? "https://" : "http://") + (port == (isEncrypted ? 443 : 80) ? host : name)
     }
 
-    /// Whether credentials for this server may go to another: the same one or one of `hosts`, and never
-    /// less encrypted.
+    /// Returns whether this origin's credentials may be sent to `other`. It must be the same server or one of
+    /// `hosts`, and not a downgrade from HTTPS to HTTP.
     public func trusts(_ other: HTTPOrigin, or hosts: [String] = []) -> Bool {
         guard other.isEncrypted || !isEncrypted else { return false }
         let usual = other.isEncrypted ? 443 : 80

@@ -1,37 +1,37 @@
 import CCurl
 public import Foundation
 
-/// What is asked of a server.
+/// An HTTP request with its timeouts and connection options.
 public struct HTTPRequest: Sendable {
     /// `GET`, `POST`, `DELETE`…
     public var method = "GET"
-    /// `http://` or `https://`; nothing else is asked. Redirects are answers: who follows one decides what
-    /// the next server may know.
+    /// An `http://` or `https://` URL. Redirects are returned to the caller, which decides what the next
+    /// server may see.
     public var url: String
     /// Header fields.
     public var fields: [String: String] = [:]
-    /// Sent with the request.
+    /// The request body.
     public var body: Data?
-    /// Whether asking twice does what asking once does. A search by `POST` changes nothing: say so here.
-    public var isRepeatable: Bool {
-        get { repeats ?? ["GET", "HEAD"].contains(method) }
-        set { repeats = newValue }
+    /// Whether the request is idempotent and may be retried. Set it for a search by `POST`.
+    public var isIdempotent: Bool {
+        get { idempotenceOverride ?? ["GET", "HEAD"].contains(method) }
+        set { idempotenceOverride = newValue }
     }
-    private var repeats: Bool?
+    private var idempotenceOverride: Bool?
     /// Whether the proxies of the environment are used (`https_proxy`, `no_proxy`).
     public var usesProxy = true
-    /// Whether it goes to public addresses alone, and not to this machine or a private network: for an
-    /// address that a server named.
+    /// Forbids connections to this machine and to private networks. Set it for a URL that a server has
+    /// supplied.
     public var isForPublicServers = false
-    /// How long to wait for what.
+    /// The timeouts for connecting and receiving.
     public var timeouts = HTTPTimeouts()
     /// Logins, proxies and certificates.
     public var options = HTTPOptions()
 
-    /// A `GET` of the address.
+    /// Creates a `GET` request.
     public init(_ url: String) { self.url = url }
 
-    /// A `POST` of JSON.
+    /// Creates a `POST` request with a JSON body.
     public init(_ url: String, json: Data) {
         self.url = url
         method = "POST"
@@ -40,62 +40,62 @@ public struct HTTPRequest: Sendable {
     }
 }
 
-/// How long a request waits for what, in seconds.
+/// The timeouts of a request, in seconds.
 public struct HTTPTimeouts: Sendable, Equatable {
-    /// For a connection.
+    /// The timeout for connecting.
     public var connect = 10.0
-    /// For the head of the answer, from the first attempt to connect on.
+    /// The timeout for the response headers, counted from the first attempt to connect.
     public var answer = 60.0
-    /// For the next bytes of the body; never less than `answer`.
+    /// The timeout for the next bytes of the body. `answer` applies instead if it is longer.
     public var silence = 45.0
-    /// Fewer bytes a second count as silence.
+    /// A transfer with fewer bytes per second counts as stalled.
     public var minSpeed = 1
 
-    /// The defaults.
+    /// Creates the default timeouts.
     public init() {}
 }
 
-/// The beginning of an answer; the body follows.
+/// The status and header fields of a response.
 public struct HTTPHead: Sendable {
     /// The HTTP status.
     public let status: Int
-    /// The address that answered.
+    /// The URL that responded.
     public let url: String
-    /// In the order in which they came; names in small letters.
+    /// The header fields in the order of arrival, with names in lower case.
     public let fields: [(name: String, value: String)]
 
-    /// When the server sent it, by the server's clock.
+    /// The time of the response, by the server's clock.
     public var date: Date? { field("Date").flatMap(Self.date) }
 
-    /// A date as HTTP writes it (RFC 9110, section 5.6.7).
+    /// Parses an HTTP date (RFC 9110, section 5.6.7).
     public static func date(_ text: String) -> Date? {
         let seconds = curl_getdate(text, nil)
         return seconds < 0 ? nil : Date(timeIntervalSince1970: Double(seconds))
     }
 
-    /// The whole address that a redirect names; nil for other answers.
+    /// The absolute target URL of a redirect, or nil for other responses.
     public var redirect: String? {
         guard [301, 302, 303, 307, 308].contains(status), let target = field("Location") else { return nil }
-        // A signed address has to stay as it is written.
+        // A signed URL must not be re-encoded.
         if HTTPOrigin(target) != nil { return target.replacing(" ", with: "%20") }
         return URL(string: target, relativeTo: URL(string: url))?.absoluteString
     }
 
-    /// The first field of the name, however it is spelt; nil when it is missing.
+    /// Returns the first header field with this name, ignoring case.
     public func field(_ name: String) -> String? {
         let name = name.lowercased()
         return fields.first { $0.name == name }?.value
     }
 }
 
-/// A whole answer.
-public struct HTTPAnswer: Sendable {
+/// A complete HTTP response.
+public struct BufferedResponse: Sendable {
     /// Status and header fields.
     public let head: HTTPHead
-    /// The body, unpacked.
+    /// The decompressed body.
     public let body: Data
-    /// Whether the body was longer than its reader takes.
-    public var isCut = false
+    /// Whether the body was truncated at the client's size limit.
+    public var isTruncated = false
     /// The HTTP status.
     public var status: Int { head.status }
 }

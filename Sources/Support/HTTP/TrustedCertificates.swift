@@ -2,27 +2,29 @@ import CCurl
 import Foundation
 import Synchronization
 
-/// All trusted authorities as one file in memory. libcurl parses such a file once for all connections, but
-/// again for each connection if it is given a folder, too.
+/// Merges all trusted CA certificates into one in-memory bundle file. libcurl parses such a file once for all
+/// connections, but again for each connection if it is given a folder, too.
 public enum TrustedCertificates {
-    /// The bundles by the names and dates of their sources.
+    /// Caches the paths of bundles by the names, sizes and modification times of their sources.
     private static let bundles = Mutex<[String: String]>([:])
 
     /// The path of the bundle; nil where libcurl is left to its defaults.
     ///
     /// - Parameters:
-    ///   - file: is trusted beside those of `CURL_CA_BUNDLE` and `SSL_CERT_FILE`.
-    ///   - folder: is trusted beside that of `SSL_CERT_DIR`.
+    ///   - file: a certificate file to trust in addition to `CURL_CA_BUNDLE` and `SSL_CERT_FILE`.
+    ///   - folder: a certificate folder to trust in addition to `SSL_CERT_DIR`.
     /// - Throws: `HTTPError` when none of the named files has a certificate.
     public static func bundle(file: String? = nil, folder: String? = nil) throws(HTTPError) -> String? {
         let named = [file, variable("CURL_CA_BUNDLE"), variable("SSL_CERT_FILE")].compactMap(\.self)
         let files = named.isEmpty ? system.file : named
-        let own = [folder, variable("SSL_CERT_DIR")].flatMap { $0?.components(separatedBy: ":") ?? [] }
-        let folders = own.isEmpty ? system.folder : own
+        let namedFolders = [folder, variable("SSL_CERT_DIR")].flatMap {
+            $0?.components(separatedBy: ":") ?? []
+        }
+        let folders = namedFolders.isEmpty ? system.folder : namedFolders
         let key = (files + folders).map { path in
-            var facts = stat()
-            stat(path, &facts)
-            return "\(path) \(facts.st_size) \(facts.st_mtim.tv_sec) \(facts.st_mtim.tv_nsec)\n"
+            var status = stat()
+            stat(path, &status)
+            return "\(path) \(status.st_size) \(status.st_mtim.tv_sec) \(status.st_mtim.tv_nsec)\n"
         }.joined()
         return try bundles.withLock { (bundles) throws(HTTPError) in
             if let known = bundles[key] { return known }
