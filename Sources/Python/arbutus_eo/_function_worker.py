@@ -1,0 +1,155 @@
+"""The process that runs a user's function. It answers messages on the socket that is its standard input.
+
+It first reports its environment. Then it loads one function, and calls it for each chunk that it receives.
+"""
+
+from __future__ import annotations
+
+import functools
+import importlib
+import linecache
+import os
+import pickle
+import pkgutil
+import platform
+import resource
+import sys
+import traceback
+import types
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, BinaryIO
+
+from ._function_chunks import read_chunk, receive, send
+from ._function_probe import probe, recording_imports
+from ._function_results import ResultError, axes, compare, variables
+
+
+def environment() -> dict[str, Any]:
+    """Lists the installed packages by the names of their folders, which is faster than reading them."""
+    packages: dict[str, str] = {}
+    for folder in filter(os.path.isdir, sys.path):
+        for entry in sorted(os.listdir(folder)):
+            if entry.endswith((".dist-info", ".egg-info")):
+                name, version, *_ = *entry.rpartition(".")[0].split("-"), ""
+                packages.setdefault(name.lower(), version)
+    modules = {module.name for module in pkgutil.iter_modules()} | set(sys.builtin_module_names)
+    # Namespace packages are plain folders, which pkgutil does not list.
+    modules |= {name for folder in filter(os.path.isdir, sys.path) for name in os.listdir(folder)}
+    names = sorted(filter(str.isidentifier, modules))
+    return {"python": platform.python_version(), "packages": packages, "modules": names}
+
+
+def unpickle(code: bytes) -> Any:
+    return pickle.loads(code)
+
+
+def load(order: dict[str, Any]) -> Callable[[Any], Any]:
+    """Returns the user's function with its arguments and the paths of its files."""
+    for name in "numpy", "xarray", *order["imports"]:
+        importlib.import_module(name)
+    code = Path(order["code"]).read_bytes()
+    file, _, name = order["name"].rpartition(":")
+    if not file:
+        function = unpickle(code)
+    else:
+        module = sys.modules["user_function"] = types.ModuleType("user_function")
+        linecache.cache[file] = len(code), None, code.decode(errors="replace").splitlines(True), file
+        exec(compile(code, file, "exec", dont_inherit=True), vars(module))
+        function = getattr(module, name, None)
+        if not callable(function):
+            defined = [key for key, value in vars(module).items() if isinstance(value, types.FunctionType)]
+            raise ResultError(f"{file} has no function {name}; it has {', '.join(defined) or 'none'}")
+    return functools.partial(function, **{**_arguments(order["arguments"]), **order["files"]})
+
+
+def _arguments(texts: dict[str, str]) -> dict[str, Any]:
+    """Reads each text as a Python literal, such as 7 or [1, 2], or else keeps it as a string."""
+    import ast
+
+    values = {}
+    for name, text in texts.items():
+        try:
+            values[name] = ast.literal_eval({"true": "True", "false": "False"}.get(text, text))
+        except (ValueError, SyntaxError):
+            values[name] = text
+    return values
+
+
+def compute(function: Callable[[Any], Any], chunk: Any, order: dict[str, Any], stream: BinaryIO) -> None:
+    """Sends the planes of the result without their margin: first those without time, then time by time."""
+    import numpy
+
+    (y, x), inner = axes(chunk), order["inner"]
+    frame = chunk.drop_vars(list(chunk.data_vars)).copy(deep=True)
+    found = variables(function(chunk), frame)
+    compare(found, order["outputs"])
+    window = {
+        y: slice(inner["y"], inner["y"] + inner["height"]),
+        x: slice(inner["x"], inner["x"] + inner["width"]),
+    }
+    arrays = [found[output["name"]].isel(window).values for output in order["outputs"]]
+    planes = [array for array in arrays if array.ndim == 2]
+    planes += [array[time] for time in range(frame.sizes["time"]) for array in arrays if array.ndim == 3]
+    send(stream, {"planes": len(planes)})
+    for plane in planes:
+        stream.write(numpy.ascontiguousarray(plane, "float32").data.cast("B"))
+    stream.flush()
+
+
+def failure(error: BaseException) -> dict[str, Any]:
+    """Describes an error with the user's part of its traceback."""
+    if isinstance(error, ResultError):
+        return {"summary": str(error), "traceback": ""}
+    trace, here = error.__traceback__, os.path.dirname(__file__)
+    while trace and os.path.dirname(trace.tb_frame.f_code.co_filename) == here:
+        trace = trace.tb_next
+    lines = traceback.TracebackException(type(error), error, trace, limit=-40)
+    lines.stack[:] = [frame for frame in lines.stack if os.path.dirname(frame.filename) != here]
+    summary = f"{type(error).__name__}: {' '.join(str(error).split())[:300]}"
+    if isinstance(error, ModuleNotFoundError):
+        summary += f"; install it for {sys.executable}, or copy its code into the function's file"
+    text = "".join(lines.format())[-16_000:]
+    return {"summary": summary, "traceback": text, "isMemory": isinstance(error, MemoryError)}
+
+
+def serve(reader: BinaryIO, writer: BinaryIO) -> None:
+    send(writer, {"environment": environment()})
+    if (order := receive(reader)) is None:
+        return
+    # These limits are set before any of the user's code runs, which cannot raise them again.
+    for name, limit in order["limits"].items():
+        kind = getattr(resource, name)
+        hard = resource.getrlimit(kind)[1]
+        resource.setrlimit(kind, (limit if hard < 0 else min(limit, hard),) * 2)
+    imports: set[str] = set()
+    with recording_imports(imports):
+        function = load(order)
+    send(writer, {})
+    while (order := receive(reader)) is not None:
+        chunk = read_chunk(reader, order["chunk"])
+        if "outputs" in order:
+            compute(function, chunk, order, writer)
+        else:
+            send(writer, probe(function, chunk, order["margin"], imports))
+        del chunk
+
+
+def main() -> None:
+    """Serves the socket. The function gets an empty standard input, so that it cannot wait for a key."""
+    import ctypes
+    import signal
+
+    if sys.platform == "linux":
+        # PR_SET_PDEATHSIG ends this process when its parent is killed.
+        ctypes.CDLL(None).prctl(1, signal.SIGKILL)
+    reader, writer = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(0), "wb")
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    # Modules of the working folder would change results without changing the keys of tasks.
+    del sys.path[0]
+    try:
+        serve(reader, writer)
+    except BaseException as error:
+        send(writer, {"failure": failure(error)})
+    # Threads that the function has started must not keep the process alive.
+    os._exit(0)

@@ -1,0 +1,156 @@
+"""Puts a user's function into a request, and tries it before a job is submitted to a cluster."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import io
+import os
+import socket
+import subprocess
+import sys
+import warnings
+from base64 import b64decode, b64encode
+from contextlib import suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any
+
+from ._errors import ArbutusError
+from ._function_chunks import receive, send
+from ._function_probe import is_library
+
+INLINE = "data:;base64,"
+
+
+def function_fields(request: dict[str, Any]) -> None:
+    """Replaces the arguments `function`, `function_arg` and `function_file` with the request's fields."""
+    if "function_arg" in request:
+        arguments = request.pop("function_arg").items()
+        request["function_args"] = {name: _literal(name, value) for name, value in arguments}
+    if "function_file" in request:
+        files = request.pop("function_file").items()
+        request["function_files"] = {name: os.path.expanduser(path) for name, path in files}
+    if callable(function := request.get("function")):
+        name = getattr(getattr(function, "func", function), "__name__", type(function).__name__)
+        request["function"] = name if name.isidentifier() else "function"
+        request["function_code"] = _inline(_pickled(function))
+    elif function is not None:
+        request["function"] = os.path.expanduser(function)
+
+
+def _literal(name: str, value: Any) -> str:
+    text = repr(value.tolist() if hasattr(value, "tolist") else value)
+    try:
+        ast.literal_eval(text)
+    except (ValueError, SyntaxError):
+        raise ArbutusError(
+            f"the argument {name} must be a number, a string or a collection of these; "
+            "to pass another object, use functools.partial"
+        ) from None
+    return text
+
+
+def _inline(content: bytes) -> str:
+    return INLINE + b64encode(content).decode()
+
+
+def _pickled(function: Any) -> bytes:
+    """Pickles a function together with the user's own modules, which no other process can import."""
+    try:
+        import cloudpickle
+    except ImportError:
+        raise ImportError(
+            "the package cloudpickle is missing; run pip install 'arbutus_eo[xarray]'"
+        ) from None
+    registered = cloudpickle.list_registry_pickle_by_value()
+    modules = [
+        module
+        for name, module in list(sys.modules.items())
+        if inspect.ismodule(module)
+        and name == vars(module).get("__name__") != "__main__"
+        and name not in registered
+        and str(path := vars(module).get("__file__")).endswith(".py")
+        and not is_library(str(path))
+    ]
+    for module in modules:
+        cloudpickle.register_pickle_by_value(module)
+    try:
+        return bytes(cloudpickle.dumps(function))
+    except Exception as error:
+        raise ArbutusError(
+            f"cannot pickle the function: {error}; "
+            "if it uses open files or connections, open them inside the function"
+        ) from None
+    finally:
+        for module in modules:
+            cloudpickle.unregister_pickle_by_value(module)
+
+
+def embed(request: dict[str, Any]) -> None:
+    """Puts the function's source and files into the request, because nodes read none of their paths."""
+
+    def content(path: str) -> str:
+        try:
+            return _inline(Path(path).read_bytes())
+        except OSError as error:
+            raise ArbutusError(f"cannot read {path}: {error.strerror}") from None
+
+    if "function_code" not in request:
+        file, _, name = request["function"].rpartition(":")
+        if not file:
+            raise ArbutusError('function must be a callable, or a string such as "methods.py:smooth"')
+        request["function"], request["function_code"] = f"{os.path.basename(file)}:{name}", content(file)
+    if "function_files" in request:
+        request["function_files"] = {name: content(path) for name, path in request["function_files"].items()}
+    if sum(map(len, [request["function_code"], *request.get("function_files", {}).values()])) > 60 << 20:
+        raise ArbutusError("the function and its files exceed the limit of 45 MiB per request")
+
+
+def probed(request: dict[str, Any], sample: bytes) -> dict[str, Any]:
+    """Tries an embedded function on a sample from a node, in a process of its own, and describes it."""
+    with TemporaryDirectory(prefix="arbutus-") as folder:
+
+        def written(name: str, text: str) -> str:
+            Path(folder, name).write_bytes(b64decode(text.removeprefix(INLINE)))
+            return f"{folder}/{name}"
+
+        files = {
+            name: written(f"file-{name}", text) for name, text in request.get("function_files", {}).items()
+        }
+        order = {"name": request["function"], "code": written("code", request["function_code"])}
+        order |= {"arguments": request.get("function_args", {}), "files": files, "imports": [], "limits": {}}
+        answer = _ask_worker(order, sample, request.get("function_timeout"))
+    if failure := answer.get("failure"):
+        raise ArbutusError(f"the function failed: {failure['summary']}\n{failure['traceback']}".strip())
+    for text in answer["warnings"]:
+        warnings.warn(text.replace("`", ""), stacklevel=3)
+    return dict(answer["description"])
+
+
+def _ask_worker(order: dict[str, Any], sample: bytes, timeout: float | None) -> dict[str, Any]:
+    """Loads the function in a new process and sends it the sample, which is a whole message."""
+    ours, theirs = socket.socketpair()
+    package = str(Path(__file__).resolve().parent.parent)
+    start = f"import sys; sys.path[0] = {package!r}; from arbutus_eo._function_worker import main; main()"
+    with theirs:
+        child = subprocess.Popen([sys.executable, "-c", start], stdin=theirs.fileno())
+    ours.settimeout(timeout)
+    try:
+        with ours, ours.makefile("rb") as reader:
+            message = io.BytesIO()
+            send(message, order)
+            # If the process has ended, its last message says why.
+            with suppress(ConnectionError):
+                ours.sendall(message.getvalue() + sample)
+            while (answer := receive(reader)) is not None:
+                if answer.keys() & {"failure", "description"}:
+                    return answer
+    except socket.timeout:
+        raise ArbutusError(f"the function did not finish a small test area within {timeout} s") from None
+    except ConnectionError:
+        pass
+    finally:
+        child.kill()
+        child.wait()
+    raise ArbutusError(f"the function's process exited with status {child.returncode}")
