@@ -24,7 +24,9 @@ from tempfile import TemporaryDirectory
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-LIBRARIES = ("gdal", "libisal", "libsodium", "libcrypto", "libpq", "libcurl", "sqlite3", "zlib")
+LIBRARIES = (
+    "gdal", "libisal", "libsodium", "libcrypto", "libpq", "libcurl", "sqlite3", "libpng", "expat", "zlib",
+)  # fmt: skip
 MODULE = "arbutus_eo"
 METADATA = """\
 Metadata-Version: 2.1
@@ -41,6 +43,7 @@ Requires-Dist: odc-stac >=0.4 ; extra == "xarray"
 Requires-Dist: pystac >=1.12 ; extra == "xarray"
 Requires-Dist: rioxarray ; extra == "xarray"
 Requires-Dist: pandas ; extra == "xarray"
+Requires-Dist: cloudpickle >=3 ; extra == "xarray"
 Description-Content-Type: text/markdown
 
 {readme}"""
@@ -100,10 +103,11 @@ def _build_program(stage: Path) -> None:
         shutil.copytree(
             ROOT / "Sources" / pages / "Resources", stage / "share/arbutus/web", dirs_exist_ok=True
         )
+    shutil.copytree(ROOT / "docs", stage / "share/arbutus/web/manual")
 
 
 def _write(target: Path, tag: str, files: dict[str, bytes], modes: dict[str, int], entries: str) -> str:
-    program = (HERE.parent / "Pixels/Mosaic/Version.swift").read_text(encoding="utf-8")
+    program = (HERE.parent / "Support/Basics/Version.swift").read_text(encoding="utf-8")
     version = re.findall(r'let string = "(.+)"', program)[0]
     info = f"{MODULE}-{version}.dist-info"
     pure = str(tag.endswith("any")).lower()

@@ -1,7 +1,8 @@
-"""Mosaics of NDVI, NDSI and other indices from satellite scenes.
+"""Mosaics, time series and zonal statistics from satellite scenes.
 
-`run` creates a mosaic on this machine, `Client` on a cluster. Both return a `Mosaic`, which opens as an
-xarray dataset. Options are those of the command line: `arbutus run --help` explains each.
+`run` creates a mosaic on this machine, and `Client` submits jobs to a cluster. Both give you a `Mosaic`,
+which you can open as an xarray Dataset. The keyword arguments match the command-line options, which
+`arbutus run --help` explains.
 
     import arbutus_eo as ab
 
@@ -15,7 +16,7 @@ from ._client import Client, Job
 from ._errors import ArbutusError
 from ._frames import plan, search
 from ._inspect import Description, inspect
-from ._local import run
+from ._local import chunk, run
 from ._models import save_model
 from ._mosaic import Mosaic
 
@@ -25,6 +26,7 @@ __all__ = [
     "Description",
     "Job",
     "Mosaic",
+    "chunk",
     "inspect",
     "plan",
     "run",

@@ -1,4 +1,4 @@
-"""The rasters of a mosaic's STAC item as a dataset of xarray."""
+"""Opens the rasters of a mosaic's STAC item as an xarray Dataset."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ if TYPE_CHECKING:
 def dataset(
     item: dict[str, Any], rasters: dict[str, dict[str, Any]], order: list[str], chunks: int
 ) -> xarray.Dataset:
-    """A variable for each index and each band of true colour, over all periods.
+    """Returns a Dataset over all periods, with one variable per index and per true-colour band.
 
     Args:
-        rasters: The assets with values, by their keys, with whole addresses.
-        order: The names of the indices as they were asked for.
+        rasters: The data assets by key, with absolute paths or URLs.
+        order: The names of the indices in the order of the request.
     """
     import pandas
     import xarray
@@ -26,14 +26,17 @@ def dataset(
     for key, asset in rasters.items():
         indices.setdefault(listed[key]["index"] if key in listed else key, {})[_time(facts, asset)] = asset
     variables: dict[str, xarray.DataArray] = {}
+    order = facts.get("arbutus:function", {}).get("outputs", order)
     for index in sorted(indices, key=lambda name: order.index(name) if name in order else len(order)):
         for name, values in _bands(item, index, indices[index], chunks).items():
+            if rasters.get(index, {}).get("arbutus:timeless"):
+                values = values.isel(time=0, drop=True)
             variables[
                 f"{index}_{name}" if name != index and (name in indices or name in variables) else name
             ] = values
     data = xarray.Dataset(dict(zip(variables, xarray.align(*variables.values(), join="outer"))))
     periods = {_time(facts, mosaic): mosaic["period"] for mosaic in listed.values()}
-    if periods:
+    if periods and "time" in data.dims:
         times = pandas.to_datetime(list(periods), format="ISO8601", utc=True).tz_convert(None)
         names = pandas.Series(list(periods.values()), times).sort_index()
         data = data.reindex(time=names.index.union(data.indexes["time"]))
@@ -42,7 +45,7 @@ def dataset(
 
 
 def _time(facts: dict[str, Any], own: dict[str, Any]) -> str:
-    """With a mosaic for each date, the files have times of their own."""
+    """Returns the time of an asset, or else that of the item."""
     known = {**facts, "datetime": None, **own}
     return str(known["datetime"] or known["start_datetime"])
 
@@ -69,9 +72,8 @@ def _bands(
             )
             values = scaled.astype("float32").assign_attrs(nodata=float("nan"))
             values.encoding = loaded[key].encoding
-        title = (
-            first["title"].rpartition(", ")[0] if "arbutus:mosaics" in item["properties"] else first["title"]
-        )
+        has_period = "arbutus:mosaics" in item["properties"] and "arbutus:timeless" not in first
+        title = first["title"].rpartition(", ")[0] if has_period else first["title"]
         is_alone = len(keys) == 1
         found[index if is_alone else band["name"]] = values.assign_attrs(
             long_name=title if is_alone else f"{title}, {band['name']}",

@@ -16,6 +16,7 @@ from importlib.metadata import version
 from typing import TYPE_CHECKING, Any
 
 from ._errors import ArbutusError
+from ._functions import embed, probed
 from ._models import for_nodes
 from ._mosaic import Mosaic
 from ._options import Names, Options
@@ -30,18 +31,21 @@ if TYPE_CHECKING:
 
 
 def _authority() -> str | None:
-    """The file of trusted certificates that the usual variables name."""
+    """Returns the CA bundle that the usual environment variables specify, if any."""
     names = "SSL_CERT_FILE", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE"
     return next(filter(os.path.isfile, (os.environ.get(name, "") for name in names)), None)
 
 
 class Client:
-    """A cluster. One address is enough: the node tells the others, which are asked when it fails.
+    """A connection to a cluster.
+
+    One URL is enough. The client learns the other nodes from it, and switches to them if that node fails.
 
     Args:
-        nodes: Addresses such as `"http://vm1:8480"` (default: `$ARBUTUS_NODES`, or the node on this machine).
-        token: The nodes' web token, if they have one (default: `$ARBUTUS_TOKEN`).
-        patience: Seconds to keep asking while no node answers.
+        nodes: The URLs of nodes, such as `"http://vm1:8480"` (default: `$ARBUTUS_NODES`, or else the node on
+            this machine).
+        token: The web token, if the cluster requires one (default: `$ARBUTUS_TOKEN`).
+        patience: How many seconds to keep retrying while no node responds.
     """
 
     def __init__(self, *nodes: str, token: str | None = None, patience: float = 60) -> None:
@@ -71,7 +75,7 @@ class Client:
         return f"<Client {', '.join(self.nodes)}>"
 
     def ask(self, path: str, body: object = None, method: str | None = None) -> Any:
-        """Asks a route of the HTTP API and returns the JSON of its answer."""
+        """Sends a request to a path of the HTTP API and returns the parsed JSON response."""
         return json.loads(self.read(path, body, method))
 
     def _holder(self, holders: list[str]) -> str | None:
@@ -87,8 +91,11 @@ class Client:
                 return url
         return None
 
-    def read(self, path: str, body: object = None, method: str | None = None) -> bytes:
-        """The same for bytes. A node that fails moves to the end of the list, and the next one is asked."""
+    def read(self, path: str, body: object = None, method: str | None = None, timeout: float = 30) -> bytes:
+        """Sends a request to a path of the HTTP API and returns the response as bytes.
+
+        If a node fails, the request is sent to the next node, and the failed node is tried last in future.
+        """
         end, pause, reasons = time.monotonic() + self.patience, 0.1, dict[str, str]()
         data = body if body is None or isinstance(body, bytes) else dumps(body).encode()
         kind = "octet-stream" if isinstance(body, bytes) else "json"
@@ -98,7 +105,7 @@ class Client:
             for node in list(self.nodes):
                 question = urllib.request.Request(node + path, data, headers, method=method)
                 try:
-                    with self._open(question, timeout=30) as answer:
+                    with self._open(question, timeout=timeout) as answer:
                         return bytes(answer.read())
                 except urllib.error.HTTPError as error:
                     reasons[node] = _reason(error)
@@ -110,7 +117,8 @@ class Client:
                 except OSError as error:
                     reasons[node] = f"{node} does not answer: {getattr(error, 'reason', error)}"
                     if isinstance(getattr(error, "reason", None), ssl.SSLCertVerificationError):
-                        refusal = refusal or f"{reasons[node]}; name its authority in SSL_CERT_FILE"
+                        remedy = "set SSL_CERT_FILE to the CA certificate of the cluster (ca.pem)"
+                        refusal = refusal or f"{reasons[node]}; {remedy}"
                 self.nodes.append(self.nodes.pop(self.nodes.index(node)))
             if refusal:
                 raise ArbutusError(refusal)
@@ -120,10 +128,10 @@ class Client:
             pause = min(pause * 2, 2)
 
     def _other_versions(self) -> str:
-        """A sentence that names the versions, where those of nodes differ from this module's."""
+        """Returns a hint for error messages if some nodes run a different version than this module."""
         own = version("arbutus_eo")
         others = ", ".join(f"{name} runs {other}" for name, other in self._versions.items() if other != own)
-        remedy = "if the request uses something new, upgrade the nodes"
+        remedy = "if the request uses a newer feature, upgrade the nodes"
         return f". This module is version {own}, and {others}; {remedy}" if others else ""
 
     @property
@@ -131,21 +139,29 @@ class Client:
         return {"Authorization": f"Bearer {self.token}"} if self.token else {}
 
     def submit(self, scenes: Scenes = (), *, index: Names | None = None, **options: Unpack[Options]) -> Job:
-        """Submits a job and returns at once. Options are those of `run`; `stac="nodes"` finds their scenes.
-        Files of this machine with fields or a clip are sent, so that the nodes need not have them.
+        """Submits a job to the cluster and returns a `Job` without waiting for it to finish.
+
+        The options are the same as for `run`. Use `stac="nodes"` to search the scenes that are stored on the
+        nodes. Local files that you pass as `fields` or `clip` are uploaded, so the nodes do not need a copy.
 
         Raises:
-            ArbutusError: The request is wrong, or no node takes it; the message says why.
+            ArbutusError: The request is invalid, or no node accepted the job.
         """
         request = fields(scenes, {"index": index, **options})
         if any(hasattr(one, "isel") for one in [*request["scenes"], *request.get("layers", {}).values()]):
-            raise ArbutusError("nodes read no arrays of this process; save them below their scene roots")
+            raise ArbutusError(
+                "cannot submit in-memory arrays to a cluster; "
+                "save them as files in a scene root of a node, and pass their paths"
+            )
         if items := [dumps(scene) for scene in request["scenes"] if not isinstance(scene, str)]:
             request["items"] = items
         request["scenes"] = [_on_nodes(path) for path in request["scenes"] if isinstance(path, str)]
         if "like" in request:
             if not isinstance(request["like"], str):
-                raise ArbutusError("nodes take like as the path of a raster; save it below their scene roots")
+                raise ArbutusError(
+                    "on a cluster, like must be the path of a raster; "
+                    "save the raster in a scene root of a node, and pass its path"
+                )
             request["like"] = _on_nodes(request["like"])
         if "layers" in request:
             request["layers"] = {name: _on_nodes(os.fspath(path)) for name, path in request["layers"].items()}
@@ -155,13 +171,18 @@ class Client:
             path = request.get(name)
             if isinstance(path, str) and os.path.isfile(path):
                 request |= self._shapes(name, path, request)
+        if "function" in request:
+            embed(request)
+            inputs = {name: value for name, value in request.items() if not name.startswith("function")}
+            sample = self.read("/processes/mosaic/sample", {"inputs": inputs}, timeout=900)
+            request["function_probe"] = probed(request, sample)
         # The client chooses the id, so that a request that is repeated is the same job.
         job = uuid.uuid4().hex[:28] + "0000"  # nodes of 0.3.0 cut only such jobs into sheets
         self.ask("/processes/mosaic/execution", {"inputs": request, "jobID": job})
         return Job(self, job)
 
     def _shapes(self, name: str, path: str, request: dict[str, Any]) -> dict[str, str]:
-        """What a request has in place of a file with fields or a clip: a node turns it into GeoJSON."""
+        """Returns the request fields that replace a local vector file. A node converts it to GeoJSON."""
         if os.path.getsize(path) > 48 << 20:  # more than a request carries
             return {name: os.path.abspath(path)}
         content = packed(path)
@@ -188,16 +209,16 @@ class Client:
         return {name: answer["geojson"]}
 
     def job(self, id: str) -> Job:
-        """Returns to a job by its id, as shown by the web UI and `arbutus jobs`."""
+        """Returns the `Job` with this id. The web UI and `arbutus jobs` show the ids of existing jobs."""
         return Job(self, id)
 
     def jobs(self) -> list[dict[str, Any]]:
-        """Lists the jobs of the cluster, with the fields of `/jobs`."""
+        """Returns the cluster's jobs as a list of dictionaries, as the HTTP route `/jobs` reports them."""
         return list(self.ask("/jobs")["jobs"])
 
 
 class Job:
-    """A job of a cluster. It continues when this program ends, and when a node fails."""
+    """A job on a cluster. It keeps running if your Python process exits or if a node fails."""
 
     def __init__(self, client: Client, id: str) -> None:
         self.client, self.id = client, id
@@ -207,7 +228,7 @@ class Job:
 
     @property
     def status(self) -> dict[str, Any]:
-        """State, times and progress, with the fields of `/jobs/ID`."""
+        """The job's state, times and progress, as the HTTP route `/jobs/ID` reports them."""
         return dict(self.client.ask(f"/jobs/{self.id}"))
 
     @property
@@ -215,11 +236,16 @@ class Job:
         """The counters, statistics and warnings of the finished job, as `arbutus run --json` prints them."""
         return dict(self.client.ask(f"/jobs/{self.id}/summary"))
 
+    def log(self) -> str:
+        """Returns the text that the job's Python function has printed on the nodes, including tracebacks."""
+        nodes = self.client.ask(f"/jobs/{self.id}/log")["nodes"]
+        return "".join(f"{node['name']}:\n{node['text']}" for node in nodes)
+
     def wait(self, progress: bool = True) -> Mosaic:
-        """Waits for the job to end and returns its mosaic.
+        """Waits until the job has finished, and returns its result as a `Mosaic`.
 
         Raises:
-            ArbutusError: The job failed or was cancelled; the message says why.
+            ArbutusError: The job failed or was cancelled.
         """
         bar = Progress(progress)
         try:
@@ -231,7 +257,9 @@ class Job:
         finally:
             bar.finish()
         if status["status"] != "successful":
-            reason = status.get("message") or "nobody said why"
+            reason = status.get("message") or "no reason was reported"
+            with suppress(ArbutusError):  # only a job with a function has a log, and only for its owner
+                reason += f"\n{self.log()}".rstrip()
             raise ArbutusError(f"job {self.id} is {status['state']}: {reason}")
         with suppress(ArbutusError):  # older nodes tell none
             for warning in self.client.ask(f"/jobs/{self.id}/warnings")["warnings"]:
@@ -244,25 +272,28 @@ class Job:
         return mosaic
 
     def fetch(self, folder: str | os.PathLike[str]) -> Mosaic:
-        """Downloads and verifies the files of the finished job. Call it again to resume. Needs the program.
+        """Downloads the files of the finished job to a folder, verifies them, and returns a `Mosaic`.
+
+        Call it again to resume an interrupted download. Requires the `arbutus` program on this machine.
 
         Raises:
-            ArbutusError: The job has no files, or they cannot be had; the message says why.
+            ArbutusError: The job has no output files, or they cannot be downloaded.
         """
         access = {"ARBUTUS_NODES": ",".join(self.client.nodes), "ARBUTUS_TOKEN": self.client.token or ""}
         program_answer("fetch", self.id, f"--out={os.path.expanduser(folder)}", variables=access)
         return Mosaic(folder)
 
     def cancel(self) -> None:
-        """Cancels the job. Use `arbutus resume` to continue it."""
+        """Cancels the job. You can resume it later with `arbutus resume`."""
         for node in self.client.ask(f"/jobs/{self.id}", method="DELETE").get("unconfirmed", []):
             warnings.warn(node["message"], stacklevel=2)
 
     def series(self, lon: float, lat: float) -> pandas.DataFrame:
-        """Returns a pixel over time: a row for each date and index, with the reason for each gap.
+        """Returns the time series of one pixel as a DataFrame with one row per date and index.
 
-        For a job with one mosaic, these are the values of its scenes; otherwise those of its mosaics. Needs
-        pandas.
+        If the job made a single mosaic, the rows hold the values of the source scenes. If it made several
+        mosaics, the rows hold the values of those mosaics. The column `reason` explains each missing value.
+        Requires pandas.
         """
         import pandas
 
@@ -279,7 +310,7 @@ class Job:
 
 
 class _JobMosaic(Mosaic):
-    """The mosaic of a job, whose files lie on nodes."""
+    """The mosaic of a cluster job, whose files are stored on the nodes."""
 
     def __init__(self, job: Job) -> None:
         self.job, self._folder = job, f"/artifacts/{job.id}/"
@@ -289,11 +320,15 @@ class _JobMosaic(Mosaic):
             self._join_sheets()
 
     def _join_sheets(self) -> None:
-        """The job's own rasters are an overview, unless the mosaic is small."""
+        """Switches to the item of the joined sheets, if the job's own rasters are only an overview."""
         try:
             joined = json.loads(self._read("sheets.json"))
         except ArbutusError as error:
-            warnings.warn(f"job {self.job.id} has sheets, and this is their overview: {error}", stacklevel=4)
+            warnings.warn(
+                f"cannot open the sheets of job {self.job.id}, so only its low-resolution overview "
+                f"is available: {error}",
+                stacklevel=4,
+            )
             return
         if joined["properties"]["proj:shape"] != self.item["properties"]["proj:shape"]:
             self.item = joined
@@ -335,9 +370,9 @@ def _reason(error: urllib.error.HTTPError) -> str:
     try:
         return str(json.load(error)["detail"])
     except (ValueError, KeyError, TypeError):
-        return f"{error.url} answers {error.code} {error.reason}"
+        return f"{error.url} responded with HTTP {error.code} {error.reason}"
 
 
 def _on_nodes(path: str) -> str:
-    """Paths from the root are those of nodes, which may not be this machine."""
+    """Makes a relative path absolute. Absolute paths and URLs refer to the nodes, and stay unchanged."""
     return path if path.startswith("/") or "://" in path else os.path.abspath(path)

@@ -1,4 +1,4 @@
-"""Arrays and datasets of xarray as Zarr stores, which the program reads as any cube."""
+"""Writes xarray objects as Zarr stores, which the program reads like any other data cube."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ _SIDE = 1024
 
 
 def write_cube(data: Any, folder: Path) -> str:
-    """Writes one date after the other, without the package zarr, and returns the path."""
+    """Writes an array date by date, without needing the zarr package, and returns the path."""
     space, crs = axes(data), system(data)
     if crs is None:
-        raise ArbutusError("the array has no coordinate system; assign one, as in array.rio.write_crs(32633)")
+        raise ArbutusError("the array has no CRS; set one, as in array.rio.write_crs(32633)")
     if not hasattr(data, "data_vars"):
         data = data.to_dataset(name=data.name or "value")
     if "time" in data.coords and not data["time"].dims:
@@ -40,7 +40,8 @@ def write_cube(data: Any, folder: Path) -> str:
             facts = {key: facts[key] for key in facts if key not in (*_PACKED, "scale_factor", "add_offset")}
             warnings.warn(
                 f"ignoring the attributes scale_factor and add_offset of {name}, because its values look "
-                "scaled already; if they are not, apply both yourself. Delete them to end this warning",
+                "scaled already; if they are not, apply the scale and offset yourself. "
+                "Delete the attributes to silence this warning",
                 stacklevel=5,
             )
         _write(
@@ -64,7 +65,7 @@ def _is_scaled(band: Any) -> bool:
 
 
 def _bands(array: Any) -> list[tuple[str, Any]]:
-    """An axis of names, as stackstac and rioxarray make it, gives a band for each."""
+    """Splits an array into bands along a dimension of band names, as stackstac and rioxarray create it."""
     for axis in array.dims:
         names = array[axis].values.tolist()
         if axis == "band" and not isinstance(names[0], str):
@@ -93,7 +94,7 @@ def _write(folder: Path, values: Any, facts: dict[str, Any]) -> None:
     import numpy
 
     if values.dtype.kind not in "biuf":
-        raise ArbutusError(f"the array {folder.name} holds {values.dtype}, and no numbers; leave it out")
+        raise ArbutusError(f"the array {folder.name} has the non-numeric type {values.dtype}; remove it")
     kind = numpy.dtype({"bool": "uint8", "float16": "float32"}.get(values.dtype.name, values.dtype.name))
     outer, inner = values.shape[:-2], values.shape[-2:]
     chunk = [min(size, _SIDE) for size in inner]

@@ -1,2 +1,2 @@
 class ArbutusError(Exception):
-    """Why something failed and what to do, in the words of the program or of a node."""
+    """The exception that this module raises. Its message says what failed and how to fix it."""

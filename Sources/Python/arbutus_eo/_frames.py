@@ -1,4 +1,4 @@
-"""What the program finds and plans, as frames of pandas."""
+"""Returns search results and plans as pandas DataFrames."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import json
 import warnings
 from typing import TYPE_CHECKING
 
-from ._local import written
+from ._local import allowing, written
 from ._options import Names, Options
 from ._program import answer
 from ._request import Scenes
@@ -17,13 +17,14 @@ if TYPE_CHECKING:
 
 
 def search(**options: Unpack[Options]) -> pandas.DataFrame:
-    """Finds scenes in a catalogue: a row for each, newest first. Needs pandas.
+    """Searches a STAC catalogue and returns a DataFrame with one row per scene, newest first.
 
-    Options are those of `run`, such as `stac`, `bbox`, `datetime` and `max_cloud`. The column `item` has
-    each scene's STAC item. `run` and `submit` take the frame, or some of its rows, as scenes.
+    The options are the same as for `run`, for example `stac`, `bbox`, `datetime` and `max_cloud`. The column
+    `item` holds the STAC item of each scene. You can pass the DataFrame, or a selection of its rows, as the
+    scenes of `run` or `Client.submit`. Requires pandas.
 
     Raises:
-        ArbutusError: The search failed; the message says why and what to do.
+        ArbutusError: The search failed.
     """
     import pandas
 
@@ -47,17 +48,18 @@ def search(**options: Unpack[Options]) -> pandas.DataFrame:
 
 
 def plan(scenes: Scenes = (), *, index: Names | None = None, **options: Unpack[Options]) -> pandas.DataFrame:
-    """Says what `run` would do with these arguments: a row for each scene that it reads. Needs pandas.
+    """Plans a job without running it, and returns a DataFrame with one row per scene that it would read.
 
-    The frame's `attrs` hold the rest of `arbutus plan --json`: `grid`, `periods`, `tasks`, `estimate`, …
+    The arguments are the same as for `run`. The DataFrame's `attrs` hold the other fields of
+    `arbutus plan --json`, such as `grid`, `periods`, `tasks` and `estimate`. Requires pandas.
 
     Raises:
-        ArbutusError: No mosaic can be made so; the message says why and what to do.
+        ArbutusError: The scenes or the options are invalid.
     """
     import pandas
 
     with written(scenes, {"index": index, **options}) as request:
-        report = answer("plan", "--request", "-", text=request)
+        report = answer("plan", "--request", "-", *allowing(options), text=request)
     for warning in report["warnings"]:
         warnings.warn(warning, stacklevel=2)
     names = {"id": "scene", "acquired": "date", "cloudCover": "cloud_cover"}

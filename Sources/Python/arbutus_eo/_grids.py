@@ -1,4 +1,4 @@
-"""The grid of an array, an open raster or a geobox, as a raster that the program reads."""
+"""Converts the pixel grid of an array, an open raster or a GeoBox into a raster for `--like`."""
 
 from __future__ import annotations
 
@@ -9,24 +9,24 @@ from ._errors import ArbutusError
 
 
 def axes(data: Any) -> tuple[str, str]:
-    """The names of an array's axes along y and x."""
+    """Returns the names of an array's y and x dimensions."""
     import odc.geo.xr  # noqa: F401  # gives arrays their geobox
 
     for y, x in ("y", "x"), ("latitude", "longitude"), ("lat", "lon"), data.odc.spatial_dims or ("Y", "X"):
         if all(name in data.coords and data.sizes.get(name) for name in (y, x)):
             return y, x
-    raise ArbutusError("the array has no grid; it needs coordinates along y and x, or latitude and longitude")
+    raise ArbutusError("the array has no pixel grid; it needs y and x coordinates, or latitude and longitude")
 
 
 def system(data: Any) -> Any:
-    """An array's coordinate system, or None."""
+    """Returns an array's CRS, or None."""
     import odc.geo.xr
 
     return data.odc.crs or (odc.geo.CRS(4326) if axes(data)[0].startswith("lat") else None)
 
 
 def frame_of(like: Any) -> dict[str, Any] | None:
-    """The coordinates of an array along y and x, which a result that is like it gets."""
+    """Returns the y and x coordinates of the `like` array, so that the result can get the same ones."""
     return (
         {name: like[name].values for name in axes(like)}
         if hasattr(like, "isel")
@@ -35,7 +35,7 @@ def frame_of(like: Any) -> dict[str, Any] | None:
 
 
 def aligned(data: Any, frame: dict[str, Any]) -> Any:
-    """A dataset with exactly these coordinates: xarray joins by name and by the last bit."""
+    """Gives a dataset exactly these coordinates, because xarray aligns only identical names and values."""
     for own, (name, axis) in zip(axes(data), frame.items()):
         if data.sizes[own] != len(axis):  # a clip has cut it
             axis = axis[abs(axis - data[own].values.mean()).argsort()[: data.sizes[own]]]
@@ -49,7 +49,7 @@ def aligned(data: Any, frame: dict[str, Any]) -> Any:
 
 
 def empty_raster(like: Any) -> str:
-    """The text of a VRT with that grid and no pixels."""
+    """Returns the text of an empty VRT with the pixel grid of `like`."""
     if hasattr(like, "to_xarray") and hasattr(like, "item"):  # a mosaic
         like = like.to_xarray()
     if hasattr(like, "isel"):  # of xarray
@@ -60,8 +60,8 @@ def empty_raster(like: Any) -> str:
         like = (odc.geo.xr.assign_crs(like, crs) if crs and not like.odc.crs else like).odc.geobox
     if not all(getattr(like, name, None) for name in ("crs", "transform", "width", "height")):
         raise ArbutusError(
-            "like has no grid with a coordinate system; give the path of a raster, an open raster of "
-            "rasterio, a mosaic, an array of xarray that has one, or a geobox"
+            "like has no grid with a CRS; pass the path of a raster, an open rasterio dataset, a Mosaic, "
+            "an xarray object with a CRS, or a GeoBox"
         )
     numbers = ", ".join(repr(float(number)) for number in like.transform.to_gdal())
     return (

@@ -1,4 +1,4 @@
-"""What scenes or a collection hold, before any job."""
+"""Describes scenes or a STAC collection without running a job."""
 
 from __future__ import annotations
 
@@ -15,19 +15,21 @@ if TYPE_CHECKING:
 
 
 class Description(dict[str, Any]):
-    """The fields of `arbutus inspect --json`. It prints as the command's text."""
+    """A dictionary with the fields of `arbutus inspect --json`. It prints as a readable report."""
 
     def __repr__(self) -> str:
         return str(self["text"])
 
 
 def inspect(scenes: Scenes = (), *, config: Path | None = None, **options: Unpack[Options]) -> Description:
-    """Describes scenes, or a collection (`stac=`, `collection=`): `bands`, `dates`, `grids`, `properties`, …
+    """Describes the bands, dates, pixel grids and properties of scenes or of a STAC collection.
 
-    Arguments are those of `run`. A collection needs no area and no dates.
+    The arguments are the same as for `run`. To inspect a collection, pass `stac=` and `collection=`; you
+    do not need to give an area or dates. The result has keys such as `bands`, `dates`, `grids` and
+    `properties`.
 
     Raises:
-        ArbutusError: Nothing there can be read; the message says why and what to do.
+        ArbutusError: None of the scenes can be read.
     """
     words = [] if config is None else ["--config", os.path.expanduser(config)]
     with written(scenes, options) as request:

@@ -1,4 +1,4 @@
-"""STAC items among the scenes of a request."""
+"""Handles STAC items that are passed as scenes."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from ._errors import ArbutusError
 
 
 def scenes_in(value: Any) -> Iterator[Any]:
-    """Paths, arrays of xarray, and items as dictionaries whose assets have whole addresses."""
+    """Yields paths, xarray objects, and STAC items as dictionaries whose assets have absolute URLs."""
     if isinstance(value, (str, os.PathLike)):
         yield os.fspath(value)
     elif hasattr(value, "isel"):
         yield value
     elif hasattr(value, "iloc") and (value.ndim > 1 or "item" in value):  # the frame of a search, or a row
         if "item" not in value:
-            raise ArbutusError("a frame of scenes needs the column item, as that of search has it")
+            raise ArbutusError("the DataFrame of scenes has no column 'item'; use the result of search()")
         yield from scenes_in(value["item"])
     elif hasattr(value, "items_as_dicts"):  # a search of pystac-client
         yield from scenes_in(value.items_as_dicts())
@@ -39,7 +39,7 @@ def scenes_in(value: Any) -> Iterator[Any]:
         for part in value:
             yield from scenes_in(part)
     else:
-        raise ArbutusError(f"scenes are paths, addresses or STAC items, and not this {type(value).__name__}")
+        raise ArbutusError(f"scenes must be paths, URLs or STAC items, not {type(value).__name__}")
 
 
 def _whole(href: str, base: str) -> str:

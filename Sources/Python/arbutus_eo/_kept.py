@@ -1,4 +1,4 @@
-"""A mosaic's files under names that no later run replaces."""
+"""Keeps a mosaic's files readable after a later run has replaced them."""
 
 from __future__ import annotations
 
@@ -16,8 +16,10 @@ _PREFIX = f".arbutus-kept-{socket.gethostname()}-"
 
 
 class KeptFiles:
-    """Hard links to the files of a folder, in a hidden folder within it. They take room only when a run has
-    replaced the files, and go with this object."""
+    """Hard links to the files of a folder, stored in a hidden subfolder.
+
+    The links use disk space only after a run has replaced the files. They are removed with this object.
+    """
 
     def __init__(self, folder: Path, names: Iterable[str]) -> None:
         self.folder = self._origin = folder
@@ -36,7 +38,7 @@ class KeptFiles:
                     shutil.copy2(folder / name, self.folder / name)
 
     def __getstate__(self) -> dict[str, Path]:
-        """A copy keeps nothing itself, and goes back to the usual files when the kept ones are gone."""
+        """A pickled copy does not own the links, and falls back to the original paths if they are gone."""
         self.outlive()
         return {"folder": self.folder, "_origin": self._origin}
 
@@ -44,7 +46,7 @@ class KeptFiles:
         self.folder = self._origin = state["folder"] if state["folder"].is_dir() else state["_origin"]
 
     def path(self, name: str) -> Path:
-        """The file's usual path as long as it is there, else the kept one."""
+        """Returns the file's original path if the file is unchanged, and otherwise the path of its link."""
         with suppress(OSError):
             usual, kept = (self._origin / name).stat(), (self.folder / name).stat()
             if (usual.st_size, usual.st_mtime_ns) == (kept.st_size, kept.st_mtime_ns):
@@ -53,7 +55,7 @@ class KeptFiles:
         return self.folder / name
 
     def outlive(self) -> None:
-        """Keeps the files until Python ends: arrays and paths do not say when they are gone."""
+        """Keeps the links until Python exits, because arrays and paths may outlive this object."""
         if self.folder != self._origin and self._removal.detach():
             atexit.register(_remove, self.folder, os.getpid())
 
@@ -64,7 +66,7 @@ def _remove(folder: Path, owner: int) -> None:
 
 
 def _clear_orphans(folder: Path) -> None:
-    """Removes what killed processes of this machine kept."""
+    """Removes the links that killed processes on this machine have left behind."""
     for kept in folder.glob(f"{_PREFIX}*") if os.path.isdir("/proc/self") else ():
         owner = kept.name.removeprefix(_PREFIX).split("-")[0]
         if owner.isdigit() and kept.stat().st_uid == os.getuid() and not os.path.exists(f"/proc/{owner}"):

@@ -1,4 +1,4 @@
-"""What stands beside a mosaic's pictures in a notebook: their colours, and the grid."""
+"""Builds the colour bars and the grid description that a notebook shows with a mosaic."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 
 
 def colour_bar(style: str) -> str:
-    """The colours of a QGIS style with the values at their ends and in the middle; empty for true colour."""
+    """Returns the legend of a QGIS style as HTML, or an empty string for true colour."""
     if classes := re.findall(r'<paletteEntry .*label="([^"<]*)" color="(#\w+)"', style):
         return "".join(f'<div><span style="color:{colour}">■</span> {name}</div>' for name, colour in classes)
     stops = [(float(at), colour) for at, colour in re.findall(r'value="(\S+)" .*color="(#\w+)"', style)]
@@ -26,7 +26,7 @@ def colour_bar(style: str) -> str:
 
 
 def grid_words(item: Mapping[str, Any]) -> str:
-    """`100 × 100 pixels of 10 m, EPSG:3035`."""
+    """Describes the pixel grid, as in `100 × 100 pixels of 10 m, EPSG:3035`."""
     facts = item["properties"]
     (height, width), (wide, _, _, _, high, _) = facts["proj:shape"], facts["proj:transform"][:6]
     bands = [band for asset in item["assets"].values() for band in asset.get("bands", ())]
@@ -35,5 +35,5 @@ def grid_words(item: Mapping[str, Any]) -> str:
     )
     unit = "°" if metres > 1000 * wide else " m" if metres == wide else " feet"
     size = f"{wide:.6g}" if wide == -high else f"{wide:.6g} × {-high:.6g}"
-    system = facts.get("proj:code") or facts.get("proj:wkt2", '"an unknown system').split('"')[1]
+    system = facts.get("proj:code") or facts.get("proj:wkt2", '"an unknown CRS').split('"')[1]
     return f"{width} × {height} pixels of {size}{unit}, {escape(system)}"

@@ -1,4 +1,4 @@
-"""Mosaics on this machine."""
+"""Runs jobs on this machine."""
 
 from __future__ import annotations
 
@@ -11,18 +11,20 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
 from ._cubes import write_cube
+from ._function_chunks import read_chunk, receive
 from ._grids import empty_raster, frame_of
 from ._mosaic import Mosaic
 from ._options import Names, Options
-from ._program import call, program
+from ._program import answer, call, program
 from ._request import Scenes, dumps, fields
 
 if TYPE_CHECKING:
+    import xarray
     from typing_extensions import Unpack
 
 
 def main() -> None:
-    """The command `arbutus` of the wheel that carries the program."""
+    """Runs the bundled program. This is the entry point of the wheel's `arbutus` command."""
     path = program()
     os.execv(path, [path, *sys.argv[1:]])
 
@@ -40,28 +42,39 @@ def run(
     verify_inputs: bool = False,
     **options: Unpack[Options],
 ) -> Mosaic:
-    """Creates a mosaic on this machine. Call it again with the same options to resume after an interruption.
+    """Runs a job on this machine and returns the result as a `Mosaic`.
+
+    If the job is interrupted, call `run` again with the same arguments to resume it.
 
     Args:
-        scenes: SAFE folders or zips, folders of bands, or rasters; also a pattern such as `"scenes/*"`,
-            or STAC items: those of pystac, their dictionaries, a collection or a search; the frame of
-            `search`; arrays and datasets of xarray.
-        index: One or several indices (default: `"ndvi"`); an own one is `"NAME = FORMULA"`.
-        out: Output folder. It holds the newest run; an earlier `Mosaic` keeps its own pixels.
-        progress: Show a progress bar.
-        threads: Number of threads (default: all cores).
-        memory: Memory limit, such as `"8GB"` or `"60%"`.
-        store: Folder of finished tasks and downloads.
-        config: Settings file with further catalogues.
-        verify_inputs: First compare the files of SAFE products with their checksums.
-        options: Those of `arbutus run`, with `_` for `-`: `stac="earth-search"`, `bbox=(w, s, e, n)`,
-            `clip=` a file, GeoJSON, or an object of shapely or geopandas, `datetime="2024-07"`,
-            `max_cloud=20`, `each="month"`, `select="median"`, `expression="sr=nir/red"`, …
-            `fields=` takes the same as `clip`, and makes tables instead of pixels: `Mosaic.table()`.
-            `model={"crop": estimator}` takes ONNX files and what `save_model` takes.
+        scenes: The input scenes. These can be paths of SAFE products, band folders or rasters; a glob pattern
+            such as `"scenes/*"`; STAC items as pystac objects or dictionaries; a STAC collection or search;
+            the DataFrame that `search` returns; or xarray DataArrays and Datasets.
+        index: One index or a list of indices (default: `"ndvi"`). Write a custom index as `"NAME = FORMULA"`.
+        out: The output folder. A later run replaces the files in it, but a `Mosaic` object from an earlier
+            run still returns its original data.
+        progress: Whether to show a progress bar.
+        threads: The number of threads (default: all cores).
+        memory: The memory limit, such as `"8GB"` or `"60%"`.
+        store: The cache folder for finished tasks and downloads.
+        config: The path of a settings file that defines additional catalogues.
+        verify_inputs: Whether to verify the checksums of SAFE products before the job starts.
+        options: Any other option of `arbutus run`, with underscores instead of hyphens. Examples are
+            `stac="earth-search"`, `bbox=(west, south, east, north)`, `datetime="2024-07"`, `max_cloud=20`,
+            `each="month"`, `select="median"` and `expression="sr=nir/red"`.
+
+    Some options also accept Python objects:
+
+    - `clip` takes the path of a vector file, GeoJSON, a shapely geometry or a GeoDataFrame.
+    - `fields` takes the same types as `clip`. The job then computes zonal statistics instead of rasters, and
+      `Mosaic.table()` returns them.
+    - `model` maps names to models, as in `model={"crop": estimator}`. A model is the path of an ONNX file, or
+      any estimator that `save_model` accepts.
+    - `function` takes a Python function that receives an xarray Dataset and returns one. It is called for
+      each chunk of the mosaic, with `margin` extra pixels on every side. Use `chunk` to get a sample input.
 
     Raises:
-        ArbutusError: The program failed; the message says why and what to do.
+        ArbutusError: The job failed, or its options are invalid.
     """
     given = {"out": os.fspath(out), "threads": threads, "memory": memory, "store": store, "config": config}
     words = [
@@ -69,7 +82,7 @@ def run(
     ]
     words += ["--verify-inputs"] if verify_inputs else []
     with written(scenes, {"index": index, **options}) as request:
-        call("run", "--request", "-", *words, text=request, progress=progress)
+        call("run", "--request", "-", *words, *allowing(options), text=request, progress=progress)
     mosaic = Mosaic(out)
     mosaic._like = frame_of(options.get("like"))
     if progress:
@@ -77,9 +90,39 @@ def run(
     return mosaic
 
 
+def chunk(
+    scenes: Scenes = (),
+    *,
+    index: Names | None = None,
+    at: tuple[float, float] | None = None,
+    config: str | os.PathLike[str] | None = None,
+    **options: Unpack[Options],
+) -> xarray.Dataset:
+    """Returns one chunk of a job as an xarray Dataset, exactly as the job's function would receive it.
+
+    Use the result to develop or debug a function for `run(function=…)`.
+
+    Args:
+        at: The longitude and latitude of a point in the chunk (default: a chunk that has valid data).
+        options: The same options as for `run`. If they include a function, it is not called.
+    """
+    inputs = {name: value for name, value in options.items() if not name.startswith("function")}
+    words = [f"--at={at[0]},{at[1]}"] if at else []
+    words += [f"--config={os.path.expanduser(config)}"] if config else []
+    with TemporaryDirectory(prefix="arbutus-") as folder, written(scenes, {"index": index, **inputs}) as text:
+        answer("chunk", "--request", "-", "--save", f"{folder}/chunk", *words, text=text)
+        with open(f"{folder}/chunk", "rb") as file:
+            return read_chunk(file, (receive(file) or {})["chunk"])
+
+
+def allowing(options: Mapping[str, Any]) -> list[str]:
+    """Returns the flags that allow the request's function to run with this process's interpreter."""
+    return [] if options.get("function") is None else ["--allow-function", f"--python={sys.executable}"]
+
+
 @contextmanager
 def written(scenes: Scenes, options: Mapping[str, Any]) -> Iterator[str]:
-    """A request as JSON. Its STAC items, arrays and a given grid are files meanwhile."""
+    """Yields a request as JSON. STAC items, arrays, models and grids are written to temporary files."""
     request = fields(scenes, options)
     with TemporaryDirectory(prefix="arbutus-") as folder:
         for number, scene in enumerate(request["scenes"]):

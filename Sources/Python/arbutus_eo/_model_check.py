@@ -1,6 +1,6 @@
-"""Compares what the program computes from a converted model with what its estimator predicts.
+"""Checks that the program reproduces an estimator's predictions from its converted model.
 
-The converters drop link functions and categories without a word, so no file is trusted unseen.
+The ONNX converters silently drop link functions and categories, so every converted model is checked.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from ._program import answer, program
 _MAX_SAMPLES = 5000
 # A sample that lies on a threshold may take the other branch in float32.
 _TOLERATED_FRACTION = 0.002
-_CATEGORY_REMEDY = "train on plain numbers in place of categorical columns"
+_CATEGORY_REMEDY = "encode categorical columns as plain numbers before training"
 
 
 def verify(estimator: Any, model: Any, features: list[str], samples: Any) -> None:
@@ -33,7 +33,9 @@ def verify(estimator: Any, model: Any, features: list[str], samples: Any) -> Non
     try:
         program()
     except ArbutusError:
-        warnings.warn("the model is not verified, because the program arbutus is missing here", stacklevel=4)
+        warnings.warn(
+            "the model was not verified, because the program arbutus is not installed", stacklevel=4
+        )
         return
     if hasattr(estimator, "SerializeToString"):
         _evaluate(model, numpy.zeros((0, 1)))
@@ -50,7 +52,7 @@ def verify(estimator: Any, model: Any, features: list[str], samples: Any) -> Non
     except (ValueError, TypeError, KeyError) as error:
         raise ArbutusError(
             f"cannot verify this {kind}: {error}; "
-            "give rows of its features with save_model(…, samples=table), "
+            "pass the training table with save_model(…, samples=table), "
             f"and {_CATEGORY_REMEDY}"
         ) from error
     classes, found = _evaluate(model, rows)
@@ -69,7 +71,7 @@ def verify(estimator: Any, model: Any, features: list[str], samples: Any) -> Non
         raise ArbutusError(
             f"the ONNX file of this {kind} differs from its predict() "
             f"on {fraction:.1%} of {len(rows)} samples, "
-            f"because the converter writes another model; {_CATEGORY_REMEDY if has_categories else other}"
+            f"because the conversion changed the model; {_CATEGORY_REMEDY if has_categories else other}"
         )
 
 
@@ -154,7 +156,9 @@ def _compare_classes(
         ):
             del model.graph.output[1:]
             warnings.warn(
-                "the model is saved without probabilities, which differ from predict_proba()", stacklevel=5
+                "the model was saved without probabilities, because the converted model does not "
+                "reproduce predict_proba()",
+                stacklevel=5,
             )
     return float(differs.mean())
 

@@ -1,4 +1,4 @@
-"""Trained estimators as the ONNX files that the program reads."""
+"""Converts trained estimators to the ONNX files that the program reads."""
 
 from __future__ import annotations
 
@@ -19,41 +19,44 @@ from ._training import read_samples, recipe_of
 def save_model(
     estimator: Any, path: str | os.PathLike[str], features: Iterable[str] | None = None, samples: Any = None
 ) -> None:
-    """Writes a fitted estimator of scikit-learn, LightGBM or XGBoost as ONNX, for `--model` and `model=`.
+    """Saves a fitted scikit-learn, LightGBM or XGBoost estimator as an ONNX file.
 
-    It first checks that Arbutus computes from the file what the estimator predicts.
-    Needs `pip install 'arbutus_eo[models]'`.
+    You can pass the file to `--model` on the command line, or to `model=` in Python. Before it writes the
+    file, this function checks that Arbutus reproduces the estimator's predictions. Requires
+    `pip install 'arbutus_eo[models]'`.
 
     Args:
-        features: The names of its arguments, by which `crop()` finds them (default: the columns of the frame
-            that it was fitted on).
-        samples: The training table: a frame, an array, or the path of `pixels.csv` or of its folder. The
-            check uses its rows (default: inputs around the model's thresholds), and the file stores the
-            formulas and options that made it (default: those of the matching `Mosaic.table()`).
+        features: The names of the model's features (default: the column names of the DataFrame that it was
+            fitted on). If a formula calls the model without arguments, as in `crop()`, Arbutus looks up the
+            features by these names.
+        samples: The training table, as a DataFrame, an array, or the path of `pixels.csv` or of its folder.
+            Its rows are used for the check, and the formulas and options that produced it are stored in the
+            model file. Without `samples`, the check uses synthetic inputs around the model's thresholds,
+            and the formulas come from an earlier `Mosaic.table()` result that has the model's features.
 
     Raises:
-        ArbutusError: Arbutus cannot run the model, or would compute other values. No file is written.
+        ArbutusError: Arbutus cannot run the model, or its predictions differ. No file is written.
     """
     Path(path).expanduser().write_bytes(_onnx(estimator, features, read_samples(samples)))
 
 
 def model_of(model: Any) -> str | bytes:
-    """The path of a file, or the bytes that it would have."""
+    """Returns the path of a model file, or the ONNX bytes of an estimator."""
     if isinstance(model, (str, os.PathLike)):
         return str(os.path.expanduser(model))
     return model if isinstance(model, bytes) else _onnx(model, None)
 
 
 def for_nodes(model: str | bytes) -> str:
-    """Estimators and small files travel in the request."""
+    """Returns a model for a cluster request. Estimators and small files are embedded in the request."""
     if isinstance(model, str):
         if not os.path.isfile(model) or os.path.getsize(model) > 8 << 20:
             return model if "://" in model else os.path.abspath(model)
         model = Path(model).read_bytes()
     if len(model) >= 32 << 20:
         raise ArbutusError(
-            f"the model has {len(model) >> 20} MiB, and a request carries less than 32; "
-            "use save_model to put it below the scene roots of a node, and give its path"
+            f"the model takes {len(model) >> 20} MiB, but a model in a request must be under 32 MiB; "
+            "write it to a scene root of a node with save_model(), and pass its path"
         )
     return "data:;base64," + b64encode(model).decode()
 
@@ -68,7 +71,9 @@ def _onnx(estimator: Any, features: Iterable[str] | None, samples: Any = None) -
     try:
         model = deepcopy(estimator) if hasattr(estimator, "SerializeToString") else _converted(estimator)
     except ImportError as error:
-        raise ImportError(f"{error.name} is missing: pip install 'arbutus_eo[models]'") from None
+        raise ImportError(
+            f"the package {error.name} is missing; run pip install 'arbutus_eo[models]'"
+        ) from None
     except (RuntimeError, ValueError, TypeError, AttributeError, LookupError, AssertionError) as error:
         reason = str(error).partition("\n")[0]
         raise ArbutusError(f"cannot convert this {type(estimator).__name__} to ONNX: {reason}") from error
@@ -88,7 +93,7 @@ def _converted(estimator: Any) -> Any:
     counter = getattr(estimator, "num_feature", None) or getattr(estimator, "num_features", None)
     count = counter() if counter else getattr(estimator, "n_features_in_", None)
     if not count:
-        raise ValueError("it is no fitted estimator; call fit first, or give the path of an ONNX file")
+        raise ValueError("it is not a fitted estimator; call fit() first, or pass the path of an ONNX file")
     if library not in ("lightgbm", "xgboost"):
         row = import_module("skl2onnx.common.data_types").FloatTensorType
         inputs = [("X", row([None, count]))]
@@ -101,7 +106,9 @@ def _converted(estimator: Any) -> Any:
         estimator = deepcopy(estimator)
         (estimator if counter else estimator.get_booster()).feature_names = None
     elif getattr(estimator, "boosting_type", "") == "rf":
-        raise ValueError("the converter misreads LightGBM's random forests; use that of scikit-learn")
+        raise ValueError(
+            "LightGBM's random forests are not converted correctly; use scikit-learn's random forest"
+        )
     row = import_module("onnxmltools.convert.common.data_types").FloatTensorType
     convert = getattr(import_module("onnxmltools"), f"convert_{library}")
     return convert(estimator, initial_types=[("X", row([None, count]))])

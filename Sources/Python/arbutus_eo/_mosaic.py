@@ -29,10 +29,13 @@ if TYPE_CHECKING:
 
 
 class Mosaic:
-    """A finished mosaic in a folder, written by `run`, `arbutus run` or `arbutus fetch`.
+    """The result of a finished job.
+
+    `run`, `Job.wait` and `Job.fetch` return a `Mosaic`. You can also create one from an output folder of
+    `arbutus run` or `arbutus fetch`.
 
     Attributes:
-        item: The STAC item: area, time, scenes, statistics and files.
+        item: The STAC item of the result, with its footprint, dates, scenes, statistics and files.
     """
 
     _like: dict[str, Any] | None = None
@@ -64,7 +67,7 @@ class Mosaic:
         return str(self._kept.path(name))
 
     def _lasting_path(self, name: str) -> str:
-        """For arrays, which read later."""
+        """Returns a path that stays valid for arrays that are read lazily."""
         self._kept.outlive()
         return str(self._kept.folder / name)
 
@@ -74,17 +77,25 @@ class Mosaic:
         return subprocess.run(command, capture_output=True, check=True).stdout
 
     def _options(self) -> dict[str, str]:
-        """What GDAL has to know to read them."""
+        """Returns the GDAL configuration options for reading the files."""
         return {"GDAL_DISABLE_READDIR_ON_OPEN": "EMPTY_DIR"}
 
     @property
     def files(self) -> dict[str, str]:
-        """The path or address of each file, by its name in the item: `files["ndvi"]` is the GeoTIFF."""
+        """A dictionary with the path or URL of each output file, keyed by its STAC asset name.
+
+        For example, `files["ndvi"]` is the GeoTIFF of NDVI. For a job on a cluster, the values are URLs. If
+        the cluster is private, a program that opens them must send the header `Authorization: Bearer TOKEN`.
+        """
         return {key: self._path(_name(asset)) for key, asset in self.item["assets"].items()}
 
     @property
     def notes(self) -> list[str]:
-        """The choices behind a table's rows: naming column, layer, coordinate system, rule over time."""
+        """Messages that explain the choices that Arbutus made for zonal statistics.
+
+        They say which column identifies the zones, which layer and CRS of the vector file were used, and
+        how the dates were combined.
+        """
         with suppress(OSError, ArbutusError):
             if self._files("text"):
                 return list(json.loads(self._read("provenance.json")).get("fieldNotes", ()))
@@ -95,13 +106,17 @@ class Mosaic:
             print(note, file=sys.stderr)
 
     def to_xarray(self, chunks: int = 2048) -> xarray.Dataset:
-        """Opens the mosaic as a dataset with a variable for each index over time, y and x.
+        """Opens the mosaic as an xarray Dataset with one variable per index and the dimensions time, y, x.
 
-        In degrees these are `latitude` and `longitude`, and with `like` those of that array.
-        It has the coordinate system, and NaN where there is no value. Pixels are read when needed, in
-        chunks of this width and height. A mosaic of several scenes has the time of the first; a series also
-        has the coordinate `period`. True colour is `red`, `green` and `blue` as reflectance. Needs
-        `pip install 'arbutus_eo[xarray]'`.
+        The Dataset has a CRS, and nodata is NaN. Pixels are loaded lazily, in square Dask chunks that are
+        `chunks` pixels wide. Requires `pip install 'arbutus_eo[xarray]'`.
+
+        - In a geographic CRS, the spatial dimensions are called `latitude` and `longitude`. If you passed an
+          array as `like`, they have the same names as in that array.
+        - The time of a composite is the time of its first scene. A time series also has the coordinate
+          `period`.
+        - If a Python function returned a variable without time, that variable has only y and x.
+        - True colour is returned as the variables `red`, `green` and `blue`, which hold reflectance.
         """
         data = self._dataset(chunks)
         return aligned(data, self._like) if self._like else data
@@ -111,10 +126,15 @@ class Mosaic:
             import odc.stac  # noqa: F401
             import rasterio
         except ImportError as error:
-            raise ImportError(f"{error.name} is missing: pip install 'arbutus_eo[xarray]'") from None
+            raise ImportError(
+                f"the package {error.name} is missing; run pip install 'arbutus_eo[xarray]'"
+            ) from None
         options, rasters = self._options(), self._files("image")
         if not rasters:
-            raise ArbutusError("there are no pixels to open: no place has a value, or the job made tables")
+            raise ArbutusError(
+                "the result has no rasters: either no pixel is valid, "
+                "or the job made tables, which table() returns"
+            )
         rasters = {key: asset | {"href": self._lasting_path(_name(asset))} for key, asset in rasters.items()}
         order: list[str] = []
         with suppress(OSError, ArbutusError):  # without it, by name
@@ -125,20 +145,22 @@ class Mosaic:
             return dataset(self.item, rasters, order, chunks)
 
     def series(self, lon: Any, lat: Any) -> pandas.DataFrame:
-        """Returns the values at one or many points: a row for each point, date and index.
+        """Returns the values at one or more points as a DataFrame with one row per point, date and index.
 
-        `lon` and `lat` are degrees, or lists of them; `point` counts them from 0. A point outside the mosaic
-        has no values. Needs what `to_xarray` needs.
+        `lon` and `lat` are coordinates in degrees, or lists of coordinates. The column `point` numbers the
+        points from 0. Points outside the mosaic get NaN. Requires `pip install 'arbutus_eo[xarray]'`.
         """
         import numpy
         import pyproj
         import xarray
 
         data = self._dataset(chunks=512)
+        if "time" not in data.dims:
+            data = data.expand_dims(time=[numpy.datetime64("NaT", "s")])
         grid, east, north = data.odc.geobox, numpy.atleast_1d(lon), numpy.atleast_1d(lat)
         if east.shape != north.shape or east.ndim != 1:
             raise ArbutusError(
-                f"lon has {east.size} values and lat {north.size}; give one of each for a point"
+                f"lon has {east.size} values and lat has {north.size}; pass one of each per point"
             )
         place = pyproj.Transformer.from_crs(4326, grid.crs.to_wkt(), always_xy=True).transform(east, north)
         # As in tables, a point on an edge belongs to the pixel that begins there.
@@ -171,12 +193,16 @@ class Mosaic:
         columns: str | Iterable[str] = (),
         by: str | None = None,
     ) -> pandas.DataFrame:
-        """Returns a row for each index, date and field, with the columns of the manual's page on tables.
+        """Returns zonal statistics as a DataFrame with one row per index, date and zone.
 
-        Without `fields`, the job must have had some. With `fields` (a file with polygons or points, GeoJSON,
-        or an object of shapely or geopandas), the program on this machine measures them in this mosaic.
-        The other arguments are then those of `run`: with `pixels`, there is a row for each pixel. Needs
-        pandas. The frame's `attrs` hold the `notes`.
+        Without `fields`, this method returns the table that the job computed, so the job must have been run
+        with `fields`. With `fields`, the `arbutus` program on this machine computes a new table from the
+        rasters of this mosaic. `fields` can be the path of a file with polygons or points, GeoJSON, a shapely
+        geometry or a GeoDataFrame.
+
+        The other arguments are the same as for `run`. For example, `pixels=True` returns one row per pixel.
+        The page "Zonal statistics" of the manual describes the columns. The DataFrame's `attrs["notes"]`
+        holds the messages of `Mosaic.notes`. Requires pandas.
         """
 
         given = {
@@ -212,7 +238,10 @@ class Mosaic:
                 made._say_notes()
                 return made.table()
         if words:
-            raise ArbutusError("radius, keep and the like need fields; for those of a job, give them to run")
+            raise ArbutusError(
+                "options such as radius and keep require the argument fields; "
+                "to apply them to the job's own fields, pass them to run()"
+            )
         table = self._table()
         table.attrs["notes"] = self.notes
         return table
@@ -225,7 +254,10 @@ class Mosaic:
             key: read_table(self._read(_name(asset)), kinds) for key, asset in self._files("text").items()
         }
         if not frames:
-            raise ArbutusError("the job made no table, because it had no fields: use table(fields)")
+            raise ArbutusError(
+                "the job made no table, because it was run without fields; "
+                'pass the zones to this method, as in table("parcels.gpkg")'
+            )
         if list(frames) == ["pixels"] and list(frames["pixels"])[1:3] != ["from", "to"]:
             note_table(frames["pixels"], self._read("provenance.json"))
             return frames["pixels"]
@@ -234,7 +266,7 @@ class Mosaic:
         return pandas.concat(frames, names=["index"]).reset_index("index").reset_index(drop=True)
 
     def _copy_rasters(self, folder: Path) -> None:
-        """Writes the item and the rasters of values, and the sheets that a VRT joins."""
+        """Copies the STAC item and the data rasters to a folder, including the sheets of a VRT."""
         (folder / "mosaic.json").write_text(json.dumps(self.item), encoding="utf-8")
         for name in map(_name, self._files("image").values()):
             content = self._read(name)
@@ -245,7 +277,7 @@ class Mosaic:
                 (folder / sheet).write_bytes(self._read(sheet))
 
     def _files(self, kind: str) -> dict[str, dict[str, Any]]:
-        """Those with values: rasters are of the kind `image`, and tables `text`."""
+        """Returns the data assets of one media type: `image` for rasters, or `text` for tables."""
         files = self.item["assets"].items()
         return {key: file for key, file in files if "data" in file["roles"] and file["type"].startswith(kind)}
 
@@ -292,7 +324,7 @@ class Mosaic:
         )
 
 
-_COLUMNS = {"mean": "mean", "minimum": "lowest", "maximum": "highest", "valid_percent": "% valid"}
+_COLUMNS = {"mean": "mean", "minimum": "minimum", "maximum": "maximum", "valid_percent": "% valid"}
 
 
 def _name(asset: dict[str, Any]) -> str:

@@ -61,6 +61,12 @@ class Options(TypedDict, total=False):
     step: str
     fill: str
     layer: Names | Mapping[str, Any]
+    function: Any
+    margin: int
+    function_arg: Mapping[str, Any]
+    function_file: Mapping[str, Path]
+    function_memory: float
+    function_timeout: float
     colormap: str
     range: Iterable[float]
     png: bool

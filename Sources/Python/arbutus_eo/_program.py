@@ -1,4 +1,4 @@
-"""Starts the program that the wheel carries, or that is on the PATH."""
+"""Runs the `arbutus` program, which is either bundled in the wheel or on the PATH."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ _DATA = ("GDAL_DATA", "GDAL_DRIVER_PATH", "PROJ_DATA", "PROJ_LIB")
 
 
 def program() -> str:
-    """The path of `arbutus`: `ARBUTUS` names one, else it is that of this wheel, else that on the PATH."""
+    """Returns the path of `arbutus`: from `$ARBUTUS`, or else from this wheel, or else from the PATH."""
     own = Path(__file__).parent / "bin" / "arbutus"
     found = os.environ.get("ARBUTUS") or (str(own) if own.exists() else shutil.which("arbutus"))
     if not found:
         raise ArbutusError(
-            "the program arbutus is not on this machine. To get it, install the wheel that carries it; or "
-            "install Swift 6.3 and the libraries that scripts/setup names, and install this module again "
-            "with pip install --force-reinstall --no-cache-dir; or set ARBUTUS to its path. Client needs no "
-            "program: it has a cluster make the mosaic"
+            "cannot find the program arbutus. Install the wheel that includes it, or set the environment "
+            "variable ARBUTUS to its path. To build it, install Swift 6.3 and the libraries listed in "
+            "scripts/setup, then reinstall this module with pip install --force-reinstall --no-cache-dir. "
+            "To run jobs on a cluster without the program, use Client"
         )
     return found
 
@@ -42,14 +42,14 @@ def _environment() -> dict[str, str]:
 
 
 def _failure(lines: list[str], code: int) -> ArbutusError:
-    reason = "\n".join(line.strip().removeprefix("arbutus: ") for line in lines)
+    reason = "\n".join(line.rstrip().removeprefix("arbutus: ") for line in lines)
     return ArbutusError(
-        reason.replace("cannot read request from stdin: ", "") or f"arbutus ended with {code}"
+        reason.replace("cannot read request from stdin: ", "") or f"arbutus exited with code {code}"
     )
 
 
 def answer(*words: str, text: str = "", variables: Mapping[str, str] | None = None) -> Any:
-    """Runs a command of the program that answers in JSON."""
+    """Runs a command of the program and returns its parsed JSON output."""
     command, own = [program(), *words, "--json"], {**_environment(), **(variables or {})}
     done = subprocess.run(command, input=text, capture_output=True, encoding="utf-8", env=own)
     if done.returncode not in (0, 3):
@@ -61,7 +61,7 @@ def answer(*words: str, text: str = "", variables: Mapping[str, str] | None = No
 
 
 def call(*words: str, text: str = "", progress: bool = False) -> None:
-    """Runs a command of the program, which reads `text`."""
+    """Runs a command of the program with `text` as its input, and shows its progress and warnings."""
     bar, doubts = Progress(progress), list[str]()
     with TemporaryFile("w+", encoding="utf-8") as said:
         command = [program(), *words, "--json-lines"]
@@ -87,12 +87,18 @@ def call(*words: str, text: str = "", progress: bool = False) -> None:
         if code not in (0, 3):
             said.seek(0)
             raise _failure([*(f"warning: {doubt}" for doubt in doubts), *said.read().splitlines()], code)
+        said.seek(0)
+        for line in said:
+            if line.startswith("function: "):
+                print(line.removeprefix("function: "), end="", file=sys.stderr)
     if code == 3:
-        doubts.append("some tasks failed; provenance.json names the gaps")
+        doubts.append("some tasks failed, so the result has gaps; provenance.json lists them")
     for doubt in doubts:
         warnings.warn(doubt, stacklevel=3)
 
 
 def _progress_words(event: dict[str, Any]) -> str:
+    if "waiting" in event:
+        return str(event["waiting"])
     left = event.get("secondsLeft")
     return f"{event['phase']}: {event['percent']} %" + (f", {left:.0f} s left" if left else "")

@@ -9,10 +9,10 @@ _CELLS = 20
 
 
 class Progress:
-    """A line on stderr that is drawn again and again, in a terminal or below a notebook's cell.
+    """A progress bar on stderr, for a terminal or a notebook cell.
 
-    It also moves between reports, for a search or a long task may take minutes: its clock runs, and where no
-    share is known a block wanders.
+    A search or a long task may report nothing for minutes, so the bar updates its clock between reports. If
+    the percentage is unknown, it shows a moving block.
     """
 
     def __init__(self, wanted: bool) -> None:
@@ -46,7 +46,7 @@ class Progress:
             self._width = len(line)
 
     def finish(self) -> None:
-        """Takes the line away."""
+        """Erases the progress bar."""
         self._is_over.set()
         if self._clock.ident is not None:
             self._clock.join()

@@ -1,4 +1,4 @@
-"""A mosaic's request, from the words of the command line to the fields that program and nodes read."""
+"""Converts keyword arguments into the request that the program and the nodes read."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from datetime import datetime, time, timezone
 from typing import Any
 
 from ._errors import ArbutusError
+from ._functions import function_fields
 from ._items import scenes_in
 from ._models import model_of
 from ._options import Names, Path
@@ -19,9 +20,9 @@ Scenes = Any  # paths, addresses and STAC items: one, or any iterable
 
 
 def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
-    """The request as `arbutus run --print-request-schema` describes it. Who reads it, checks it.
+    """Returns the request in the form of `arbutus run --print-request-schema`. Its receiver validates it.
 
-    STAC items stay among the scenes as dictionaries.
+    STAC items remain in the list of scenes as dictionaries.
     """
     request = {name: value for name, value in options.items() if value is not None}
     searched = _searched(scenes, request)
@@ -39,12 +40,13 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
         request["rgb"] = [part for text in _list(request["rgb"]) for part in _indices(text)]
     if "model" in request:
         if not isinstance(request["model"], (Mapping, str, list, tuple)):
-            raise ArbutusError('a model needs the name that formulas call it by: model={"crop": estimator}')
+            raise ArbutusError('the model has no name for formulas to use; write model={"crop": estimator}')
         models = _expressions(request.pop("model"))
         request["models"] = {one["name"]: model_of(one.get("formula", "")) for one in models}
     if "layer" in request:
         layers = _expressions(request.pop("layer"))
         request["layers"] = {one["name"]: _layer(one.get("formula", "")) for one in layers}
+    function_fields(request)
     if isinstance(request.get("like"), (str, os.PathLike)):
         request["like"] = os.path.expanduser(request["like"])
     for name in ("keep", "field_place", "columns"):
@@ -77,11 +79,11 @@ def fields(scenes: Scenes, options: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _searched(scenes: Any, request: dict[str, Any]) -> dict[str, Any]:
-    """The rows of a search's frame stay scenes of their catalogue, which signs their files."""
+    """Returns request fields that keep search results tied to their catalogue, which signs their URLs."""
     if "item" not in getattr(scenes, "columns", ()) or "request" not in scenes.attrs:
         return {}
     if scenes.empty:
-        raise ArbutusError("the frame of scenes has no rows")
+        raise ArbutusError("the DataFrame of scenes is empty")
     search = json.loads(scenes.attrs["request"])
     found = {(scene["collection"], scene["id"]): scene for scene in search["found"]}
     rows = [(item.get("collection"), item["id"]) for item in scenes["item"]]
@@ -96,14 +98,16 @@ def _layer(layer: Any) -> Any:
     if isinstance(layer, (str, os.PathLike)):
         return os.path.expanduser(layer)
     if not hasattr(layer, "isel"):
-        raise ArbutusError(f"a layer is a path or an array of xarray, and not this {type(layer).__name__}")
+        raise ArbutusError(f"a layer must be a path or an xarray DataArray, not {type(layer).__name__}")
     if len(getattr(layer, "data_vars", ())) > 1 or sum(n > 1 for n in layer.sizes.values()) > 2:
-        raise ArbutusError("a layer has one band and one date; choose them, such as with isel")
+        raise ArbutusError(
+            "a layer must have one band and one date; select them first, for example with isel"
+        )
     return layer
 
 
 def dumps(value: Any) -> str:
-    """JSON, also of numpy's numbers and of any iterable."""
+    """Serialises a value as JSON, including numpy numbers and any iterable."""
 
     def plain(other: Any) -> Any:
         if hasattr(other, "tolist"):
@@ -122,12 +126,12 @@ def dumps(value: Any) -> str:
 
 
 def _dates(value: Any) -> str:
-    """A year, a date, a period, or a pair of these, of which one may be None."""
+    """Formats a year, a date, a period, or a (start, end) pair in which one side may be None."""
     if isinstance(value, Iterable) and not isinstance(value, str):
         ends = list(value)
         if len(ends) != 2:
             raise ArbutusError(
-                f"datetime has {len(ends)} values; give one date or period, or the first and the last"
+                f"datetime has {len(ends)} values; pass one date or period, or a (start, end) pair"
             )
         return "/".join(".." if end is None else _dates(end) for end in ends)
     if hasattr(value, "start_time"):  # a period of pandas, which may be a quarter or a week
@@ -142,7 +146,7 @@ def _dates(value: Any) -> str:
 
 
 def _product(product: Path) -> str:
-    """A name, or the text of a profile: nodes need no file of it."""
+    """Returns a product's name, or the text of a profile file so that the nodes do not need the file."""
     text = os.fspath(product)
     if not text.lower().endswith((".yaml", ".yml")) or "\n" in text:
         return text
@@ -154,7 +158,7 @@ def _product(product: Path) -> str:
 
 
 def _system(crs: Any) -> str:
-    """An EPSG code, or an object of pyproj, rasterio or odc-geo."""
+    """Formats a CRS that is given as an EPSG code or as a pyproj, rasterio or odc-geo object."""
     if hasattr(crs, "to_epsg"):
         crs = crs.to_epsg() or crs.to_wkt()
     return f"EPSG:{crs}" if str(crs).isdigit() else str(crs)
@@ -169,7 +173,7 @@ def _numbers(value: Any) -> list[float]:
 
 
 def _found(path: str) -> list[str]:
-    """The scenes of a pattern such as `scenes/*.SAFE`, which no shell has resolved here."""
+    """Expands a glob pattern such as `scenes/*.SAFE`."""
     path = os.path.expanduser(path)
     if not glob.has_magic(path) or "://" in path or os.path.exists(path):
         return [path]
@@ -180,7 +184,7 @@ def _found(path: str) -> list[str]:
 
 
 def _indices(text: str) -> list[str]:
-    """Splits at the commas, but not at those between the parentheses of a formula."""
+    """Splits a list at its commas, except for commas inside the parentheses of a formula."""
     parts: list[str] = []
     for part in text.split(","):
         is_open = parts and parts[-1].count("(") > parts[-1].count(")")
@@ -189,7 +193,7 @@ def _indices(text: str) -> list[str]:
 
 
 def _expressions(value: Names | Mapping[str, str]) -> list[dict[str, str]]:
-    """`"osavi=1.16*(nir-red)/(nir+red+0.16)"`, several of these, or names with their formulas."""
+    """Parses one `"NAME=FORMULA"` string, a list of them, or a mapping from names to formulas."""
     if isinstance(value, Mapping):
         return [{"name": name, "formula": formula} for name, formula in value.items()]
     return [dict(zip(("name", "formula"), map(str.strip, text.split("=", 1)))) for text in _list(value)]

@@ -1,4 +1,4 @@
-"""Clips and fields, from the objects of geopandas, shapely and odc-geo to GeoJSON in their own system."""
+"""Converts clips and zones from geopandas, shapely and odc-geo objects to GeoJSON in their own CRS."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _KINDS |= {"boolean": "boolean", "datetime": "datetime"}
 
 
 def outlines(value: Any, option: str = "fields", is_placed: bool = False) -> str:
-    """The path of a file, or GeoJSON as text. Coordinates stay as they are, so that straight edges do."""
+    """Returns a path or GeoJSON text. Coordinates are not reprojected, so straight edges stay straight."""
     if isinstance(value, (str, os.PathLike)):
         path: str = os.path.expanduser(os.fspath(value).strip())
         if not path.lower().endswith((".parquet", ".geoparquet", ".pq")):
@@ -29,7 +29,7 @@ def outlines(value: Any, option: str = "fields", is_placed: bool = False) -> str
         value = value.geometry
     if hasattr(value, "to_csv") and hasattr(value, "columns") and not hasattr(value, "to_crs"):
         raise ArbutusError(
-            f"{option} is a frame without shapes; give it some, as in geopandas.GeoDataFrame(frame, "
+            f"{option} is a DataFrame without geometries; convert it, as in geopandas.GeoDataFrame(frame, "
             "geometry=geopandas.points_from_xy(frame.longitude, frame.latitude), crs=4326)"
         )
     shape = (
@@ -47,7 +47,7 @@ def outlines(value: Any, option: str = "fields", is_placed: bool = False) -> str
         and any(abs(x) > 540 or abs(y) > 90.001 for x, y in _first_corners(shape))
     ):
         raise ArbutusError(
-            f"{option} is not in longitude and latitude, and names no coordinate system; give one, as in "
+            f"{option} has no CRS, and its coordinates are not longitude and latitude; set the CRS, as in "
             "geopandas.GeoSeries(shapes, crs=32633)"
         )
     return json.dumps(shape, default=lambda other: other.tolist() if hasattr(other, "tolist") else str(other))
@@ -59,13 +59,15 @@ def _parquet(path: str) -> Any:
 
         return geopandas.read_parquet(path)
     except ImportError:
-        raise ArbutusError(f"cannot read {path}: pip install geopandas pyarrow") from None
+        raise ArbutusError(
+            f"cannot read {path} without geopandas and pyarrow; run pip install geopandas pyarrow"
+        ) from None
     except (OSError, ValueError) as error:
         raise ArbutusError(f"cannot read {path} as GeoParquet: {error}") from None
 
 
 def packed(path: str) -> bytes:
-    """The bytes of a file; of a Shapefile, an archive with its parts."""
+    """Returns the bytes of a file. For a Shapefile, it returns a zip archive with all its parts."""
     file = Path(path)
     if file.suffix.lower() != ".shp":
         return file.read_bytes()
@@ -97,16 +99,16 @@ def _plain(value: Any, option: str) -> dict[str, Any]:
     if not parts or not all(isinstance(part, Mapping) for part in parts):
         remedy = "; for a rectangle, use bbox" if option == "clip" else ""
         raise ArbutusError(
-            f"{option} takes a path, GeoJSON, shapes of shapely or a frame of geopandas, and not this "
+            f"{option} must be a path, GeoJSON, a shapely geometry or a GeoDataFrame, not "
             f"{type(value).__name__}{remedy}"
         )
     return _collection([dict(part) if "geometry" in part else _feature(part, {}) for part in parts])
 
 
 def _frame(frame: Any, option: str) -> dict[str, Any]:
-    """Of the columns only those travel that a table can have, as the text that `astype(str)` gives.
+    """Converts a GeoDataFrame to GeoJSON. Only scalar columns are kept, formatted by `astype(str)`.
 
-    Fractions stay numbers, which are spelt the same: by itself, the program names no field by them.
+    Non-integer numbers stay numeric, so that the program does not choose them to identify the zones.
     """
     import pandas
 
@@ -137,7 +139,7 @@ def _fraction(text: str) -> Any:
 
 
 def _first_corners(shape: Any) -> Iterator[tuple[float, float]]:
-    """One corner of each geometry. What is broken, the program names."""
+    """Yields the first vertex of each geometry. Invalid geometries are left for the program to report."""
     if not isinstance(shape, Mapping):
         return
     for part in [shape.get("geometry"), *(shape.get("features") or ()), *(shape.get("geometries") or ())]:

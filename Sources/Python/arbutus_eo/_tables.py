@@ -1,4 +1,4 @@
-"""The tables of a job as frames of pandas."""
+"""Reads the tables of a job as pandas DataFrames."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _NUMBER = r"-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?"  # 007 is a code
 
 
 def read_table(content: bytes, kinds: list[str]) -> pandas.DataFrame:
-    """`field` is text. `kinds` says what the kept columns held, where their file told."""
+    """Parses a CSV table. `field` is always text, and `kinds` gives the types of the kept columns."""
     import pandas
 
     names = [str(name) for name in pandas.read_csv(BytesIO(content), nrows=0)]

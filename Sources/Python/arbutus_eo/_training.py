@@ -1,4 +1,4 @@
-"""Carries the formulas and options of a table of pixels into the models that are trained on it."""
+"""Stores the formulas and options of a pixel table in the models that are trained on it."""
 
 from __future__ import annotations
 
@@ -44,14 +44,15 @@ def read_samples(samples: Any) -> Any:
 
 
 def recipe_of(features: list[str], samples: Any) -> Recipe | None:
-    """Returns how the samples were made, or else the table of this process that has all the features."""
+    """Returns the formulas and options of the samples, or else of a recent table with all the features."""
     if "training" in getattr(samples, "attrs", ()):
         return dict(samples.attrs["training"])
     found = [recipe for columns, recipe in _tables if features and columns.issuperset(features)]
     if any(recipe != found[0] for recipe in found):
         warnings.warn(
-            "several tables have the model's features, with different formulas or options, so the model "
-            "stores none; name the right one with save_model(…, samples=table)",
+            "the formulas of the features are not stored in the model, because several tables have these "
+            "features with different formulas or options; pass the training table, as in "
+            "save_model(…, samples=table)",
             stacklevel=4,
         )
         return None
