@@ -3,7 +3,7 @@
 import { h, fill, amount, nodeName, called } from './dom.js';
 import { onMembers } from './api.js';
 
-const columns = ['Free', 'Mosaics', 'Finished tasks', 'Map entries', 'Journal'];
+const columns = ['Free', 'Results', 'Task cache', 'Map entries', 'Journal'];
 
 /**
  * Adds the panel to a page. It follows the members until the page is left.
@@ -14,7 +14,7 @@ export function showRoom(main) {
   const panel = h(
     'section',
     { class: 'panel scroll room', style: { 'margin-top': 'var(--gap)' } },
-    h('h2', {}, 'Room on disks'),
+    h('h2', {}, 'Disk usage'),
     h(
       'table',
       { class: 'cards' },
@@ -34,7 +34,7 @@ export function showRoom(main) {
     h(
       'p',
       { class: 'small soft' },
-      'Finished tasks speed up later jobs. Each node deletes the oldest when they exceed its limit.',
+      'Cached task results speed up later jobs. Each node deletes the oldest when its cache exceeds the limit.',
     ),
   );
   main.append(panel);
@@ -60,9 +60,9 @@ function row({ node, room }) {
     { data: { node } },
     h('td', {}, nodeName(node)),
     cell('Free', room.free),
-    cell('Mosaics', room.mosaics),
+    cell('Results', room.mosaics),
     cell(
-      'Finished tasks',
+      'Task cache',
       room.tasks,
       h('div', { class: 'small soft' }, `limit ${amount(room.tasksLimit, 'B')}`),
     ),

@@ -7,7 +7,7 @@ import { cpuUse, networkRates } from './cluster-activity.js';
  * @typedef {object} Member
  * @property {string} node its id
  * @property {string} [name]
- * @property {'alive' | 'suspect' | 'dead' | 'left'} state
+ * @property {'alive' | 'suspect' | 'dead' | 'left' | 'unknown'} state
  * @property {string} why
  * @property {number} since seconds in this state
  * @property {boolean} [hasShutDown]
@@ -18,6 +18,7 @@ import { cpuUse, networkRates } from './cluster-activity.js';
  * @property {boolean} isSelf
  * @property {number} [roundTrip] seconds
  * @property {Record<string, any>} [facts] what it says of itself
+ * @property {Record<string, any>} [responsibilities] what it coordinates and stores
  */
 
 /**
@@ -34,20 +35,41 @@ export function memberRow(member, steals, old) {
     'tr',
     { class: look(member), data: { node: member.node, state: member.state } },
     h('td', {}, identity(member, facts)),
-    h('td', { class: 'wide' }, condition(member)),
-    figure('Round trip', facts && member.roundTrip ? `${(member.roundTrip * 1000).toFixed(1)} ms` : '–'),
+    h('td', { class: 'wide' }, condition(member), member.state === 'alive' && drainButton(member, old)),
+    h('td', { data: { label: 'Coordinator of' } }, coordinated(member.responsibilities)),
+    h('td', { data: { label: 'Holds' } }, held(member.responsibilities)),
+    figure('Tasks', facts ? work(facts, steals.by(member.node), steals.from(member.node)) : '–'),
     figure('CPU', cpuUse(facts), facts && load(facts)),
     figure('Network', networkRates(facts)),
     figure('Memory', facts ? memory(facts) : '–'),
-    figure('Work', facts ? work(facts) : '–'),
-    figure('Stolen', `${steals.by(member.node)} in`, h('div', {}, `${steals.from(member.node)} out`)),
-    figure(
-      'Epoch',
-      `${member.epoch}.${member.incarnation}`,
-      facts && h('div', { class: 'small soft' }, `v${facts.version}`),
-    ),
-    h('td', { class: 'n wide' }, member.state === 'alive' && drainButton(member, old)),
+    figure('Epoch', String(member.epoch), facts && h('div', { class: 'small soft' }, `v${facts.version}`)),
   );
+}
+
+const counted = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Lists the running jobs that a node coordinates, and counts those that it could take over. */
+function coordinated(responsibilities) {
+  if (!responsibilities?.coordinates && !responsibilities?.recordReplicas) return '–';
+  const { jobs, coordinates, recordReplicas, jobsAtRisk } = responsibilities;
+  return [
+    jobs.map(({ job, title }) =>
+      h('a', { class: 'small job-link', href: `#/job/${job}`, title }, title || 'Untitled'),
+    ),
+    coordinates > jobs.length && h('div', { class: 'small' }, `and ${coordinates - jobs.length} more`),
+    recordReplicas > 0 && h('div', { class: 'small soft' }, `standby for ${counted(recordReplicas, 'job')}`),
+    jobsAtRisk > 0 && h('div', { class: 'small error' }, `needed by ${counted(jobsAtRisk, 'job')}`),
+  ];
+}
+
+/** Counts the finished results that a node stores, and those that no other live node stores. */
+function held(responsibilities) {
+  if (!responsibilities?.resultReplicas) return '–';
+  const { resultReplicas, resultsAtRisk } = responsibilities;
+  return [
+    counted(resultReplicas, 'replica'),
+    resultsAtRisk > 0 && h('div', { class: 'small error' }, `${resultsAtRisk} only here`),
+  ];
 }
 
 function identity(member, facts) {
@@ -71,7 +93,7 @@ export const stateOf = (member) => (member.hasShutDown ? 'shut down' : member.st
 /** What state it is in, since when and why. */
 function condition(member) {
   const state = stateOf(member);
-  const isSilent = member.state === 'suspect' || (member.state === 'dead' && !member.hasShutDown);
+  const isSilent = ['suspect', 'unknown'].includes(member.state) || (member.state === 'dead' && !member.hasShutDown);
   const isSaid = [state, 'this node', 'reachable'].includes(member.why);
   const trouble = slowness(member);
   return [
@@ -80,8 +102,12 @@ function condition(member) {
     !member.isSelf && !isSilent && h('span', { class: 'small soft num' }, `for ${duration(member.since)}`),
     !isSaid && h('div', { class: `small ${member.facts?.hungReads?.length ? 'error' : 'soft'}` }, member.why),
     trouble && h('div', { class: 'small error' }, trouble),
+    h('div', { class: 'small soft' }, !trouble && roundTrip(member)),
   ];
 }
+
+const roundTrip = (member) =>
+  member.state === 'alive' && member.roundTrip ? `answers in ${(member.roundTrip * 1000).toFixed(1)} ms` : '';
 
 function slowness({ state, facts, roundTrip }) {
   if (state !== 'alive' || !facts) return '';
@@ -90,9 +116,11 @@ function slowness({ state, facts, roundTrip }) {
   return '';
 }
 
-const load = (facts) => h('div', { class: 'small soft' }, `load ${facts.load.toFixed(2)} / ${facts.cores}`);
+const load = (facts) =>
+  h('div', { class: 'small soft' }, `load ${facts.load.toFixed(1)} on ${counted(facts.cores, 'core')}`);
 const memory = (facts) => [
-  `${amount(facts.memory, 'B')} / ${amount(facts.memoryLimit, 'B')}`,
+  amount(facts.memory, 'B'),
+  h('div', { class: 'small soft' }, `of ${amount(facts.memoryLimit, 'B')}`),
   meter(facts.memory / facts.memoryLimit),
 ];
 const meter = (share) =>
@@ -102,16 +130,16 @@ const meter = (share) =>
     h('i', { style: { width: `${Math.min(100, share * 100)}%` } }),
   );
 
-function work(facts) {
+function work(facts, stolen, lost) {
   return [
     `${facts.running} of ${facts.slots} slots`,
-    h('div', { class: 'small soft' }, `${facts.queued} queued`, h('br'), `leads ${facts.coordinates}`),
+    h('div', { class: 'small soft' }, `${facts.queued} queued`, h('br'), `stole ${stolen}, gave ${lost}`),
   ];
 }
 
 /** The button stays the same element while the row is drawn anew: a click may be under way. */
 function drainButton(member, old) {
-  const text = member.isDraining ? 'Call off' : 'Drain';
+  const text = member.isDraining ? 'Cancel drain' : 'Drain';
   const kept = old?.querySelector('button');
   if (kept?.textContent === text) return kept;
   const consequence = member.isDraining

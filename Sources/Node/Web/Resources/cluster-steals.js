@@ -72,7 +72,7 @@ export function stealTable(members, steals) {
   return h(
     'table',
     { class: 'matrix' },
-    h('thead', {}, h('tr', {}, h('th', {}, 'Thief ↓  victim →'), names)),
+    h('thead', {}, h('tr', {}, h('th', {}, 'Tasks taken by ↓ from →'), names)),
     h(
       'tbody',
       {},

@@ -1,67 +1,122 @@
-import { h, fill, called } from './dom.js';
-import { onMembers } from './api.js';
+// @ts-check
+// The cluster page: whether a node may fail now, what each node does, and what has happened to the nodes.
+import { h, fill, called, clock, styles } from './dom.js';
+import { cluster, onMembers, onReach } from './api.js';
+import { explanations, headings } from './cluster-columns.js';
 import { memberRow } from './cluster-row.js';
 import { showRoom } from './cluster-room.js';
 import { countSteals, coverOfSteals, stealTable } from './cluster-steals.js';
+import { Timeline } from './cluster-timeline.js';
 
 /** @typedef {import('./cluster-row.js').Member} Member */
 
 /**
- * Shows the nodes and what is wrong with the cluster, as the node behind the page sees it.
- * @param {HTMLElement} main
- * @returns {() => void} ends the page
+ * The response of `/members`, with the time at which it arrived.
+ * @typedef {object} Cluster
+ * @property {string} node
+ * @property {Member[]} members
+ * @property {number} heard Milliseconds since 1970.
+ * @property {string[]} [warnings]
+ * @property {{ canLoseNode: boolean, text: string }} [resilience]
+ * @property {number} [lastEvent]
  */
-export function show(main) {
+
+/**
+ * Shows the cluster as the node behind the page sees it.
+ * @param {HTMLElement} main
+ * @returns {Promise<() => void>} a function that ends the page
+ */
+export async function show(main) {
+  await styles('cluster.css');
   const status = h('p', { class: 'soft small', role: 'status' });
+  const answer = h('p', { class: 'resilience', 'aria-live': 'polite' });
   const warnings = h('div', { role: 'alert' });
   const body = h('tbody', {});
+  const timeline = new Timeline();
   const steals = h('div', { class: 'scroll' });
   const cover = h('p', { class: 'soft small' });
-  const columns = ['Round trip', 'CPU', 'Network', 'Memory', 'Work', 'Stolen', 'Epoch', ''];
-  const head = h(
-    'tr',
-    {},
-    ['Node', 'State'].map((name) => h('th', {}, name)),
-    columns.map((name) => h('th', { class: 'n' }, name)),
-  );
+  const table = h('table', { class: 'cards' }, h('thead', {}, headings()), body);
   main.append(
     h('div', { class: 'head' }, h('h1', { class: 'grow' }, 'Cluster'), status),
+    answer,
     warnings,
-    h(
-      'section',
-      { class: 'panel scroll', style: { padding: '4px 6px' } },
-      h('table', { class: 'cards' }, h('thead', {}, head), body),
-    ),
-    h(
-      'div',
-      { class: 'two' },
-      h('section', { class: 'panel' }, h('h2', {}, 'Who stole from whom'), steals, cover),
-    ),
+    timeline.element,
+    h('section', { class: 'panel scroll member-table' }, table, explanations()),
+    h('div', { class: 'two' }, h('section', { class: 'panel' }, h('h2', {}, 'Work stealing'), steals, cover)),
   );
   showRoom(main);
-  return onMembers((cluster) => {
-    status.textContent = summary(cluster);
-    warn(warnings, cluster.warnings ?? []);
-    const counts = countSteals(cluster.members);
-    const old = new Map([...body.children].map((row) => [row.dataset.node, row]));
+  let isUp = true;
+  /** @param {Cluster} known */
+  const draw = (known) => {
+    if (!known.members.length) return;
+    status.textContent = summary(known, isUp);
+    showAnswer(answer, known, isUp);
+    warn(warnings, isUp ? (known.warnings ?? []) : []);
+    const counts = countSteals(known.members);
+    const old = new Map([...body.querySelectorAll('tr')].map((row) => [row.dataset.node, row]));
     fill(
       body,
-      cluster.members.map((member) => memberRow(member, counts, old.get(member.node))),
+      known.members.map((member) => memberRow(isUp ? member : unknown(member), counts, old.get(member.node))),
     );
-    fill(steals, stealTable(cluster.members, counts));
-    fill(cover, coverOfSteals(cluster.members));
+    fill(steals, stealTable(known.members, counts));
+    fill(cover, coverOfSteals(known.members));
+    if (isUp) timeline.update(known);
+  };
+  const stopReach = onReach((/** @type {boolean} */ value) => {
+    isUp = value;
+    draw(cluster);
   });
+  const stopMembers = onMembers(draw);
+  return () => {
+    stopReach();
+    stopMembers();
+  };
 }
 
-/** @param {{node: string, members: Member[]}} cluster */
-function summary({ node, members }) {
+/**
+ * Describes a member while the page's node does not answer, when nothing current is known about it.
+ * @param {Member} member
+ * @returns {Member}
+ */
+function unknown(member) {
+  const why = `last seen: ${member.hasShutDown ? 'shut down' : member.state}`;
+  return { ...member, state: 'unknown', why, hasShutDown: false, responsibilities: undefined };
+}
+
+/**
+ * @param {Cluster} known
+ * @param {boolean} isUp
+ */
+function summary({ node, members, heard }, isUp) {
+  if (!isUp) return `No news from ${called(node)} since ${clock(heard / 1000)}`;
   const expected = members.filter((member) => member.state !== 'left');
   const alive = expected.filter((member) => member.state === 'alive');
   return `${alive.length} of ${expected.length} nodes alive, as ${called(node)} sees it`;
 }
 
 /**
- * Shows the sentences; the same ones are left alone, so that they are read out once.
+ * Answers "can I lose a node now?". An unchanged answer is left alone, so that screen readers say it once.
+ * @param {HTMLElement} element
+ * @param {Cluster} known
+ * @param {boolean} isUp
+ */
+function showAnswer(element, { node, resilience }, isUp) {
+  if (!resilience) return;
+  const text = isUp ? resilience.text : `Unknown, because ${called(node)} does not answer.`;
+  if (element.dataset.text === text) return;
+  element.dataset.text = text;
+  element.dataset.answer = isUp ? (resilience.canLoseNode ? 'yes' : 'no') : 'unknown';
+  const scenes = 'A job that reads scenes from the disk of a failed node waits for that node.';
+  fill(
+    element,
+    h('b', {}, 'Can I lose a node now? '),
+    text,
+    isUp && resilience.canLoseNode && h('span', { class: 'small soft' }, scenes),
+  );
+}
+
+/**
+ * Shows the warnings. Unchanged ones are left alone, so that screen readers say them once.
  * @param {HTMLElement} element
  * @param {string[]} sentences
  */
