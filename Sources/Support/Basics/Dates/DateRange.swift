@@ -1,14 +1,14 @@
-/// The days or instants from which scenes are wanted, as STAC writes them: `2024-07-01/2024-07-31`, open
-/// where an end is `..`. Both ends belong to it; a month or a day that stands for an end means all of it.
+/// An inclusive time interval in STAC syntax, such as `2024-07-01/2024-07-31`, with `..` for an open end. An
+/// end that is a month or a day includes all of it.
 public struct DateRange: Codable, Hashable, Sendable {
-    /// As it was written.
+    /// The original text.
     public let text: String
-    /// Seconds since 1970, UTC; nil: open.
+    /// The start in seconds since 1970, UTC, or nil if it is open.
     public let start: Double?
-    /// The last second that belongs to it; nil: open.
+    /// The last second of the range, or nil if the end is open.
     public let end: Double?
 
-    /// From one second to another; both belong to it.
+    /// Creates an inclusive range from seconds since 1970.
     public init(from start: Double?, to end: Double?) {
         (self.start, self.end) = (start, end)
         text = [start, end].map { $0.map(Timestamp.text) ?? ".." }.joined(separator: "/")
@@ -19,13 +19,13 @@ public struct DateRange: Codable, Hashable, Sendable {
     ///
     /// - Throws: `RequestError` that shows the right form.
     public init(_ text: String) throws {
-        let plain = String(text.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
+        let plain = text[...].withoutOuterSpaces
         let sides = plain.split(separator: "/", omittingEmptySubsequences: false)
         let periods = sides.map { $0 == ".." || $0.isEmpty ? nil : Self.period($0) }
         let isOpen = sides.map { $0 == ".." || $0.isEmpty }
         guard (1...2).contains(sides.count), zip(periods, isOpen).allSatisfy({ $0 != nil || $1 }),
             !isOpen.allSatisfy({ $0 })
-        else { throw Self.wrong(text) }
+        else { throw Self.invalidDateError(text) }
         start = periods[0]?.lowerBound
         end = periods[periods.count - 1]?.upperBound
         if let start, let end, start > end {
@@ -35,22 +35,17 @@ public struct DateRange: Codable, Hashable, Sendable {
         self.text = plain
     }
 
-    public init(from decoder: any Decoder) throws {
-        try self.init(decoder.singleValueContainer().decode(String.self))
-    }
+    public init(from decoder: any Decoder) throws { try self.init(String(from: decoder)) }
 
-    public func encode(to encoder: any Encoder) throws {
-        var value = encoder.singleValueContainer()
-        try value.encode(text)
-    }
+    public func encode(to encoder: any Encoder) throws { try text.encode(to: encoder) }
 
     /// Whether a time lies in it.
     public func contains(_ seconds: Double) -> Bool {
-        // The last second lasts until the next one.
+        // The range includes the whole of its last second.
         seconds >= start ?? -.infinity && seconds < (end ?? .infinity) + 1
     }
 
-    /// Whether it has a second in common with another one.
+    /// Whether the two ranges overlap.
     public func overlaps(_ other: DateRange) -> Bool {
         (other.start ?? -.infinity) < (end ?? .infinity) + 1
             && (start ?? -.infinity) < (other.end ?? .infinity) + 1
@@ -61,7 +56,7 @@ public struct DateRange: Codable, Hashable, Sendable {
         [start, end].map { $0.map(Timestamp.text) ?? ".." }.joined(separator: "/")
     }
 
-    /// For people: `2024-07-01 to 2024-07-31`.
+    /// The range as display text: `2024-07-01 to 2024-07-31`.
     public var sentence: String {
         switch (start.map(Timestamp.day), end.map(Timestamp.day)) {
         case (let start?, let end?): start == end ? start : "\(start) to \(end)"
@@ -71,7 +66,7 @@ public struct DateRange: Codable, Hashable, Sendable {
         }
     }
 
-    /// The seconds of a year, a month, a day or an instant.
+    /// Parses a year, a month, a day or an instant as a range of seconds since 1970.
     private static func period(_ text: Substring) -> ClosedRange<Double>? {
         guard
             let match = text.wholeMatch(of: compiled(/([0-9]{4})(?:-([0-9]{2})(?:-([0-9]{2})([Tt ].+)?)?)?/)),
@@ -98,24 +93,26 @@ public struct DateRange: Codable, Hashable, Sendable {
         Double(first) * 86_400...Double(next) * 86_400 - 1
     }
 
-    private static func wrong(_ text: String) -> RequestError {
+    private static func invalidDateError(_ text: String) -> RequestError {
         var remedy = "use 2024-07-01, 2024-07, or a period such as 2024-07-01/2024-07-31"
-        // Day, month, year: as much of the world writes it.
+        // Many countries write dates as day.month.year.
         if let match = text.wholeMatch(of: #/\ *([0-9]{1,2})\.\ ?([0-9]{1,2})\.\ ?([0-9]{4})\ */#),
             let day = Int(match.1), let month = Int(match.2)
         {
             let meant = "\(match.3)-\(month < 10 ? "0" : "")\(month)-\(day < 10 ? "0" : "")\(day)"
             if period(meant[...]) != nil { remedy = "use \(meant)" }
         }
-        return RequestError("\(RequestError.quoted(text)) is not a date or period; \(repair(text) ?? remedy)")
+        return RequestError(
+            "\(RequestError.quoted(text)) is not a date or period; \(suggestedFix(text) ?? remedy)")
     }
 
-    /// The remedy for dates with other marks between them, and for a day that its month lacks.
-    private static func repair(_ text: String) -> String? {
+    /// Suggests a correction for wrong separators, or for a day that its month lacks.
+    private static func suggestedFix(_ text: String) -> String? {
         let word = text.lowercased()
         if ["spring", "summer", "autumn", "fall", "winter"].contains(where: word.contains) {
             return "give years, and the season as `months=6-8`"
         }
+        // These look like attempts to index the first or the last date of a series.
         if word == "0" || word == "-1" {
             return "for the first and the last value, write earliest(X) and latest(X)"
         }
@@ -132,12 +129,12 @@ public struct DateRange: Codable, Hashable, Sendable {
                 number.count == 4
                     ? String(number) : "\(dates.removeLast())-\(number.count == 1 ? "0" : "")\(number)")
         }
-        guard let wrong = dates.first(where: { period($0[...]) == nil }) else {
+        guard let invalid = dates.first(where: { period($0[...]) == nil }) else {
             return dates.count > 2
                 ? nil : "use " + dates.joined(separator: "/") + (text.hasSuffix(":") ? "/.." : "")
         }
-        guard wrong.count == 10, let month = period(wrong.prefix(7)) else { return nil }
+        guard invalid.count == 10, let month = period(invalid.prefix(7)) else { return nil }
         let days = Int(month.upperBound + 1 - month.lowerBound) / 86_400
-        return "\(wrong.prefix(7)) has \(days) days; use \(wrong.prefix(7)) for all of them"
+        return "\(invalid.prefix(7)) has \(days) days; use \(invalid.prefix(7)) for the whole month"
     }
 }

@@ -1,25 +1,25 @@
-/// For what a job makes a mosaic of its own, in UTC.
+/// Divides time into calendar periods in UTC, for one mosaic per period or for temporal resampling.
 public enum PeriodRule: RawRepresentable, Hashable, Codable, CaseIterable, Sendable {
     case date
-    /// From the 1st, 11th and 21st of each month, the last up to its end: the dekads of agricultural reports.
+    /// Dekads, as in agricultural reports. They start on the 1st, 11th and 21st of each month.
     case tenDays
-    /// From 1 January on, as the composites of MODIS: the last one of a year is shorter.
+    /// Periods of N days from 1 January, like MODIS composites. The last one of a year is shorter.
     case span(Int)
     case month
-    /// From 1 December, March, June and September on.
+    /// Three months, starting in December, March, June or September.
     case season
     case year
     /// All Januaries together, and so on.
     case monthOfYear
-    /// The same for the periods of so many days.
+    /// Periods of N days, each pooled over all years.
     case spanOfYear(Int)
 
     public static let sixteenDays = span(16)
-    /// Those that a form offers.
+    /// The rules that web forms offer.
     public static let allCases = [date, tenDays, sixteenDays, month, season, year, monthOfYear]
     public static let words = allCases.map(\.rawValue) + ["N-days", "N-days-of-year"]
 
-    /// As people write it.
+    /// The rule's name in requests.
     public var rawValue: String {
         switch self {
         case .date: "date"
@@ -39,15 +39,15 @@ public enum PeriodRule: RawRepresentable, Hashable, Codable, CaseIterable, Senda
         self = rule
     }
 
-    /// The rule within one year; itself where it joins no years.
-    var inOneYear: PeriodRule {
+    /// The equivalent rule that does not pool years.
+    package var inOneYear: PeriodRule {
         if case .spanOfYear(let count) = self { return count == 10 ? .tenDays : .span(count) }
         return self == .monthOfYear ? .month : self
     }
 
-    var joinsYears: Bool { inOneYear != self }
+    package var poolsYears: Bool { inOneYear != self }
 
-    /// For people: a mosaic for each …
+    /// The display name, which completes "a mosaic for each …".
     public var title: String {
         switch self {
         case .date: "day"
@@ -61,8 +61,8 @@ public enum PeriodRule: RawRepresentable, Hashable, Codable, CaseIterable, Senda
         }
     }
 
-    /// How long a period is, about.
-    var days: Int {
+    /// The approximate length of a period in days.
+    package var days: Int {
         switch self {
         case .date: 1
         case .tenDays: 10
@@ -73,14 +73,14 @@ public enum PeriodRule: RawRepresentable, Hashable, Codable, CaseIterable, Senda
         }
     }
 
-    /// What the words say too little about.
+    /// Help text for the rules whose names are not self-explanatory.
     public static let help =
-        "10-days: from the 1st, 11th and 21st of a month; N-days: any other number, from 1 January on; "
-        + "season: three months from 1 December, March, June and September on; "
-        + "month-of-year, N-days-of-year: the same periods over all years"
+        "10-days periods start on the 1st, 11th and 21st of each month. Other N-days periods are counted "
+        + "from 1 January. Seasons are three months long and start on 1 December, March, June and "
+        + "September. month-of-year and N-days-of-year combine the same period of all years"
 
     /// The first and the last day of the period that a day belongs to.
-    func days(with date: CivilDate) -> (first: CivilDate, last: CivilDate) {
+    package func days(with date: CivilDate) -> (first: CivilDate, last: CivilDate) {
         let (year, month) = (date.year, date.month)
         switch self {
         case .date: return (date, date)
@@ -98,8 +98,8 @@ public enum PeriodRule: RawRepresentable, Hashable, Codable, CaseIterable, Senda
         case .season:
             let start = month / 3 * 3
             let first = start == 0 ? CivilDate(year - 1, 12, 1) : CivilDate(year, start, 1)
-            let end = (first.year + (first.month == 12 ? 1 : 0), first.month % 12 + 2)
-            return (first, CivilDate(end.0, end.1, CivilDate.lastDay(of: end.1, end.0)))
+            let end = (year: first.year + (first.month == 12 ? 1 : 0), month: first.month % 12 + 2)
+            return (first, CivilDate(end.year, end.month, CivilDate.lastDay(of: end.month, end.year)))
         case .year: return (CivilDate(year, 1, 1), CivilDate(year, 12, 31))
         }
     }
@@ -107,53 +107,56 @@ public enum PeriodRule: RawRepresentable, Hashable, Codable, CaseIterable, Senda
 }
 
 /// A day of the proleptic Gregorian calendar, in UTC.
-struct CivilDate: Hashable, Sendable, CustomStringConvertible {
-    let year: Int
-    let month: Int
-    let day: Int
+package struct CivilDate: Hashable, Sendable, CustomStringConvertible {
+    package let year: Int
+    package let month: Int
+    package let day: Int
 
-    init(_ year: Int, _ month: Int, _ day: Int) { (self.year, self.month, self.day) = (year, month, day) }
+    package init(_ year: Int, _ month: Int, _ day: Int) {
+        (self.year, self.month, self.day) = (year, month, day)
+    }
 
-    /// nil outside the years 1 to 9999.
-    init?(secondsSince1970 seconds: Double) {
+    /// Returns nil outside the years 1 to 9999. 1 January 1970 is day number 719,468.
+    package init?(secondsSince1970 seconds: Double) {
         guard (-62_135_596_800..<253_402_300_800).contains(seconds) else { return nil }
         self.init(number: Int((seconds / 86_400).rounded(.down)) + 719_468)
     }
 
     /// - Parameter number: days since 1 March of the year 0.
     ///
-    /// Counts them in eras of 400 years that begin in March, so that the leap day is the last of a year.
+    /// This is H. Hinnant's civil_from_days. It counts in eras of 400 years (146,097 days) that begin in
+    /// March, so that the leap day is the last of a year.
     init(number: Int) {
         let (era, day) = (number / 146_097, number % 146_097)
-        let ofEra = (day - day / 1460 + day / 36_524 - day / 146_096) / 365
-        let ofYear = day - (365 * ofEra + ofEra / 4 - ofEra / 100)
-        let fromMarch = (5 * ofYear + 2) / 153
-        self.day = ofYear - (153 * fromMarch + 2) / 5 + 1
+        let yearOfEra = (day - day / 1460 + day / 36_524 - day / 146_096) / 365
+        let dayOfYear = day - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
+        let fromMarch = (5 * dayOfYear + 2) / 153
+        self.day = dayOfYear - (153 * fromMarch + 2) / 5 + 1
         month = fromMarch < 10 ? fromMarch + 3 : fromMarch - 9
-        year = era * 400 + ofEra + (month <= 2 ? 1 : 0)
+        year = era * 400 + yearOfEra + (month <= 2 ? 1 : 0)
     }
 
     /// Days since 1 March of the year 0.
-    var number: Int {
+    package var number: Int {
         let (year, fromMarch) = month > 2 ? (year, month - 3) : (year - 1, month + 9)
         return 365 * year + year / 4 - year / 100 + year / 400 + (153 * fromMarch + 2) / 5 + day - 1
     }
 
     /// Creates the first day of a month, counted from January of the year 0.
-    init(monthNumber: Int) { self.init(monthNumber / 12, monthNumber % 12 + 1, 1) }
+    package init(monthNumber: Int) { self.init(monthNumber / 12, monthNumber % 12 + 1, 1) }
 
-    var monthNumber: Int { 12 * year + month - 1 }
+    package var monthNumber: Int { 12 * year + month - 1 }
 
-    /// Of its beginning.
-    var secondsSince1970: Double { Double(number - 719_468) * 86_400 }
+    /// The start of the day.
+    package var secondsSince1970: Double { Double(number - 719_468) * 86_400 }
 
-    static func lastDay(of month: Int, _ year: Int) -> Int {
+    package static func lastDay(of month: Int, _ year: Int) -> Int {
         let next = month == 12 ? CivilDate(year + 1, 1, 1) : CivilDate(year, month + 1, 1)
         return CivilDate(number: next.number - 1).day
     }
 
-    /// As ISO 8601 writes it: `2024-07-03`.
-    var description: String {
+    /// The date in ISO 8601: `2024-07-03`.
+    package var description: String {
         func digits(_ number: Int, _ count: Int) -> String {
             let text = String(number)
             return String(repeating: "0", count: max(0, count - text.count)) + text
@@ -163,10 +166,9 @@ struct CivilDate: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension CivilDate {
-    /// What the period of a rule that the day belongs to is called, in file names, too: `2024-07-03`,
-    /// `2024-07` and `2024` as ISO 8601 has them, others by their first and last day,
-    /// `2024-07-01_2024-07-10`.
-    func text(_ rule: PeriodRule) -> String {
+    /// Returns the name of the period that contains the day, as used in file names: `2024-07-03`, `2024-07`,
+    /// `2024`, or a range such as `2024-07-01_2024-07-10`.
+    package func text(_ rule: PeriodRule) -> String {
         switch rule {
         case .date: return description
         case .month: return String(description.prefix(7))
@@ -175,6 +177,7 @@ extension CivilDate {
         case .spanOfYear(let count):
             // Dekads are counted as in a year without a leap day.
             let first = rule.days(with: count == 10 ? CivilDate(1, month, day) : self).first
+            // Adding 1000 and dropping the first digit pads the day of the year to three digits.
             return "day-" + String(1001 + first.number - CivilDate(first.year, 1, 1).number).dropFirst()
         case .tenDays, .span, .season:
             let (first, last) = rule.days(with: self)

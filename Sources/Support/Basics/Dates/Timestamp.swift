@@ -1,4 +1,4 @@
-/// Times as products write them, in seconds since 1970, UTC.
+/// Converts between ISO 8601 timestamps and seconds since 1970, UTC.
 public enum Timestamp {
     /// Reads `2023-08-15T09:57:57.246Z` (with `Z`, an offset, or nothing for UTC), `20230815T095031` or a
     /// date alone; nil for anything else. Catalogues send thousands at a time.
@@ -20,7 +20,7 @@ public enum Timestamp {
         }
     }
 
-    /// Seconds that a zone lies east of UTC: `Z`, nothing, or `+hh:mm`.
+    /// Parses a time zone (`Z`, nothing or `+hh:mm`) as its offset from UTC in seconds.
     private static func zone(_ reader: inout DigitReader) -> Double? {
         if reader.isAtEnd || reader.take("Z") || reader.take("z") { return 0 }
         let isWest = reader.take("-")
@@ -40,7 +40,8 @@ public enum Timestamp {
         return era * 146_097 + dayOfEra - 719_468
     }
 
-    /// `2024-07-03T10:07:35Z`: whole seconds, as STAC APIs take them. Years beyond 9999 are no times there.
+    /// Formats a time as STAC APIs accept it, in whole seconds and up to the year 9999:
+    /// `2024-07-03T10:07:35Z`.
     public static func text(_ seconds: Double) -> String {
         let whole = Int(bounded(seconds).rounded(.down))
         let clock = (whole % 86_400 + 86_400) % 86_400
@@ -53,7 +54,7 @@ public enum Timestamp {
         CivilDate(secondsSince1970: bounded(seconds))?.description ?? ""
     }
 
-    /// Within the years 1 to 9999.
+    /// Clamps a time to the years 1 to 9999.
     private static func bounded(_ seconds: Double) -> Double {
         min(max(-62_135_596_800, seconds), 253_402_300_799)
     }
@@ -61,52 +62,51 @@ public enum Timestamp {
     private static func padded(_ number: Int) -> String { number < 10 ? "0\(number)" : "\(number)" }
 }
 
-/// Takes digits and marks from the beginning of a text.
+/// Scans the digits and separators of a timestamp.
 private struct DigitReader {
     private let bytes: UnsafeBufferPointer<UInt8>
-    private var place = 0
+    private var offset = 0
 
     init(_ bytes: UnsafeBufferPointer<UInt8>) { self.bytes = bytes }
 
-    var isAtEnd: Bool { place == bytes.count }
+    var isAtEnd: Bool { offset == bytes.count }
 
-    /// A mark that has to be there.
-    mutating func take(_ mark: Unicode.Scalar) -> Bool {
-        guard place < bytes.count, bytes[place] == UInt8(ascii: mark) else { return false }
-        place += 1
+    /// Consumes the character if it comes next, and returns whether it did.
+    mutating func take(_ character: Unicode.Scalar) -> Bool {
+        guard offset < bytes.count, bytes[offset] == UInt8(ascii: character) else { return false }
+        offset += 1
         return true
     }
 
-    /// A mark that may be there.
-    mutating func skip(_ mark: Unicode.Scalar) -> Bool {
-        _ = take(mark)
+    /// Consumes an optional character. It always returns true, so that it can be a condition of a `guard`.
+    mutating func skip(_ character: Unicode.Scalar) -> Bool {
+        _ = take(character)
         return true
     }
 
-    /// A number of so many digits.
     mutating func number(_ count: Int) -> Int? {
-        guard place + count <= bytes.count else { return nil }
+        guard offset + count <= bytes.count else { return nil }
         var number = 0
         for _ in 0..<count {
-            let digit = Int(bytes[place]) - 48
+            let digit = Int(bytes[offset]) - 48
             guard (0...9).contains(digit) else { return nil }
             number = number * 10 + digit
-            place += 1
+            offset += 1
         }
         return number
     }
 
-    /// `57` or `57.246`; nil for a point without digits, and for more than twelve.
+    /// Parses seconds such as `57` or `57.246`. A decimal point must be followed by 1 to 12 digits.
     mutating func seconds() -> Double? {
         guard let whole = number(2) else { return nil }
         guard take(".") else { return Double(whole) }
-        let start = place
-        while place < bytes.count, (48...57).contains(bytes[place]) { place += 1 }
-        let count = place - start
+        let start = offset
+        while offset < bytes.count, (48...57).contains(bytes[offset]) { offset += 1 }
+        let count = offset - start
         guard (1...12).contains(count) else { return nil }
-        place = start
+        offset = start
         let scale = (0..<count).reduce(1.0) { scale, _ in scale * 10 }
-        // Both are whole numbers, so that the quotient is rounded once.
+        // Both operands are exact integers, so the result is rounded only once.
         return number(count).map { (Double(whole) * scale + Double($0)) / scale }
     }
 }

@@ -1,32 +1,34 @@
-/// Something that the user of a job should know, and what it is about.
+/// A warning for the user of a job, with a category and the affected scenes.
 public struct JobWarning: Codable, Hashable, Sendable {
-    /// What it is about.
+    /// The category of a warning.
     public enum Code: String, Codable, Sendable {
-        /// How the scenes that it names were read.
+        /// The interpretation of the listed scenes may be wrong.
         case scene
-        /// The fields of a table.
+        /// The polygons or points for zonal statistics have a problem.
         case fields
-        /// The search, which lacks passes or filled them from another catalogue.
+        /// The search lacks satellite passes, or took them from another catalogue.
         case search
-        /// Scenes of other dates, or with more clouds, than were asked for.
+        /// Scenes were excluded by date or cloud cover.
         case scenesLeftOut = "scenes_left_out"
         /// Scenes that a search found, and that cannot be used.
         case scenesUnusable = "scenes_unusable"
-        /// Files and folders that were given, and are no scenes.
+        /// Some given files or folders are not scenes.
         case notScenes = "not_scenes"
-        /// What an expression or a statistic over time may be taken for.
+        /// An expression or a statistic over time may be misleading.
         case time
+        /// A user's function may not give what was intended.
+        case function
     }
 
     public let code: Code
     public let text: String
-    /// Ids of the scenes that it is about; none when it is about the job.
+    /// The IDs of the affected scenes, or none if the warning concerns the whole job.
     public var scenes: [String] = []
 
     /// A warning that names no scene yet.
     public init(_ code: Code, _ text: String) { (self.code, self.text) = (code, text) }
 
-    /// For people: the text after the first few of its scenes.
+    /// The message, prefixed by the first few scene IDs.
     public var sentence: String {
         guard let first = scenes.first else { return text }
         var others = scenes.dropFirst().prefix(3).joined(separator: ", ")

@@ -1,4 +1,4 @@
-/// A request that no plan can satisfy, as a sentence.
+/// An error in making or validating a job's plan, with a message for the user.
 public struct PlanError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 

@@ -1,30 +1,25 @@
-/// A coordinate reference system, by the name that the shell has made canonical: `EPSG:32633`, else WKT.
+/// A coordinate reference system, identified by a canonical name: a code such as `EPSG:32633`, or else WKT.
 ///
-/// Two systems are the same exactly when their names are equal; only the shell (PROJ) can look inside.
+/// Two CRSs are equal exactly when their names are. This module does not use PROJ to interpret them.
 public struct CRS: Codable, Hashable, Sendable, CustomStringConvertible {
     public let name: String
 
     public init(_ name: String) { self.name = name }
 
-    public init(from decoder: any Decoder) throws {
-        name = try decoder.singleValueContainer().decode(String.self)
-    }
+    public init(from decoder: any Decoder) throws { name = try String(from: decoder) }
 
-    public func encode(to encoder: any Encoder) throws {
-        var container = encoder.singleValueContainer()
-        try container.encode(name)
-    }
+    public func encode(to encoder: any Encoder) throws { try name.encode(to: encoder) }
 
     public var description: String { name }
 
-    /// In a few words: its code, else its name in WKT, else that of its projection.
+    /// A short display name: the code, else the name in the WKT, else the projection's name.
     public var title: String {
         guard name.contains("[") else { return name }
         let names = name.matches(of: compiled(/(?:^[A-Z_]+|METHOD|PROJECTION)\["([^"]+)"/)).map {
             String($0.1)
         }
         let known = names.first { !["unnamed", "unknown"].contains(where: $0.lowercased().hasPrefix) }
-        return String((known ?? "a system without a name").prefix(40))
+        return String((known ?? "an unnamed CRS").prefix(80))
     }
 }
 
@@ -42,7 +37,7 @@ public struct Bounds: Codable, Hashable, Sendable {
         self.top = top
     }
 
-    /// Whether no area lies within; so too when an edge is no number.
+    /// Whether the rectangle has no area or an edge is NaN.
     public var isEmpty: Bool { !(left < right && bottom < top) }
 
     /// The middle, in the units of the CRS.
@@ -71,9 +66,12 @@ public struct Bounds: Codable, Hashable, Sendable {
     }
 }
 
-/// A north-up raster lattice. Pixel is area: (`originX`, `originY`) is the outer corner of the top left pixel
-/// and y falls with each row (Grid.md, Size and place).
+/// A north-up pixel grid. Pixel is area: (`originX`, `originY`) is the outer corner of the top left pixel and
+/// y falls with each row (Grid.md, Size and place).
 public struct Grid: Codable, Hashable, Sendable {
+    /// The side of a block in pixels. Blocks are the unit of compression, statistics and rendering.
+    @inlinable public static var blockEdge: Int { 512 }
+
     public var crs: CRS
     public var originX: Double
     public var originY: Double
@@ -112,10 +110,10 @@ public struct Grid: Codable, Hashable, Sendable {
             top: originY - Double(window.y) * pixelHeight)
     }
 
-    /// Where a point lies, in pixels. Rounded down, that is its pixel: a point on an edge belongs to the
-    /// pixel that begins there, also after a change of system.
+    /// Returns a point's pixel coordinates. Rounded down, a point on an edge belongs to the pixel that begins
+    /// there, even after reprojection.
     ///
-    /// - Parameter isGeographic: longitudes count on the side of 180° where the grid is.
+    /// - Parameter isGeographic: shifts the longitude by a multiple of 360° to be closest to the grid.
     public func place(x: Double, y: Double, isGeographic: Bool) -> (column: Double, row: Double) {
         let turns = isGeographic ? ((x + 1e-6 * pixelWidth - bounds.centre.x) / 360 + 0.5).rounded(.down) : 0
         return ((x - 360 * turns - originX) / pixelWidth + 1e-6, (originY - y) / pixelHeight + 1e-6)
@@ -123,11 +121,11 @@ public struct Grid: Codable, Hashable, Sendable {
 
     /// The smallest window of whole pixels that covers `area`; not clipped to the grid.
     ///
-    /// An edge within a thousandth of a pixel of a lattice line counts as lying on it, so that rounding in
-    /// file headers adds no row.
+    /// An edge within a thousandth of a pixel of a grid line counts as lying on it, so that rounding in file
+    /// headers adds no row.
     public func windowCovering(_ area: Bounds) -> PixelWindow {
         let slack = 1e-3
-        // Files may name any place: what lies out of reach stays a number.
+        // Files may have any coordinates, so clamp them to avoid an overflow.
         func whole(_ place: Double) -> Int { Int(max(-0x1p60, min(0x1p60, place))) }
         let left = whole((((area.left - originX) / pixelWidth) + slack).rounded(.down))
         let right = whole((((area.right - originX) / pixelWidth) - slack).rounded(.up))
@@ -136,9 +134,8 @@ public struct Grid: Codable, Hashable, Sendable {
         return PixelWindow(x: left, y: top, width: max(0, right - left), height: max(0, bottom - top))
     }
 
-    /// Where this grid's top left pixel lies in `other`, when both are parts of one lattice (same CRS and
-    /// pixel size, and a whole number of pixels apart, within a thousandth of a pixel); nil when a warp is
-    /// needed.
+    /// Returns the position of this grid's top left pixel in `other`, or nil if a warp is needed. The grids
+    /// must have the same CRS and pixel size, and be aligned to within a thousandth of a pixel.
     public func offset(in other: Grid) -> (x: Int, y: Int)? {
         guard crs == other.crs, isClose(pixelWidth, other.pixelWidth, relative: 1e-9),
             isClose(pixelHeight, other.pixelHeight, relative: 1e-9)
@@ -151,5 +148,12 @@ public struct Grid: Codable, Hashable, Sendable {
 
     private func isClose(_ a: Double, _ b: Double, relative: Double) -> Bool {
         abs(a - b) <= relative * max(abs(a), abs(b))
+    }
+}
+
+extension Bounds {
+    /// Returns the rectangle with a margin on each side.
+    public func widened(x: Double, y: Double) -> Bounds {
+        Bounds(left: left - x, bottom: bottom - y, right: right + x, top: top + y)
     }
 }

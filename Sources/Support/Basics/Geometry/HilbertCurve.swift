@@ -1,11 +1,10 @@
-/// Places on a Hilbert curve, so that tasks that follow each other lie beside each other and share source
-/// blocks.
+/// Orders grid cells along a Hilbert curve, so that consecutive tasks are adjacent and share source blocks.
 ///
 /// The mapping is the classic one by quadrant rotation (Hilbert 1891; J. K. Lawder, "Calculation of mappings
 /// between one and n-dimensional values using the Hilbert space-filling curve", 2000).
-enum HilbertCurve {
+package enum HilbertCurve {
     /// Distance along the curve that fills a square of `side` cells (a power of two) of the cell (`x`, `y`).
-    static func distance(x: Int, y: Int, side: Int) -> Int {
+    package static func distance(x: Int, y: Int, side: Int) -> Int {
         var (x, y, distance) = (x, y, 0)
         var half = side / 2
         while half > 0 {

@@ -34,12 +34,19 @@ public struct PixelWindow: Codable, Hashable, Sendable {
             height: max(0, min(endY, other.endY) - top))
     }
 
+    /// Returns the bounding box of some windows, which is empty if there are none.
+    package static func around(_ windows: [PixelWindow]) -> PixelWindow {
+        let (x, y) = (windows.map(\.x).min() ?? 0, windows.map(\.y).min() ?? 0)
+        let (endX, endY) = (windows.map(\.endX).max() ?? 0, windows.map(\.endY).max() ?? 0)
+        return PixelWindow(x: x, y: y, width: endX - x, height: endY - y)
+    }
+
     /// Whether every pixel of `other` lies in this window.
     public func contains(_ other: PixelWindow) -> Bool {
         x <= other.x && y <= other.y && endX >= other.endX && endY >= other.endY
     }
 
-    /// What is left beside another window, in up to four parts.
+    /// Subtracts another window, which leaves up to four rectangles.
     public func without(_ other: PixelWindow) -> [PixelWindow] {
         let common = intersection(other)
         guard !common.isEmpty else { return [self] }
@@ -51,7 +58,12 @@ public struct PixelWindow: Codable, Hashable, Sendable {
         ].filter { !$0.isEmpty }
     }
 
-    /// The same rectangle counted from another origin.
+    /// Returns the window with more pixels on each side.
+    public func padded(by margin: Int) -> PixelWindow {
+        PixelWindow(x: x - margin, y: y - margin, width: width + 2 * margin, height: height + 2 * margin)
+    }
+
+    /// Returns the window shifted by an offset.
     public func offset(x dx: Int, y dy: Int) -> PixelWindow {
         PixelWindow(x: x + dx, y: y + dy, width: width, height: height)
     }

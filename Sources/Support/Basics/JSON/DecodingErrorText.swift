@@ -1,7 +1,7 @@
 /// Says what is wrong with JSON in terms of its fields: `inputs.resolution` must be a number.
-public enum JSONFlaw {
-    /// What an error of a decoder means to whoever wrote the JSON.
-    public static func sentence(_ error: any Error) -> String {
+public enum DecodingErrorText {
+    /// Converts a decoding error to a message for the author of the JSON.
+    public static func message(_ error: any Error) -> String {
         guard let decoding = error as? DecodingError else { return "\(error)" }
         return switch decoding {
         case .typeMismatch(let type, let context), .valueNotFound(let type, let context):
@@ -14,7 +14,7 @@ public enum JSONFlaw {
         }
     }
 
-    /// The place of a value, `expressions[0].name`; empty for the whole document.
+    /// Formats a coding path, such as `expressions[0].name`. It is empty for the whole document.
     public static func path(_ keys: [any CodingKey]) -> String {
         keys.reduce(into: "") { text, key in
             if let index = key.intValue {
@@ -33,7 +33,7 @@ public enum JSONFlaw {
         switch type {
         case is String.Type: "a string"
         case is Double.Type: "a number"
-        case is Int.Type: "a whole number"
+        case is Int.Type: "an integer"
         case is Bool.Type: "true or false"
         default: "\(type)".hasPrefix("Array") ? "an array" : "an object"
         }

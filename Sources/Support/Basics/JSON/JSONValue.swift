@@ -1,7 +1,6 @@
-import Mosaic
-
-/// JSON whose form is another program's.
-enum JSONValue: Encodable, Equatable, Sendable {
+/// A JSON value that can be built, changed and encoded. To read a few members of a large document, use
+/// `Json`.
+public enum JSONValue: Codable, Equatable, Sendable {
     case none
     case flag(Bool)
     case number(Double)
@@ -9,8 +8,8 @@ enum JSONValue: Encodable, Equatable, Sendable {
     case list([JSONValue])
     case object([String: JSONValue])
 
-    /// - Throws: `JsonFault` when the bytes are no JSON.
-    init(parsing bytes: some Sequence<UInt8>) throws { try self.init(try Json(Array(bytes))) }
+    /// - Throws: `JsonSyntaxError` if the bytes are not valid JSON.
+    public init(parsing bytes: some Sequence<UInt8>) throws { try self.init(try Json(Array(bytes))) }
 
     private init(_ json: Json) throws {
         if let list = json.array {
@@ -25,17 +24,46 @@ enum JSONValue: Encodable, Equatable, Sendable {
         {
             self = value
         } else {
-            throw JsonFault(reason: "a number out of range, or a broken escape", byte: json.start)
+            throw JsonSyntaxError(
+                reason: "a number out of range, or an invalid escape sequence", byte: json.start)
         }
     }
 
-    func encode(to encoder: any Encoder) throws {
+    /// Decodes any JSON value.
+    public init(from decoder: any Decoder) throws {
+        let value = try decoder.singleValueContainer()
+        // Each failed attempt builds a coding path, so the usual types come first and no attempt goes deeper
+        // than one level.
+        if value.decodeNil() {
+            self = .none
+        } else if var list = try? decoder.unkeyedContainer() {
+            var elements: [JSONValue] = []
+            // A short array is usually a GeoJSON position, which decodes faster as a whole.
+            if let numbers = list.count ?? 0 <= 4 ? (try? value.decode([Double].self)) : nil {
+                elements = numbers.map(JSONValue.number)
+            } else {
+                while !list.isAtEnd { elements.append(try list.decode(JSONValue.self)) }
+            }
+            self = .list(elements)
+        } else if (try? decoder.container(keyedBy: StringCodingKey.self)) != nil {
+            self = .object(try value.decode([String: JSONValue].self))
+        } else if let number = try? value.decode(Double.self) {
+            self = .number(number)
+        } else if let flag = try? value.decode(Bool.self) {
+            self = .flag(flag)
+        } else {
+            self = .text(try value.decode(String.self))
+        }
+    }
+
+    /// Encodes the value.
+    public func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         switch self {
         case .none: try container.encodeNil()
         case .flag(let value): try container.encode(value)
         case .number(let value):
-            // A whole number stays one: 14 and not 14.0.
+            // Integers are written as 14, not 14.0.
             if let whole = Int(exactly: value) {
                 try container.encode(whole)
             } else {
@@ -48,16 +76,19 @@ enum JSONValue: Encodable, Equatable, Sendable {
     }
 
     /// A field of an object.
-    subscript(key: String) -> JSONValue? {
+    public subscript(key: String) -> JSONValue? {
         guard case .object(let fields) = self else { return nil }
         return fields[key]
     }
 
-    /// Those of an object.
-    var fields: [String: JSONValue]? { if case .object(let fields) = self { fields } else { nil } }
-    var text: String? { if case .text(let value) = self { value } else { nil } }
-    var number: Double? { if case .number(let value) = self { value } else { nil } }
-    var list: [JSONValue]? { if case .list(let value) = self { value } else { nil } }
+    /// The members of an object.
+    public var fields: [String: JSONValue]? { if case .object(let fields) = self { fields } else { nil } }
+    /// The value of a string.
+    public var text: String? { if case .text(let value) = self { value } else { nil } }
+    /// The value of a number.
+    public var number: Double? { if case .number(let value) = self { value } else { nil } }
+    /// The elements of an array.
+    public var list: [JSONValue]? { if case .list(let value) = self { value } else { nil } }
     /// A list of numbers.
-    var numbers: [Double]? { list.map { $0.compactMap(\.number) } }
+    public var numbers: [Double]? { list.map { $0.compactMap(\.number) } }
 }

@@ -1,33 +1,33 @@
-/// A JSON value from a document that nobody vouches for: every access names the type it wants and gets nil
-/// otherwise.
+/// A read-only view of a value in an untrusted JSON document. Each accessor returns nil if the value has
+/// another type.
 public struct Json: Sendable {
     private let document: JsonDocument
     /// The value's number in the document.
     private let index: Int
 
-    /// - Throws: `JsonFault` when the bytes are no JSON.
+    /// - Throws: `JsonSyntaxError` if the bytes are not valid JSON.
     public init(_ bytes: [UInt8]) throws { (document, index) = (try JsonDocument(bytes), 0) }
 
     private init(_ document: JsonDocument, _ index: Int) { (self.document, self.index) = (document, index) }
 
     private var place: JsonDocument.Place { document.places[index] }
-    private var first: UInt8 { document.text[Int(place.start)] }
+    private var firstByte: UInt8 { document.text[Int(place.start)] }
     /// The value as it is written.
     public var text: ArraySlice<UInt8> { document.text[Int(place.start)..<Int(place.end)] }
 
-    /// Where the value begins, in bytes from the document's first (in UTF-8, without a mark).
+    /// The value's byte offset in the UTF-8 document, not counting a byte order mark.
     public var start: Int { Int(place.start) }
     /// Whether the value is `null`.
-    public var isNull: Bool { first == UInt8(ascii: "n") }
+    public var isNull: Bool { firstByte == UInt8(ascii: "n") }
 
-    /// A member of an object; the last of those with the same name.
+    /// Returns a member of an object. If the key occurs several times, the last one counts.
     public subscript(_ key: String) -> Json? {
-        guard first == UInt8(ascii: "{") else { return nil }
+        guard firstByte == UInt8(ascii: "{") else { return nil }
         var found: Json?
-        var name = index + 1
-        while name < place.next {
-            if Json(document, name).isName(key) { found = Json(document, name + 1) }
-            name = Int(document.places[name + 1].next)
+        var keyIndex = index + 1
+        while keyIndex < place.next {
+            if Json(document, keyIndex).isName(key) { found = Json(document, keyIndex + 1) }
+            keyIndex = Int(document.places[keyIndex + 1].next)
         }
         return found
     }
@@ -42,25 +42,25 @@ public struct Json: Sendable {
 
     /// Whether this string is `key`.
     private func isName(_ key: String) -> Bool {
-        let written = text.dropFirst().dropLast()
-        guard written.contains(UInt8(ascii: "\\")) else {
-            return written.count == key.utf8.count && written.elementsEqual(key.utf8)
+        let rawBytes = text.dropFirst().dropLast()
+        guard rawBytes.contains(UInt8(ascii: "\\")) else {
+            return rawBytes.count == key.utf8.count && rawBytes.elementsEqual(key.utf8)
         }
         return string == key
     }
 
-    /// A text; nil also when an escape in it is no Unicode.
+    /// The value of a string, or nil if it has an invalid Unicode escape.
     public var string: String? {
-        guard first == UInt8(ascii: "\"") else { return nil }
-        let written = text.dropFirst().dropLast()
-        guard written.contains(UInt8(ascii: "\\")) else { return String(decoding: written, as: UTF8.self) }
-        return Self.unescaped(written)
+        guard firstByte == UInt8(ascii: "\"") else { return nil }
+        let rawBytes = text.dropFirst().dropLast()
+        guard rawBytes.contains(UInt8(ascii: "\\")) else { return String(decoding: rawBytes, as: UTF8.self) }
+        return Self.unescaped(rawBytes)
     }
 
-    private static func unescaped(_ written: ArraySlice<UInt8>) -> String? {
-        var (units, at): ([UInt16], Int) = ([], written.startIndex)
+    private static func unescaped(_ rawBytes: ArraySlice<UInt8>) -> String? {
+        var (units, at): ([UInt16], Int) = ([], rawBytes.startIndex)
         var result = ""
-        /// Takes up the escapes read so far; two halves of a pair belong together.
+        /// Decodes the pending escapes together, because they may form surrogate pairs.
         func flush() -> Bool {
             guard !units.isEmpty else { return true }
             guard let text = String(validating: units, as: UTF16.self) else { return false }
@@ -68,17 +68,17 @@ public struct Json: Sendable {
             units = []
             return true
         }
-        while at < written.endIndex {
-            guard written[at] == UInt8(ascii: "\\") else {
+        while at < rawBytes.endIndex {
+            guard rawBytes[at] == UInt8(ascii: "\\") else {
                 guard flush() else { return nil }
-                let end = written[at...].firstIndex(of: UInt8(ascii: "\\")) ?? written.endIndex
-                result += String(decoding: written[at..<end], as: UTF8.self)
+                let end = rawBytes[at...].firstIndex(of: UInt8(ascii: "\\")) ?? rawBytes.endIndex
+                result += String(decoding: rawBytes[at..<end], as: UTF8.self)
                 at = end
                 continue
             }
-            switch written[at + 1] {
+            switch rawBytes[at + 1] {
             case UInt8(ascii: "u"):
-                let digits = String(decoding: written[(at + 2)...].prefix(4), as: UTF8.self)
+                let digits = String(decoding: rawBytes[(at + 2)...].prefix(4), as: UTF8.self)
                 guard digits.utf8.count == 4, digits.utf8.first != UInt8(ascii: "+"),
                     let unit = UInt16(digits, radix: 16)
                 else { return nil }
@@ -98,13 +98,15 @@ public struct Json: Sendable {
 
     /// A finite number; no boolean, no text.
     public var number: Double? {
-        guard first == UInt8(ascii: "-") || UInt8(ascii: "0")...UInt8(ascii: "9") ~= first else { return nil }
+        guard firstByte == UInt8(ascii: "-") || UInt8(ascii: "0")...UInt8(ascii: "9") ~= firstByte else {
+            return nil
+        }
         return Double(String(decoding: text, as: UTF8.self)).flatMap { $0.isFinite ? $0 : nil }
     }
 
     /// `true` or `false`.
     public var bool: Bool? {
-        switch first {
+        switch firstByte {
         case UInt8(ascii: "t"): true
         case UInt8(ascii: "f"): false
         default: nil
@@ -113,7 +115,7 @@ public struct Json: Sendable {
 
     /// The values of a list.
     public var array: [Json]? {
-        guard first == UInt8(ascii: "[") else { return nil }
+        guard firstByte == UInt8(ascii: "[") else { return nil }
         var (values, value): ([Json], Int) = ([], index + 1)
         while value < place.next {
             values.append(Json(document, value))
@@ -122,18 +124,20 @@ public struct Json: Sendable {
         return values
     }
 
-    /// Members in the order of the text, also those with the same name.
+    /// An object's members in document order, including duplicate keys.
     public var fields: [(key: String, value: Json)]? {
-        guard first == UInt8(ascii: "{") else { return nil }
-        var (fields, name): ([(String, Json)], Int) = ([], index + 1)
-        while name < place.next {
-            if let key = Json(document, name).string { fields.append((key, Json(document, name + 1))) }
-            name = Int(document.places[name + 1].next)
+        guard firstByte == UInt8(ascii: "{") else { return nil }
+        var (fields, keyIndex): ([(String, Json)], Int) = ([], index + 1)
+        while keyIndex < place.next {
+            if let key = Json(document, keyIndex).string {
+                fields.append((key, Json(document, keyIndex + 1)))
+            }
+            keyIndex = Int(document.places[keyIndex + 1].next)
         }
         return fields
     }
 
-    /// Members in order of their names; the last of those with the same name.
+    /// An object's members sorted by key. If a key occurs several times, the last one counts.
     public var members: [(key: String, value: Json)]? {
         guard let fields else { return nil }
         let members = Dictionary(fields.map { ($0.key, $0.value) }, uniquingKeysWith: { $1 })

@@ -1,33 +1,32 @@
-/// Why a text is no JSON.
-public struct JsonFault: Error, CustomStringConvertible, Sendable {
-    /// What is wrong there.
+/// A syntax error in a JSON document.
+public struct JsonSyntaxError: Error, CustomStringConvertible, Sendable {
     public var reason: String
-    /// Bytes before it.
+    /// The byte offset of the error.
     public var byte: Int
     public var description: String { "\(reason) at byte \(byte)" }
 
-    /// A fault at a place.
+    /// Creates an error at a byte offset.
     public init(reason: String, byte: Int) { (self.reason, self.byte) = (reason, byte) }
 }
 
-/// The text of a JSON document, checked, and where in it each value stands.
+/// A validated JSON text with an index of the positions of its values.
 ///
-/// Nothing else is made of it: a page of a search has a hundred thousand values, of which a job needs a few.
+/// Values are decoded on demand: a page of search results has a hundred thousand, of which a job needs a few.
 final class JsonDocument: Sendable {
-    /// A value's place in the text, and in the list of all.
+    /// The byte range of a value.
     struct Place {
         var start: Int32
         var end: Int32
-        /// The number of the first value behind this one and all that it holds.
+        /// The index of the first value after this one and its children.
         var next: Int32
     }
 
     let text: [UInt8]
-    /// All values in the order of the text; of an object each name and its value.
+    /// All values and object keys, in document order.
     let places: [Place]
 
-    /// - Parameter bytes: text in UTF-8, or in another form of Unicode with its mark.
-    /// - Throws: `JsonFault` when it is no JSON, or nested more than 512 deep.
+    /// - Parameter bytes: UTF-8, or UTF-16 with a byte order mark.
+    /// - Throws: `JsonSyntaxError` if the text is not valid JSON, or is nested more than 512 deep.
     init(_ bytes: [UInt8]) throws {
         text = try Self.plain(bytes)
         places = try text.withUnsafeBufferPointer { text in
@@ -37,13 +36,13 @@ final class JsonDocument: Sendable {
         }
     }
 
-    /// The text in UTF-8 without a mark.
+    /// Converts the text to UTF-8 without a byte order mark.
     private static func plain(_ bytes: [UInt8]) throws -> [UInt8] {
-        guard bytes.count < Int(Int32.max) else { throw JsonFault(reason: "too long", byte: 0) }
+        guard bytes.count < Int(Int32.max) else { throw JsonSyntaxError(reason: "too long", byte: 0) }
         if bytes.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(bytes[3...]) }
         let isWide = bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF])
         guard isWide else { return bytes }
-        guard let text = String(ofFile: bytes) else { throw JsonFault(reason: "damaged text", byte: 0) }
+        guard let text = String(ofFile: bytes) else { throw JsonSyntaxError(reason: "damaged text", byte: 0) }
         return Array(text.utf8)
     }
 }
@@ -53,35 +52,35 @@ private struct JsonScanner {
     private(set) var places: [JsonDocument.Place] = []
     private let text: UnsafeBufferPointer<UInt8>
     private var at = 0
-    /// The numbers of the lists and objects around the current byte.
-    private var open: [Int] = []
+    /// The indices of the arrays and objects that enclose the current byte.
+    private var openContainers: [Int] = []
 
     init(_ text: UnsafeBufferPointer<UInt8>) {
         self.text = text
         places.reserveCapacity(text.count / 24)
     }
 
-    /// The current byte; 0, which stands nowhere in JSON, at the end.
+    /// The current byte, or at the end 0, which is invalid anywhere in JSON.
     private var byte: UInt8 { at < text.count ? text[at] : 0 }
 
     mutating func scan() throws {
-        repeat { try begin() } while try goOn()
+        repeat { try begin() } while try advance()
     }
 
-    /// Reads a value, or the beginning of one that holds others.
+    /// Reads a scalar value, or the start of an array or object.
     private mutating func begin() throws {
         skipSpace()
         let start = at
         switch byte {
         case UInt8(ascii: "{"), UInt8(ascii: "["):
-            guard open.count < 512 else { throw fault("nested too deeply") }
-            open.append(places.count)
-            note(start)
+            guard openContainers.count < 512 else { throw syntaxError("nested too deeply") }
+            openContainers.append(places.count)
+            recordValue(start)
             at += 1
         case UInt8(ascii: "\""): try string()
-        case UInt8(ascii: "t"): try word("true")
-        case UInt8(ascii: "f"): try word("false")
-        case UInt8(ascii: "n"): try word("null")
+        case UInt8(ascii: "t"): try literal("true")
+        case UInt8(ascii: "f"): try literal("false")
+        case UInt8(ascii: "n"): try literal("null")
         default: try number()
         }
     }
@@ -89,8 +88,8 @@ private struct JsonScanner {
     /// Goes from a value to the next one.
     ///
     /// - Returns: false at the end.
-    private mutating func goOn() throws -> Bool {
-        while let container = open.last {
+    private mutating func advance() throws -> Bool {
+        while let container = openContainers.last {
             skipSpace()
             let isObject = text[Int(places[container].start)] == UInt8(ascii: "{")
             let hasComma = byte == UInt8(ascii: ",") && places.count > container + 1
@@ -98,29 +97,29 @@ private struct JsonScanner {
                 at += 1
                 skipSpace()
             }
-            // A comma before the end is no JSON, and in many files that people edit.
+            // Trailing commas are invalid JSON, but are accepted because hand-edited files often have them.
             if byte == (isObject ? UInt8(ascii: "}") : UInt8(ascii: "]")) {
                 at += 1
                 places[container].end = Int32(at)
                 places[container].next = Int32(places.count)
-                open.removeLast()
+                openContainers.removeLast()
                 continue
             }
-            guard hasComma || places.count == container + 1 else { throw fault("a comma is missing") }
+            guard hasComma || places.count == container + 1 else { throw syntaxError("a comma is missing") }
             if isObject { try name() }
             return true
         }
         skipSpace()
-        guard at == text.count else { throw fault("text after the end") }
+        guard at == text.count else { throw syntaxError("text after the end") }
         return false
     }
 
     private mutating func name() throws {
         skipSpace()
-        guard byte == UInt8(ascii: "\"") else { throw fault("a name is missing") }
+        guard byte == UInt8(ascii: "\"") else { throw syntaxError("a name is missing") }
         try string()
         skipSpace()
-        guard byte == UInt8(ascii: ":") else { throw fault("a colon is missing") }
+        guard byte == UInt8(ascii: ":") else { throw syntaxError("a colon is missing") }
         at += 1
     }
 
@@ -129,25 +128,25 @@ private struct JsonScanner {
         at += 1
         while byte != UInt8(ascii: "\"") {
             guard byte >= 0x20 else {
-                throw fault(at < text.count ? "a control character" : "an open string")
+                throw syntaxError(at < text.count ? "a control character" : "an unterminated string")
             }
             if byte == UInt8(ascii: "\\") {
                 at += 1
-                guard #""\/bfnrtu"#.utf8.contains(byte) else { throw fault("an unknown escape") }
+                guard #""\/bfnrtu"#.utf8.contains(byte) else { throw syntaxError("an unknown escape") }
             }
             at += 1
         }
         at += 1
-        note(start)
+        recordValue(start)
     }
 
-    private mutating func word(_ word: StaticString) throws {
+    private mutating func literal(_ literal: StaticString) throws {
         let start = at
-        for offset in 0..<word.utf8CodeUnitCount {
-            guard byte == word.utf8Start[offset] else { throw fault("an unknown word") }
+        for offset in 0..<literal.utf8CodeUnitCount {
+            guard byte == literal.utf8Start[offset] else { throw syntaxError("an unknown word") }
             at += 1
         }
-        note(start)
+        recordValue(start)
     }
 
     private mutating func number() throws {
@@ -155,18 +154,18 @@ private struct JsonScanner {
         if byte == UInt8(ascii: "-") { at += 1 }
         let isZero = byte == UInt8(ascii: "0")
         let whole = digits()
-        guard whole > 0 else { throw fault(at < text.count ? "no value" : "the text ends too early") }
-        guard !isZero || whole == 1 else { throw fault("a number that begins with 0") }
+        guard whole > 0 else { throw syntaxError(at < text.count ? "no value" : "the text ends too early") }
+        guard !isZero || whole == 1 else { throw syntaxError("a number that begins with 0") }
         if byte == UInt8(ascii: ".") {
             at += 1
-            guard digits() > 0 else { throw fault("a broken number") }
+            guard digits() > 0 else { throw syntaxError("an invalid number") }
         }
         if byte | 0x20 == UInt8(ascii: "e") {
             at += 1
             if byte == UInt8(ascii: "+") || byte == UInt8(ascii: "-") { at += 1 }
-            guard digits() > 0 else { throw fault("a broken number") }
+            guard digits() > 0 else { throw syntaxError("an invalid number") }
         }
-        note(start)
+        recordValue(start)
     }
 
     private mutating func digits() -> Int {
@@ -179,13 +178,13 @@ private struct JsonScanner {
         while byte == 0x20 || byte == 0x0A || byte == 0x0D || byte == 0x09 { at += 1 }
     }
 
-    /// Lists a value from `start` to the current byte.
-    private mutating func note(_ start: Int) {
+    /// Adds the value from `start` to the current byte to the index.
+    private mutating func recordValue(_ start: Int) {
         places.append(
             JsonDocument.Place(start: Int32(start), end: Int32(at), next: Int32(places.count + 1)))
     }
 
-    private func fault(_ reason: String) -> JsonFault {
-        JsonFault(reason: reason, byte: at)
+    private func syntaxError(_ reason: String) -> JsonSyntaxError {
+        JsonSyntaxError(reason: reason, byte: at)
     }
 }

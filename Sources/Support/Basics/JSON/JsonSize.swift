@@ -1,14 +1,15 @@
-/// How much there is in a text of JSON, counted without memory: parsers take up to 200 bytes for each value.
+/// Measures a JSON text without allocating, so that oversized input can be rejected. Parsers take up to 200
+/// bytes per value.
 public struct JsonSize: Equatable, Sendable {
-    /// Values and names; one more for each list or object that is empty.
+    /// The number of values and keys, plus one for each empty array or object.
     public private(set) var values = 1
-    /// Lists and objects inside each other.
+    /// The maximum nesting depth.
     public private(set) var depth = 0
 
-    /// Takes any bytes: for what is no JSON, a parser gets no further than these numbers say.
+    /// Accepts any bytes. For invalid JSON, the counts are upper bounds on what a parser reads.
     public init(_ bytes: [UInt8]) {
-        // In UTF-16 a byte of a letter may look like a quotation mark: there, all is counted.
-        let knowsStrings = !bytes.prefix(4).contains { $0 == 0 || $0 == 0xFF }
+        // In UTF-16, half of a character may look like a quotation mark, so strings are not skipped there.
+        let skipsStrings = !bytes.prefix(4).contains { $0 == 0 || $0 == 0xFF }
         bytes.withUnsafeBufferPointer { text in
             guard var at = text.baseAddress else { return }
             let end = at + text.count
@@ -17,6 +18,7 @@ public struct JsonSize: Equatable, Sendable {
                 let byte = at.pointee
                 at += 1
                 if isInString {
+                    // A backslash escapes the next byte, and a quotation mark ends the string.
                     if byte == 0x5C, at < end { at += 1 } else if byte == 0x22 { isInString = false }
                 } else if byte == 0x2C || byte == 0x3A {  // , :
                     values += 1
@@ -26,7 +28,7 @@ public struct JsonSize: Equatable, Sendable {
                 } else if byte | 0x20 == 0x7D {  // ] }
                     if open > 0 { open -= 1 }
                 } else if byte == 0x22 {
-                    isInString = knowsStrings
+                    isInString = skipsStrings
                 }
             }
         }
