@@ -1,17 +1,18 @@
-/// Text in cells that spreadsheets would take for a formula.
+/// Escapes CSV cells that a spreadsheet would evaluate as formulas (CSV injection).
 public enum CellText {
-    /// The text with an apostrophe in front where a spreadsheet would calculate it.
-    public static func guarded(_ text: String) -> String {
+    /// Prefixes an apostrophe if a spreadsheet would evaluate the text.
+    public static func escaped(_ text: String) -> String {
         isFormula(text) && !isNumber(text) ? "'" + text : text
     }
 
-    /// The text without that apostrophe.
-    public static func plain(_ cell: String) -> String {
+    /// Removes the apostrophe that escaping added.
+    public static func unescaped(_ cell: String) -> String {
         guard cell.utf8.first == UInt8(ascii: "'"), isFormula(cell) else { return cell }
         return String(cell.dropFirst())
     }
 
-    /// Whether the text begins like a formula, also behind apostrophes, so that theirs come back, too.
+    /// Whether the text begins like a formula. Leading apostrophes are skipped, so that they survive a round
+    /// trip.
     private static func isFormula(_ text: String) -> Bool {
         let first = text.unicodeScalars.first { $0 != "'" }
         return first.map { "=+-@\t\r\n＝＋－＠".unicodeScalars.contains($0) } ?? false

@@ -1,9 +1,9 @@
 import Synchronization
 
-/// A regular expression that is compiled once for each place in the code. A bare literal is parsed and
-/// compiled each time that it is met, which took most of the time of planning a scene.
+/// Compiles a regular expression once per call site and caches it. A bare literal is compiled on every use,
+/// which would dominate the time of planning a scene.
 ///
-/// - Parameter literal: always the same at this place.
+/// - Parameter literal: must be the same on every call from one call site.
 public func compiled<Output>(
     _ literal: @autoclosure () -> Regex<Output>, file: String = #fileID, line: Int = #line,
     column: Int = #column
@@ -11,13 +11,14 @@ public func compiled<Output>(
     let place = CompiledRegex.Place(file: file, line: line, column: column)
     if let known = CompiledRegex.all.withLock({ $0[place] })?.regex as? Regex<Output> { return known }
     let regex = literal()
+    // The first match compiles the expression.
     _ = "".wholeMatch(of: regex)
     let made = CompiledRegex(regex: regex)
     CompiledRegex.all.withLock { $0[place] = made }
     return regex
 }
 
-/// `@unchecked` stands for what `compiled` does: the first match compiles it, and later ones only read.
+/// A cache entry. `@unchecked` is safe because `compiled` runs the first match, and later matches only read.
 private struct CompiledRegex: @unchecked Sendable {
     struct Place: Hashable {
         let file: String

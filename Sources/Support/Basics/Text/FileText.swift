@@ -1,6 +1,7 @@
+/// Decodes text files that users supply.
 extension String {
-    /// The text of a file that a person wrote: UTF-8, or UTF-16 where a byte order mark says so, as some
-    /// programs on Windows save it. Nil for other bytes.
+    /// Decodes UTF-8, or UTF-16 with a byte order mark, which some Windows programs write. Returns nil for
+    /// invalid text.
     public init?(ofFile bytes: some RandomAccessCollection<UInt8>) {
         let isBigEndian = bytes.starts(with: [0xFE, 0xFF])
         guard isBigEndian || bytes.starts(with: [0xFF, 0xFE]) else {
@@ -19,7 +20,7 @@ extension String {
 }
 
 extension Unicode.Scalar {
-    /// Whether the scalar only shows itself: no control (C0, C1, DEL), no end of a line, no change of the
+    /// Whether the scalar is safe to print: it is not a control (C0, C1, DEL), a line break or a change of
     /// writing direction.
     public var isPrintable: Bool {
         switch properties.generalCategory {

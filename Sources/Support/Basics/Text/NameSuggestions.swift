@@ -1,19 +1,20 @@
-/// Finds what was meant by a name that there is not.
-public enum NearNames {
+/// Suggests corrections for a misspelt name.
+public enum NameSuggestions {
     /// Up to three of the known names that are like `name`, the nearest first.
     public static func of(_ name: String, among known: [String]) -> [String] {
         let name = name.lowercased()
-        let near = known.map { other -> (String, Int) in
+        let candidates = known.map { other -> (name: String, distance: Int) in
             let lower = other.lowercased()
             let isPart = name.count > 2 && (lower.contains(name) || name.contains(lower))
             return (other, isPart ? 1 : distance(lower, name))
         }
-        let most = max(2, name.count / 3)
-        return near.filter { $0.1 <= most }.sorted { ($0.1, $0.0) < ($1.1, $1.0) }.prefix(3).map(\.0)
+        let maxDistance = max(2, name.count / 3)
+        return candidates.filter { $0.distance <= maxDistance }
+            .sorted { ($0.distance, $0.name) < ($1.distance, $1.name) }.prefix(3).map(\.name)
     }
 
-    /// Letters to insert, remove, replace or swap with their neighbour to make `b` of `a` (optimal string
-    /// alignment distance).
+    /// Counts the insertions, deletions, substitutions and transpositions that turn `a` into `b` (optimal
+    /// string alignment distance).
     public static func distance(_ a: String, _ b: String) -> Int {
         let (a, b) = (Array(a), Array(b))
         var rows = [Array(0...b.count)]

@@ -1,10 +1,9 @@
-import Mosaic
-
+/// Prepares text from files, users and GDAL for error messages: on one line, and without credentials.
 extension String {
-    /// The text without what may open something: of URLs in it the user, the password and the query, where
-    /// signatures stand.
+    /// The text with the user name, the password and the query, which may hold a signature, removed from each
+    /// URL.
     public var withoutSecrets: String {
-        guard containsBytes(of: "://") else { return self }
+        guard containsBytes(of: "://"), utf8.contains(where: "@?#".utf8.contains) else { return self }
         return replacing(
             compiled(/([A-Za-z][A-Za-z0-9+.\-]*:\/\/)(?:[^\/\s@?#]*@)?([^\s?#'"]*)(?:[?#][^\s'"]*)?/)
         ) {
@@ -22,8 +21,8 @@ extension String {
         return shown.unicodeScalars.count > 300 ? String(shown.unicodeScalars.prefix(299)) + "…" : shown
     }
 
-    /// GDAL's message as the reason in a sentence of ours: on one line, without its full stop, and the two
-    /// that every user meets in plain words.
+    /// A GDAL message as a clause for our error messages: on one line and without its full stop. The two most
+    /// common messages are reworded.
     package var asReason: String {
         if saysUnknownFormat { return "not a raster that GDAL can read" }
         if contains("does not exist in the file system") { return "no such file" }
@@ -31,13 +30,12 @@ extension String {
         return line.hasSuffix(".") ? String(line.dropLast()) : line
     }
 
-    /// Whether GDAL says that it knows no format for a file; 3.10 has other words for it than 3.6.
-    var saysUnknownFormat: Bool {
+    /// Whether this is GDAL's message for an unknown format, in the wording of 3.6 or 3.10.
+    package var saysUnknownFormat: Bool {
         firstMatch(of: compiled(/not recognized as (?:being in )?a supported (?:file )?format/)) != nil
     }
 
-    /// GDAL's message as a reason in a sentence that names `address` already: without the address in front,
-    /// which GDAL and libtiff write up to three times.
+    /// Returns `asReason` without the leading `address`, which GDAL and libtiff repeat up to three times.
     package func asReason(about address: String) -> String {
         var rest = self[...]
         while rest.hasPrefix(address), rest.dropFirst(address.count).hasPrefix(":") {
@@ -48,4 +46,19 @@ extension String {
 
     /// Text on one line between quotation marks.
     public var quoted: String { "'\(onOneLine)'" }
+}
+
+extension String {
+    package var trimmed: String {
+        String(drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
+    }
+
+}
+
+extension Substring {
+    package var withoutOuterSpaces: String {
+        var text = drop { $0 == " " }
+        while text.last == " " { text.removeLast() }
+        return String(text)
+    }
 }

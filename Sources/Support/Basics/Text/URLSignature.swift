@@ -1,13 +1,13 @@
-/// The parameters with which a server's files are opened to whoever has the URL, for some hours. Each signing
-/// gives others, and they say nothing of the file.
-enum URLSignature {
-    /// How one kind of server signs; names in small letters.
-    private struct Family {
-        /// The signature itself. Without it the other names may mean anything, and belong to the address.
+/// Removes the query parameters of pre-signed URLs. They expire within hours and differ with each signing, so
+/// they must not be part of a file's identity.
+package enum URLSignature {
+    /// The lowercase parameter names of one signing scheme.
+    private struct SigningScheme {
+        /// The signature parameter. The other parameters are removed only if it is present.
         let signature: String
-        /// Names that come with it.
+        /// The parameters that accompany the signature.
         var others: Set<Substring> = []
-        /// How all other names of the family begin.
+        /// The prefix of any further parameters of the scheme.
         var prefix: String?
 
         func has(_ name: Substring) -> Bool {
@@ -15,18 +15,18 @@ enum URLSignature {
         }
     }
 
-    private static let families = [
+    private static let signingSchemes = [
         // Azure's shared access signatures, of an account, a service or a user.
-        Family(
+        SigningScheme(
             signature: "sig",
             others: [
                 "sv", "ss", "srt", "sr", "sp", "st", "se", "sip", "si", "spr", "ses", "sdd", "skoid", "sktid",
                 "skt", "ske", "sks", "skv", "saoid", "suoid", "scid",
             ]),
-        Family(signature: "x-amz-signature", prefix: "x-amz-"),
-        Family(signature: "x-goog-signature", prefix: "x-goog-"),
+        SigningScheme(signature: "x-amz-signature", prefix: "x-amz-"),
+        SigningScheme(signature: "x-goog-signature", prefix: "x-goog-"),
         // CloudFront, and the older forms of Amazon's and Google's stores.
-        Family(
+        SigningScheme(
             signature: "signature",
             others: [
                 "expires", "policy", "key-pair-id", "hash-algorithm", "awsaccesskeyid",
@@ -34,8 +34,8 @@ enum URLSignature {
             ]),
     ]
 
-    /// An address without its signature. Others stay as they are, whatever their query says.
-    static func removed(from address: String) -> String {
+    /// Returns the URL without its signature. Unsigned URLs are unchanged.
+    package static func removed(from address: String) -> String {
         guard address.containsBytes(of: "?"), let scheme = address.firstRange(of: "://"),
             let mark = address[scheme.upperBound...].firstIndex(where: { "?#".contains($0) }),
             address[mark] == "?"
@@ -45,7 +45,7 @@ enum URLSignature {
         let query = address[address.index(after: mark)...].prefix { !"#}\"".contains($0) }
         let parts = query.split(separator: "&", omittingEmptySubsequences: false)
         let names = parts.map { Substring($0.prefix { $0 != "=" }.lowercased()) }
-        let signing = families.filter { names.contains(Substring($0.signature)) }
+        let signing = signingSchemes.filter { names.contains(Substring($0.signature)) }
         guard !signing.isEmpty else { return address }
         let kept = zip(parts, names).filter { _, name in !signing.contains { $0.has(name) } }.map(\.0)
         return address[..<mark] + (kept.isEmpty ? "" : "?" + kept.joined(separator: "&"))
