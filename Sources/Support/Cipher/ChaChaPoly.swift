@@ -1,23 +1,23 @@
 import COpenSSL
 public import Sodium
 
-/// ChaCha20-Poly1305 (RFC 8439): seals bytes under a key and a number that is never used twice.
+/// Authenticated encryption with ChaCha20-Poly1305 (RFC 8439). A nonce must never be used twice with one key.
 ///
-/// By OpenSSL's libcrypto, not by libsodium like the rest: the bytes are the same, and Debian's libsodium
-/// seals with 128-bit vectors where libcrypto takes the processor's widest. `scripts/bench cluster --only
-/// transfer` shows what that is worth.
+/// This uses OpenSSL's libcrypto instead of libsodium. The output is the same, but Debian's libsodium uses
+/// 128-bit vectors, while libcrypto uses the processor's widest. `scripts/bench cluster --only transfer`
+/// measures the gain.
 public enum ChaChaPoly {
-    /// Bytes of a key.
+    /// The size of a key.
     public static let keyByteCount = 32
-    /// Bytes that a seal adds.
+    /// The size of the authentication tag that follows the ciphertext.
     public static let tagByteCount = 16
     private static let nonceByteCount = 12
 
-    /// libcrypto's implementation; nil where the machine is held to FIPS, which does not know it.
+    /// libcrypto's implementation, or nil in FIPS mode, which excludes this cipher.
     private static var algorithm: OpaquePointer? { EVP_chacha20_poly1305() }
 
-    /// Seals `plaintext` into `output`, which is `tagByteCount` longer; `header` stays in clear but is sealed
-    /// too.
+    /// Encrypts `plaintext` into `output`, which is `tagByteCount` longer. `header` is authenticated but not
+    /// encrypted.
     ///
     /// - Parameter number: the last eight bytes of the nonce, little endian (Noise section 12.3).
     public static func seal(
@@ -37,8 +37,8 @@ public enum ChaChaPoly {
         precondition(isDone, "libcrypto does not seal \(plaintext.count) bytes")
     }
 
-    /// Opens `sealed` into `output`, which is `tagByteCount` shorter; false if it is not what was sealed, and
-    /// then `output` holds zeros.
+    /// Decrypts `sealed` into `output`, which is `tagByteCount` shorter. If authentication fails, it zeroes
+    /// `output` and returns false.
     public static func open(
         _ sealed: UnsafeRawBufferPointer, header: UnsafeRawBufferPointer, key: Secret, number: UInt64,
         into output: UnsafeMutableRawBufferPointer
@@ -57,7 +57,7 @@ public enum ChaChaPoly {
         return isGenuine
     }
 
-    /// The same over arrays: the sealed bytes.
+    /// Encrypts an array, and returns the ciphertext with its tag.
     public static func seal(_ plaintext: [UInt8], header: [UInt8], key: Secret, number: UInt64) -> [UInt8] {
         var sealed = [UInt8](repeating: 0, count: plaintext.count + tagByteCount)
         plaintext.withUnsafeBytes { plain in
@@ -70,7 +70,7 @@ public enum ChaChaPoly {
         return sealed
     }
 
-    /// The same over arrays: what was sealed; nil if it was not sealed so.
+    /// Decrypts an array. Returns nil if authentication fails.
     public static func open(_ sealed: ArraySlice<UInt8>, header: [UInt8], key: Secret, number: UInt64)
         -> [UInt8]?
     {
@@ -105,8 +105,8 @@ public enum ChaChaPoly {
         return isReady && body(context)
     }
 
-    /// Without an output the bytes are what stays in clear. None are passed as none: libcrypto would take a
-    /// missing address for the end.
+    /// Feeds bytes to the cipher, as associated data if `output` is nil. Empty input is skipped, because
+    /// libcrypto treats a null pointer as the end of the message.
     private static func pass(
         _ bytes: UnsafeRawBufferPointer, through context: OpaquePointer,
         into output: UnsafeMutableRawBufferPointer?

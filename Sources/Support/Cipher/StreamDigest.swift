@@ -1,8 +1,8 @@
 import COpenSSL
 
-/// A checksum of bytes that come piece by piece. It finds damage; MD5 does not withstand forgers.
+/// Computes a checksum incrementally. It detects corruption, but MD5 does not protect against forgery.
 public final class StreamDigest {
-    /// By libcrypto's names.
+    /// A hash algorithm. The raw values are libcrypto's names.
     public enum Algorithm: String, Sendable {
         case md5 = "MD5"
         case sha3 = "SHA3-256"
@@ -10,7 +10,7 @@ public final class StreamDigest {
 
     private let context: OpaquePointer
 
-    /// nil where libcrypto does not compute it, as MD5 on a machine that is held to FIPS.
+    /// Returns nil if libcrypto lacks the algorithm, as it does MD5 in FIPS mode.
     public init?(_ algorithm: Algorithm) {
         guard let context = EVP_MD_CTX_new() else { return nil }
         guard let digest = EVP_get_digestbyname(algorithm.rawValue),
@@ -24,14 +24,14 @@ public final class StreamDigest {
 
     deinit { EVP_MD_CTX_free(context) }
 
-    /// Takes in the next bytes.
-    public func take(_ bytes: UnsafeRawBufferPointer) {
+    /// Adds the next bytes to the checksum.
+    public func update(_ bytes: UnsafeRawBufferPointer) {
         precondition(
             EVP_DigestUpdate(context, bytes.baseAddress, bytes.count) == 1,
             "libcrypto does not take in \(bytes.count) bytes")
     }
 
-    /// The digest of all bytes, in lower-case hexadecimal digits. Nothing is taken in afterwards.
+    /// Returns the digest in lower-case hexadecimal. No bytes may be added afterwards.
     public func finish() -> String {
         var bytes = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
         var count: UInt32 = 0
