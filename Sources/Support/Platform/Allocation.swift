@@ -1,11 +1,11 @@
-/// What a batch system or `mpirun` gave this process, by the variables that they set. Not every site holds a
-/// process to that with control groups, and where it does, the processes of a machine may share one.
+/// The cores and memory that a batch system or `mpirun` allocated to this process, read from environment
+/// variables. Not every site enforces them with control groups, and several processes may share one group.
 struct Allocation: Equatable {
-    /// Processes of the same launch on this machine, this one among them.
+    /// The number of processes of the same launch on this machine, including this one.
     private(set) var processes = 1
-    /// Processors of this process alone; nil: not told.
+    /// The number of cores for this process, or nil if it is unknown.
     private(set) var cores: Int?
-    /// Bytes of this process alone; nil: not told.
+    /// The memory for this process in bytes, or nil if it is unknown.
     private(set) var memory: Int?
 
     init(_ environment: [String: String]) {
@@ -19,22 +19,22 @@ struct Allocation: Equatable {
         }
         let processes = ranks ?? tasks ?? 1
         self.processes = processes
-        let ofMachine =
+        let machineCores =
             number("SLURM_CPUS_ON_NODE")
             ?? environment["PBS_JOBID"].flatMap { _ in number("NCPUS", "PBS_NUM_PPN") }
         // The ranks that `mpirun` starts within one task divide it.
-        let ofTask = number("SLURM_CPUS_PER_TASK")
-        cores = [ofTask, ofMachine.map { max(1, $0 / processes) }].compactMap(\.self).min()
-        // In MiB; 0 stands for all that the machine has.
+        let taskCores = number("SLURM_CPUS_PER_TASK")
+        cores = [taskCores, machineCores.map { max(1, $0 / processes) }].compactMap(\.self).min()
+        // Slurm gives memory in MiB, and 0 means all of the machine's memory.
         let byCore = number("SLURM_MEM_PER_CPU").map { size in
-            let all = ofMachine.map { (size << 20) * min($0, 4096) / processes } ?? .max
-            return min(all, (size << 20) * min(cores ?? 1, 4096))
+            let processShare = machineCores.map { (size << 20) * min($0, 4096) / processes } ?? .max
+            return min(processShare, (size << 20) * min(cores ?? 1, 4096))
         }
         memory = [byCore, number("SLURM_MEM_PER_NODE").map { ($0 << 20) / processes }].compactMap(\.self)
             .min()
     }
 
-    /// The number of one machine in a list as Slurm writes it: `2(x3),1` is 2, 2, 2, 1.
+    /// Returns one machine's entry of a Slurm list, in which `2(x3),1` means 2, 2, 2, 1.
     private static func count(in list: String, at machine: Int) -> Int? {
         var left = machine
         for entry in list.split(separator: ",") {

@@ -3,26 +3,31 @@ import Foundation
 import Synchronization
 import Threads
 
-/// Large buffers that are used again: the system takes a page fault for each 4 KB of a new one, and the
-/// general allocator would scatter them and keep far more memory than is in use (`LargeBuffers`).
-final class BufferPool: Sendable {
-    /// Memory that somebody took from a pool. `@unchecked` stands for the pool's rule: one thread fills it,
-    /// then others only read it, and it comes back when nobody does.
-    struct Buffer: @unchecked Sendable { let bytes: UnsafeMutableRawBufferPointer }
+/// A pool of large, reusable buffers. A new buffer costs a page fault for each 4 KB, and the general
+/// allocator would fragment and keep far more memory than is in use (`LargeBuffers`).
+package final class BufferPool: Sendable {
+    /// A buffer from a pool. `@unchecked` is safe because one thread fills it, others then only read it, and
+    /// it is returned after the last read.
+    package struct Buffer: @unchecked Sendable {
+        package let bytes: UnsafeMutableRawBufferPointer
+
+        package init(bytes: UnsafeMutableRawBufferPointer) { self.bytes = bytes }
+    }
 
     private struct State {
         var free: [Int: [Buffer]] = [:]
-        /// Bytes handed out and kept.
+        /// The total bytes of used and free buffers.
         var held = 0 { didSet { if isCache { MemoryBudget.shared.note(blocks: held - oldValue) } } }
+        /// Whether the pool's size is reported to the process's memory budget, as cached blocks.
         var isCache = false
-        var cutsInUse = 0
-        /// Large pages that small buffers are cut from, the bytes that are left of the last, and the free
-        /// cuts.
+        var slicesInUse = 0
+        /// The huge pages that small buffers are sliced from, the unused bytes of the last page, and the free
+        /// slices.
         var pages: [Buffer] = []
-        var rest = 0
-        var freeCuts: [Int: [Buffer]] = [:]
+        var pageBytesLeft = 0
+        var freeSlices: [Int: [Buffer]] = [:]
 
-        /// Gives up all that nobody uses.
+        /// Removes and returns all free buffers.
         mutating func dropFree() -> [Buffer] {
             let dropped = Array(free.values.joined())
             free = [:]
@@ -34,33 +39,33 @@ final class BufferPool: Sendable {
     private let state = Mutex(State())
     private let limit: Int
 
-    /// - Parameter limit: bytes handed out and kept together; above it nothing is kept.
+    /// - Parameter limit: the total bytes of used and free buffers above which returned buffers are freed.
     /// - Parameter isCache: no reservation covers its memory, so it is reported to the budget.
-    init(limit: Int, isCache: Bool = false) {
+    package init(limit: Int, isCache: Bool = false) {
         self.limit = limit
         state.withLock { $0.isCache = isCache }
     }
 
     /// Returns the buffers that nobody uses to the system.
-    func trim() {
+    package func trim() {
         state.withLock { state in
             for buffer in state.dropFree() { buffer.bytes.deallocate() }
-            guard state.cutsInUse == 0 else { return }
+            guard state.slicesInUse == 0 else { return }
             for page in exchange(&state.pages, with: []) {
                 state.held -= page.bytes.count
                 free(page.bytes.baseAddress)
             }
-            (state.rest, state.freeCuts) = (0, [:])
+            (state.pageBytesLeft, state.freeSlices) = (0, [:])
         }
     }
 
-    /// Bytes handed out and kept.
-    var held: Int { state.withLock { $0.held } }
+    /// The total bytes of used and free buffers.
+    package var held: Int { state.withLock { $0.held } }
 
     deinit { trim() }
 
-    /// A buffer of `byteCount` bytes or 64, aligned to 64; what it holds is left from its last use.
-    func take(_ byteCount: Int) -> UnsafeMutableRawBufferPointer {
+    /// Returns an uninitialised buffer of `byteCount` bytes (at least 64), aligned to 64.
+    package func take(_ byteCount: Int) -> UnsafeMutableRawBufferPointer {
         let byteCount = max(byteCount, 64)
         let (reused, dropped) = state.withLock { state in
             let reused = state.free[byteCount]?.popLast()
@@ -71,41 +76,40 @@ final class BufferPool: Sendable {
         return reused?.bytes ?? .allocate(byteCount: byteCount, alignment: 64)
     }
 
-    /// A part of a large page, which costs a fraction of the faults. Pages stay while any part is in use, so
-    /// this is for many buffers of few sizes. nil for a large buffer, and where pages have their share of the
-    /// limit.
-    func takeCut(_ byteCount: Int) -> UnsafeMutableRawBufferPointer? {
+    /// Returns a slice of a huge page, which causes far fewer page faults. Pages stay while any slice is in
+    /// use, so this suits many buffers of few sizes. Returns nil for a large buffer, or if no further page
+    /// fits.
+    package func takeSlice(_ byteCount: Int) -> UnsafeMutableRawBufferPointer? {
         let (page, size) = (2 * Int(ARB_LARGE_PAGE), (byteCount + 63) / 64 * 64)
         guard size <= page / 8 else { return nil }
         return state.withLock { state -> Buffer? in
-            state.cutsInUse += 1
-            if let known = state.freeCuts[byteCount]?.popLast() { return known }
-            if state.rest < size {
+            state.slicesInUse += 1
+            if let known = state.freeSlices[byteCount]?.popLast() { return known }
+            if state.pageBytesLeft < size {
                 guard state.held + page <= limit / 4 * 3, page <= MemoryBudget.shared.spare,
                     let start = arb_allocate_large(page)
                 else {
-                    state.cutsInUse -= 1
+                    state.slicesInUse -= 1
                     return nil
                 }
                 state.pages.append(Buffer(bytes: .init(start: start, count: page)))
-                (state.rest, state.held) = (page, state.held + page)
+                (state.pageBytesLeft, state.held) = (page, state.held + page)
             }
-            defer { state.rest -= size }
+            defer { state.pageBytesLeft -= size }
             return state.pages.last.map {
-                Buffer(bytes: .init(rebasing: $0.bytes.suffix(state.rest).prefix(byteCount)))
+                Buffer(bytes: .init(rebasing: $0.bytes.suffix(state.pageBytesLeft).prefix(byteCount)))
             }
         }?.bytes
     }
 
-    func give(cut: Buffer) {
+    package func recycle(slice: Buffer) {
         state.withLock {
-            $0.freeCuts[cut.bytes.count, default: []].append(cut)
-            $0.cutsInUse -= 1
+            $0.freeSlices[slice.bytes.count, default: []].append(slice)
+            $0.slicesInUse -= 1
         }
     }
 
-    /// Takes a buffer back.
-    func give(_ buffer: UnsafeMutableRawBufferPointer) {
+    package func recycle(_ buffer: UnsafeMutableRawBufferPointer) {
         let given = Buffer(bytes: buffer)
         let isKept = state.withLock { state in
             guard state.held <= limit else {
@@ -118,40 +122,22 @@ final class BufferPool: Sendable {
         if !isKept { buffer.deallocate() }
     }
 
-    /// A plane of `count` values, as `take(_:)`.
-    func plane<Value: BitwiseCopyable>(
+    /// Returns an uninitialised buffer for `count` values, such as one band of a window.
+    package func plane<Value: BitwiseCopyable>(
         _ type: Value.Type = Value.self, count: Int
     ) -> UnsafeMutablePointer<Value> {
         take(Self.sizeClass(count * MemoryLayout<Value>.stride)).bindMemory(to: type).baseAddress!
     }
 
-    /// Takes back a plane of `count` values.
-    func give<Value: BitwiseCopyable>(_ plane: UnsafeMutablePointer<Value>, count: Int) {
+    package func recycle<Value: BitwiseCopyable>(_ plane: UnsafeMutablePointer<Value>, count: Int) {
         let byteCount = Self.sizeClass(count * MemoryLayout<Value>.stride)
-        give(UnsafeMutableRawBufferPointer(start: plane, count: byteCount))
+        recycle(UnsafeMutableRawBufferPointer(start: plane, count: byteCount))
     }
 
-    /// Rounds a size up by at most a quarter. The windows around fields all differ a little, and could not
-    /// share their planes otherwise.
+    /// Rounds a size up by at most a quarter. In zonal statistics, the window of each polygon has a slightly
+    /// different size, so buffers could not be reused otherwise.
     private static func sizeClass(_ byteCount: Int) -> Int {
         let step = max(64, 1 << (Int.bitWidth - byteCount.leadingZeroBitCount - 3))
         return (max(byteCount, 1) + step - 1) / step * step
     }
-}
-
-/// A plane that goes back to its pool when nobody has it any more. `@unchecked` stands for the rule that
-/// threads write different pixels, or take turns.
-final class PooledPlane<Value: BitwiseCopyable>: @unchecked Sendable {
-    let values: UnsafeMutablePointer<Value>
-    let count: Int
-    private let pool: BufferPool
-
-    /// - Parameter value: of all pixels; nil: whatever the memory holds.
-    init(count: Int, of value: Value? = nil, from pool: BufferPool) {
-        (self.count, self.pool) = (count, pool)
-        values = pool.plane(count: count)
-        if let value { values.initialize(repeating: value, count: count) }
-    }
-
-    deinit { pool.give(values, count: count) }
 }

@@ -1,7 +1,7 @@
-/// A growing run of bytes that keeps its memory when it is emptied, so that a worker allocates once and not
-/// once a block. One thread's.
+/// A growable byte buffer that keeps its memory when it is emptied, so that a worker does not allocate for
+/// every block. It is not thread-safe.
 public final class ByteSink {
-    /// Bytes held.
+    /// The number of bytes in the buffer.
     public private(set) var count = 0
     private var base: UnsafeMutableRawPointer
     private var capacity: Int
@@ -17,7 +17,7 @@ public final class ByteSink {
     /// The bytes so far; valid until the next change.
     public var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: base, count: count) }
 
-    /// The bytes as an array of their own.
+    /// A copy of the bytes.
     public var array: [UInt8] { [UInt8](bytes) }
 
     /// Forgets the bytes from `length` on (all of them by default) and keeps the memory.
@@ -45,7 +45,7 @@ public final class ByteSink {
 
     /// Makes room for `room` more bytes and returns where they begin; `advance(by:)` then says how many were
     /// written there. The pointer is valid until the next change.
-    func reserve(_ room: Int) -> UnsafeMutableRawPointer {
+    package func reserve(_ room: Int) -> UnsafeMutableRawPointer {
         if count + room > capacity {
             let larger = max(capacity * 2, count + room)
             let moved = UnsafeMutableRawPointer.allocate(byteCount: larger, alignment: 64)
@@ -58,22 +58,22 @@ public final class ByteSink {
     }
 
     /// Counts `written` bytes that the caller put where `reserve(_:)` said.
-    func advance(by written: Int) {
+    package func advance(by written: Int) {
         precondition(written >= 0 && count + written <= capacity, "advance by \(written) past \(capacity)")
         count += written
     }
 
     /// Overwrites bytes already held.
-    func patch(_ bytes: [UInt8], at offset: Int) {
+    package func patch(_ bytes: [UInt8], at offset: Int) {
         precondition(offset >= 0 && offset + bytes.count <= count, "patch at \(offset) of \(count) bytes")
         bytes.withUnsafeBytes { (base + offset).copyMemory(from: $0.baseAddress!, byteCount: $0.count) }
     }
 
     /// Overwrites bytes already held with `value`, least significant byte first.
-    func patch(littleEndian value: UInt32, at offset: Int) { patch(value.littleEndian, at: offset) }
+    package func patch(littleEndian value: UInt32, at offset: Int) { patch(value.littleEndian, at: offset) }
 
     /// Overwrites bytes already held with `value`, most significant byte first.
-    func patch(bigEndian value: UInt32, at offset: Int) { patch(value.bigEndian, at: offset) }
+    package func patch(bigEndian value: UInt32, at offset: Int) { patch(value.bigEndian, at: offset) }
 
     private func patch(_ value: UInt32, at offset: Int) {
         precondition(offset >= 0 && offset + 4 <= count, "patch at \(offset) of \(count) bytes")

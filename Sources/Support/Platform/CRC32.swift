@@ -1,14 +1,14 @@
 import CISAL
 
-/// CRC-32 as gzip, PNG and ZIP use it (RFC 1952, section 8), of bytes that come piece by piece.
+/// Incrementally computes the CRC-32 checksum of gzip, PNG and ZIP (RFC 1952, section 8).
 public struct CRC32: Sendable {
-    /// Of all bytes so far.
+    /// The checksum of all bytes added so far.
     public private(set) var value: UInt32 = 0
 
-    /// Of no bytes yet.
+    /// Starts an empty checksum.
     public init() {}
 
-    /// Takes the next bytes.
+    /// Adds bytes to the checksum.
     public mutating func add(_ bytes: UnsafeRawBufferPointer) {
         guard let start = bytes.baseAddress else { return }
         value = crc32_gzip_refl(

@@ -1,16 +1,14 @@
 import Foundation
-import Raster
 
-/// What the control groups of this process allow it (cgroups(7)), versions 1 and 2. A systemd unit and a
-/// container each are a group, and each group above one's own holds its members back as well: the smallest
-/// limit on the way up counts.
+/// Reads the memory and CPU limits that Linux control groups (cgroups(7), versions 1 and 2) impose on this
+/// process, as in a container or systemd unit. Ancestor groups also apply, so the smallest limit counts.
 public struct ControlGroups: Sendable {
     /// One mounted hierarchy, as proc(5) describes it under mountinfo.
     private struct Mount {
-        /// The group that is seen at `folder`.
+        /// The control group that is mounted at `folder`.
         let root: Substring
         let folder: String
-        /// `memory`, `cpu` and others; empty: version 2, with all of them.
+        /// The controllers, such as `memory` and `cpu`. The list is empty for version 2, which has all.
         let controllers: [Substring]
 
         init?(_ line: Substring) {
@@ -21,12 +19,12 @@ public struct ControlGroups: Sendable {
                 return nil
             }
             root = fields[3]
-            // Blanks in paths are told as octal numbers.
+            // Spaces in paths are escaped in octal.
             folder = String(fields[4]).replacing("\\040", with: " ")
             controllers = kind[0] == "cgroup2" ? [] : kind[2].split(separator: ",")
         }
 
-        /// The folders of this group and of those above it; nil when it is not below this mount.
+        /// Returns the folders of a group and its ancestors, or nil if it is not under this mount.
         func folders(of group: Substring) -> [String]? {
             let top = root == "/" ? "" : root
             guard group == root || group.hasPrefix(top + "/") else { return nil }
@@ -35,7 +33,7 @@ public struct ControlGroups: Sendable {
         }
     }
 
-    /// Folders with limits, by the controller that they limit.
+    /// The folders that hold the limit files of each controller.
     private let memoryFolders: [String]
     private let processorFolders: [String]
 
@@ -51,47 +49,48 @@ public struct ControlGroups: Sendable {
             groups.filter { $0.count == 3 }.flatMap { group in
                 let names = group[1].split(separator: ",")
                 guard names.isEmpty || names.contains(controller) else { return [String]() }
-                let able = mounts.filter {
+                let matching = mounts.filter {
                     names.isEmpty ? $0.controllers.isEmpty : $0.controllers.contains(controller)
                 }
-                let found = able.compactMap { $0.folders(of: group[2]) }
-                // A container may see its own group alone, and be told its name outside.
-                return found.isEmpty ? able.map(\.folder) : found.flatMap(\.self)
+                let found = matching.compactMap { $0.folders(of: group[2]) }
+                // A container may mount only its own group, while /proc gives the group's path on the host.
+                return found.isEmpty ? matching.map(\.folder) : found.flatMap(\.self)
             }
         }
         (memoryFolders, processorFolders) = (folders("memory"), folders("cpu"))
     }
 
-    /// Those of this process; without any where the system has none.
-    public static var own: ControlGroups {
+    /// The control groups of this process. They impose no limits on a system without cgroups.
+    public static var current: ControlGroups {
         ControlGroups(
             groups: ProcFile.text("/proc/self/cgroup"), mounts: ProcFile.text("/proc/self/mountinfo"))
     }
 
-    /// Bytes that the process may hold; nil without a limit. Above `memory.high` it is slowed down until it
-    /// hardly moves, above the others it is killed.
+    /// The memory limit in bytes, if any. Above `memory.high` the process is throttled almost to a halt, and
+    /// above the other limits it is killed.
     public var memory: Int? {
         let files = ["memory.max", "memory.high", "memory.limit_in_bytes"]
         return memoryFolders.flatMap { folder in
-            files.compactMap { Self.words("\(folder)/\($0)").first.flatMap { Int($0) } }
+            files.compactMap { Self.tokens("\(folder)/\($0)").first.flatMap { Int($0) } }
         }.min()
     }
 
-    /// Processors' time that the process may use in a second, in seconds; nil without a limit.
+    /// The CPU quota in cores, if any.
     public var processors: Double? {
         processorFolders.compactMap { folder -> Double? in
-            var words = Self.words("\(folder)/cpu.max")
-            if words.isEmpty {
-                words = Self.words("\(folder)/cpu.cfs_quota_us") + Self.words("\(folder)/cpu.cfs_period_us")
+            var tokens = Self.tokens("\(folder)/cpu.max")
+            if tokens.isEmpty {
+                tokens =
+                    Self.tokens("\(folder)/cpu.cfs_quota_us") + Self.tokens("\(folder)/cpu.cfs_period_us")
             }
-            guard words.count == 2, let quota = Double(words[0]), let period = Double(words[1]), quota > 0,
+            guard tokens.count == 2, let quota = Double(tokens[0]), let period = Double(tokens[1]), quota > 0,
                 period > 0
             else { return nil }
             return quota / period
         }.min()
     }
 
-    private static func words(_ path: String) -> [Substring] {
+    private static func tokens(_ path: String) -> [Substring] {
         guard let bytes = FileManager.default.contents(atPath: path) else { return [] }
         return String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
     }

@@ -1,12 +1,12 @@
 import CISAL
 
-/// Why compressed bytes could not be turned back; the caller knows which file and block and adds them.
+/// An error in decompressing a zlib stream. The caller adds the file and block to the message.
 public enum InflateError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The stream breaks a rule of RFC 1950 or 1951, or its checksum does not match.
     case corrupt
     /// The input ends before the stream does.
     case truncated
-    /// The stream holds another number of bytes than it should.
+    /// The decompressed data has a different length than expected.
     case wrongLength(expected: Int, found: Int)
     /// The stream holds more bytes than the block.
     case tooLong(expected: Int)
@@ -21,7 +21,7 @@ public enum InflateError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Turns zlib streams (RFC 1950) back into bytes with ISA-L; its memory is reused. One thread at a time.
+/// Decompresses zlib streams (RFC 1950) with ISA-L. It reuses its memory and is not thread-safe.
 public final class Inflater {
     private let state: UnsafeMutablePointer<inflate_state>
 
@@ -34,6 +34,26 @@ public final class Inflater {
     }
 
     deinit { UnsafeMutableRawPointer(state).deallocate() }
+
+    /// Decompresses the start of a stream. Returns the number of bytes produced, or nil if it is corrupt.
+    ///
+    /// - Parameter isRaw: the stream has no zlib header, as in a zip file.
+    package func inflate(
+        beginning input: [UInt8], isRaw: Bool = false, into output: UnsafeMutableRawBufferPointer
+    )
+        -> Int?
+    {
+        isal_inflate_init(state)
+        state.pointee.crc_flag = UInt32(isRaw ? ISAL_DEFLATE : ISAL_ZLIB)
+        state.pointee.next_out = output.baseAddress?.assumingMemoryBound(to: UInt8.self)
+        (state.pointee.avail_in, state.pointee.avail_out) = (
+            UInt32(clamping: input.count), UInt32(clamping: output.count)
+        )
+        return input.withUnsafeBufferPointer {
+            state.pointee.next_in = UnsafeMutablePointer(mutating: $0.baseAddress)
+            return isal_inflate(state) == ISAL_DECOMP_OK ? output.count - Int(state.pointee.avail_out) : nil
+        }
+    }
 
     /// Fills `output` with exactly what the zlib stream `input` holds. Bytes behind the end of the stream do
     /// not matter (TIFF writers pad).

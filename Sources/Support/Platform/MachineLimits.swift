@@ -2,7 +2,7 @@
 public struct MachineLimits: Codable, Sendable {
     /// Worker threads, at least 1.
     public var threads: Int
-    /// Bytes.
+    /// The memory limit in bytes.
     public var memory: Int
 
     public init(threads: Int, memory: Int) {

@@ -1,27 +1,27 @@
 import Foundation
-import Raster
 
-/// How much of the machine this process may use: all of it, unless it was started with less.
+/// Detects the cores and memory available to this process, respecting container and batch system limits.
 public enum MachineSize {
-    /// Processors, at least 1: those that the process may run on (taskset(1), cpusets), or as many as its
-    /// control groups give it time for, or a batch system gave it.
+    /// The number of usable cores, at least 1. It is limited by the CPU affinity (taskset(1), cpusets), the
+    /// control groups' quota and the batch system's allocation.
     public static var cores: Int {
-        let there = ProcessInfo.processInfo.activeProcessorCount
-        let share = ControlGroups.own.processors ?? Double(there)
-        let given = allocation.cores ?? there / allocation.processes
-        return max(1, min(there, given, allowedProcessors ?? there, Int(min(share, 1e6).rounded(.up))))
+        let total = ProcessInfo.processInfo.activeProcessorCount
+        let quota = ControlGroups.current.processors ?? Double(total)
+        let allocated = allocation.cores ?? total / allocation.processes
+        return max(1, min(total, allocated, allowedProcessors ?? total, Int(min(quota, 1e6).rounded(.up))))
     }
 
-    /// Bytes of memory, of the machine or of the control group that allows least, or what a batch system
-    /// gave.
+    /// The usable memory in bytes: the minimum of physical memory, the control groups' limit and the batch
+    /// system's allocation.
     public static var memory: Int {
-        let there = Int(clamping: ProcessInfo.processInfo.physicalMemory)
-        return min(there / allocation.processes, allocation.memory ?? .max, ControlGroups.own.memory ?? .max)
+        let total = Int(clamping: ProcessInfo.processInfo.physicalMemory)
+        return min(
+            total / allocation.processes, allocation.memory ?? .max, ControlGroups.current.memory ?? .max)
     }
 
     private static let allocation = Allocation(ProcessInfo.processInfo.environment)
 
-    /// The processors that proc(5) names for this process; some of them may not be there.
+    /// The number of processors in the affinity mask (proc(5)), which may include absent ones.
     private static var allowedProcessors: Int? {
         let name = "Cpus_allowed:"
         let lines = ProcFile.text("/proc/self/status").split(separator: "\n")

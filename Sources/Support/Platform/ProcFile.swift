@@ -1,8 +1,8 @@
 import Foundation
 
-/// Files in which the kernel tells of processes and the machine: `/proc/self/mountinfo`.
+/// Reads files of the Linux `/proc` file system, such as `/proc/self/mountinfo`.
 public enum ProcFile {
-    /// The whole text; empty where there is no such file.
+    /// Returns the whole text, or an empty string if the file does not exist.
     ///
     /// Foundation takes a short read for the end, and these files come in pieces of 4 KB.
     public static func text(_ path: String) -> String {

@@ -1,25 +1,26 @@
+import Basics
 import Foundation
 import Synchronization
 
-/// A file without a name for the series that do not fit in memory. It is made when it is first needed, its
-/// extents are used again, and it vanishes with the job or the process.
-final class SpillFile: Sendable {
+/// An unlinked temporary file for time series that do not fit in memory. It is created on first use, reuses
+/// freed extents, and disappears with the job or the process.
+package final class SpillFile: Sendable {
     private struct State {
         var descriptor: Int32 = -1
         var size = 0
-        /// Where extents begin that were given back, by their size.
+        /// The offsets of the free extents, by their size.
         var spare: [Int: [Int]] = [:]
     }
 
     /// Bytes that a task may plan to write: half of what the disk had free when the job began.
-    let room: Int
+    package let capacity: Int
     private let folder: String
     private let state = Mutex(State())
 
-    init(in folder: String) {
+    package init(in folder: String) {
         self.folder = folder
         var disk = statvfs()
-        room =
+        capacity =
             statvfs(folder, &disk) == 0
             ? Int(min(0x1p50, Double(disk.f_bavail) * Double(disk.f_frsize) / 2)) : 0
     }
@@ -29,8 +30,8 @@ final class SpillFile: Sendable {
     /// Bytes of all its extents.
     var size: Int { state.withLock { $0.size } }
 
-    /// - Returns: where an extent of so many bytes begins.
-    func take(_ bytes: Int) throws -> Int {
+    /// Allocates an extent, and returns its offset.
+    package func allocate(_ bytes: Int) throws -> Int {
         try state.withLock { state in
             if state.descriptor < 0 {
                 let path = "\(folder)/.series-\(UUID().uuidString)"
@@ -44,17 +45,20 @@ final class SpillFile: Sendable {
         }
     }
 
-    func give(_ bytes: Int, at offset: Int) { state.withLock { $0.spare[bytes, default: []].append(offset) } }
-
-    func write(_ bytes: UnsafeRawPointer, count: Int, at offset: Int) throws {
-        try move(count) { pwrite($0, bytes + $1, count - $1, offset + $1) }
+    package func release(_ bytes: Int, at offset: Int) {
+        state.withLock { $0.spare[bytes, default: []].append(offset) }
     }
 
-    func read(into bytes: UnsafeMutableRawPointer, count: Int, at offset: Int) throws {
-        try move(count) { pread($0, bytes + $1, count - $1, offset + $1) }
+    package func write(_ bytes: UnsafeRawPointer, count: Int, at offset: Int) throws {
+        try transfer(count) { file, done in pwrite(file, bytes + done, count - done, offset + done) }
     }
 
-    private func move(_ count: Int, _ call: (_ descriptor: Int32, _ done: Int) -> Int) throws {
+    package func read(into bytes: UnsafeMutableRawPointer, count: Int, at offset: Int) throws {
+        try transfer(count) { file, done in pread(file, bytes + done, count - done, offset + done) }
+    }
+
+    /// Repeats a read or write until all bytes are done.
+    private func transfer(_ count: Int, _ call: (_ descriptor: Int32, _ done: Int) -> Int) throws {
         let descriptor = state.withLock { $0.descriptor }
         var done = 0
         while done < count {

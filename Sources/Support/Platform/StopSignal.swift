@@ -1,12 +1,12 @@
 import Synchronization
 
-/// Tells long work, from any thread, that it is wanted no more. The work asks between two pieces of it.
+/// A cancellation flag that any thread can set and that long-running work polls.
 public final class StopSignal: Sendable {
     private let flag = Atomic(false)
 
     public init() {}
 
-    /// Whether somebody has set it.
+    /// Whether cancellation was requested.
     public var isSet: Bool { flag.load(ordering: .acquiring) }
 
     /// - Returns: whether it was set already.
