@@ -1,6 +1,6 @@
 import CSodium
 
-/// An X25519 public key (RFC 7748).
+/// An X25519 public key for Diffie-Hellman key agreement (RFC 7748).
 public struct AgreementPublicKey: Hashable, Sendable {
     /// 32 bytes.
     public let bytes: [UInt8]
@@ -8,7 +8,7 @@ public struct AgreementPublicKey: Hashable, Sendable {
     /// Bytes of a key, and of a shared secret.
     public static let byteCount = 32
 
-    /// - Parameter bytes: 32 bytes; nil for any other length.
+    /// - Parameter bytes: the key's 32 bytes. The initialiser fails for any other length.
     public init?(bytes: [UInt8]) {
         guard bytes.count == Self.byteCount else { return nil }
         self.bytes = bytes
@@ -21,7 +21,7 @@ public struct AgreementKey: Sendable {
     public let publicKey: AgreementPublicKey
     private let secret: Secret
 
-    /// The pair of a secret of 32 bytes.
+    /// Derives the key pair from a 32-byte secret.
     public init(secret: Secret) {
         SodiumLibrary.ready
         precondition(
@@ -35,7 +35,7 @@ public struct AgreementKey: Sendable {
         publicKey = key
     }
 
-    /// A fresh pair.
+    /// Generates a random key pair.
     public static func random() -> AgreementKey {
         AgreementKey(secret: .random(AgreementPublicKey.byteCount))
     }

@@ -1,6 +1,6 @@
 import CSodium
 
-/// BLAKE2b (RFC 7693) over pieces, as they pass by. One thread at a time.
+/// An incremental BLAKE2b hasher (RFC 7693). It is not thread-safe.
 public final class Blake2b {
     private let memory: UnsafeMutableRawPointer
     private let digestSize: Int
@@ -21,23 +21,23 @@ public final class Blake2b {
 
     private var state: OpaquePointer { OpaquePointer(memory) }
 
-    /// Takes the next piece.
+    /// Adds bytes to the hash.
     public func update(_ piece: UnsafeRawBufferPointer) {
         guard let start = piece.baseAddress else { return }
         crypto_generichash_update(state, start.assumingMemoryBound(to: UInt8.self), UInt64(piece.count))
     }
 
-    /// Takes the next piece.
+    /// Adds bytes to the hash.
     public func update(_ piece: [UInt8]) { piece.withUnsafeBytes { update($0) } }
 
-    /// The digest; the value is used up.
+    /// Returns the digest. The hasher must not be used afterwards.
     public func finish() -> [UInt8] {
         var digest = [UInt8](repeating: 0, count: digestSize)
         crypto_generichash_final(state, &digest, digestSize)
         return digest
     }
 
-    /// The digest of the pieces one after another.
+    /// Returns the digest of the concatenated pieces.
     public static func digest(_ pieces: [UInt8]..., size: Int) -> [UInt8] {
         let hash = Blake2b(digestSize: size)
         for piece in pieces { hash.update(piece) }

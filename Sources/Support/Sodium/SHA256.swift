@@ -1,8 +1,8 @@
 import CSodium
 
-/// SHA-256 (FIPS 180-4) and HMAC-SHA-256 (RFC 2104), as signatures for object storage want them.
+/// Computes SHA-256 (FIPS 180-4) and HMAC-SHA-256 (RFC 2104) for signing object storage requests.
 public enum SHA256 {
-    /// The hash of some bytes.
+    /// Returns the SHA-256 digest of the bytes.
     public static func hash(_ bytes: [UInt8]) -> [UInt8] {
         SodiumLibrary.ready
         var digest = [UInt8](repeating: 0, count: crypto_hash_sha256_bytes())
@@ -10,7 +10,7 @@ public enum SHA256 {
         return digest
     }
 
-    /// The hash of some bytes under a key of any length.
+    /// Returns the HMAC of the bytes under a key of any length.
     public static func authenticate(_ bytes: [UInt8], key: [UInt8]) -> [UInt8] {
         SodiumLibrary.ready
         var state = crypto_auth_hmacsha256_state()

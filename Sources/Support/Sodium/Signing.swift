@@ -10,21 +10,21 @@ public struct SigningPublicKey: Hashable, Sendable {
     /// Bytes of a signature.
     public static let signatureByteCount = 64
 
-    /// - Parameter bytes: 32 bytes; nil for any other length.
+    /// - Parameter bytes: the key's 32 bytes. The initialiser fails for any other length.
     public init?(bytes: [UInt8]) {
         guard bytes.count == Self.byteCount else { return nil }
         self.bytes = bytes
     }
 
-    /// Whether the owner of the key signed the message.
+    /// Returns whether the signature of the message is valid for this key.
     public func verifies(_ signature: [UInt8], of message: [UInt8]) -> Bool {
         SodiumLibrary.ready
         return signature.count == Self.signatureByteCount
             && crypto_sign_verify_detached(signature, message, UInt64(message.count), bytes) == 0
     }
 
-    /// The same key for key agreement (the birational map of RFC 7748 section 4.1); nil if it is no point of
-    /// the main subgroup.
+    /// The key converted to X25519 (the birational map of RFC 7748 section 4.1), or nil if it is not a point
+    /// of the main subgroup.
     public var agreementKey: AgreementPublicKey? {
         SodiumLibrary.ready
         var converted = [UInt8](repeating: 0, count: AgreementPublicKey.byteCount)
@@ -42,7 +42,7 @@ public struct SigningKey: Sendable {
     /// Bytes of a seed.
     public static let seedByteCount = 32
 
-    /// The pair that a seed stands for.
+    /// Derives the key pair from a seed.
     ///
     /// - Parameter seed: 32 bytes.
     public init(seed: Secret) {
@@ -56,14 +56,14 @@ public struct SigningKey: Sendable {
         publicKey = key
     }
 
-    /// 64 bytes over the message.
+    /// Returns the 64-byte signature of the message.
     public func sign(_ message: [UInt8]) -> [UInt8] {
         var signature = [UInt8](repeating: 0, count: SigningPublicKey.signatureByteCount)
         crypto_sign_detached(&signature, nil, message, UInt64(message.count), secret.start)
         return signature
     }
 
-    /// The same pair for key agreement.
+    /// The key pair converted to X25519 for key agreement.
     public var agreementKey: AgreementKey {
         AgreementKey(
             secret: Secret(count: AgreementPublicKey.byteCount) {

@@ -1,18 +1,18 @@
 import CSodium
 
-// libsodium as Swift values: the one module that imports it. Nothing here decides anything; names follow the
-// standards that the functions come from.
+// This module wraps libsodium in Swift types and is the only one that imports it. It contains no policy, and
+// its names follow the cryptographic standards.
 
 enum SodiumLibrary {
-    /// Chooses the fastest code for this processor, once a process.
+    /// Initialises libsodium once per process, which selects the fastest code for the processor.
     static let ready: Void = {
         precondition(sodium_init() >= 0, "libsodium cannot start")
     }()
 }
 
-/// Bytes from the system's generator, fit for keys.
+/// Generates cryptographically secure random bytes.
 public enum RandomBytes {
-    /// `count` fresh bytes.
+    /// Returns `count` random bytes.
     public static func make(_ count: Int) -> [UInt8] {
         SodiumLibrary.ready
         var bytes = [UInt8](repeating: 0, count: count)
@@ -20,22 +20,17 @@ public enum RandomBytes {
         return bytes
     }
 
-    /// Fills memory with fresh bytes.
+    /// Fills memory with random bytes.
     public static func fill(_ memory: UnsafeMutableRawBufferPointer) {
         SodiumLibrary.ready
         guard let start = memory.baseAddress else { return }
         randombytes_buf(start, memory.count)
     }
 
-    /// A fresh number.
+    /// Returns a random number.
     public static func number() -> UInt64 {
         var value: UInt64 = 0
         withUnsafeMutableBytes(of: &value) { fill($0) }
         return value
     }
-}
-
-/// Compares in a time that depends on the lengths only.
-public func equalInConstantTime(_ a: [UInt8], _ b: [UInt8]) -> Bool {
-    a.count == b.count && sodium_memcmp(a, b, a.count) == 0
 }

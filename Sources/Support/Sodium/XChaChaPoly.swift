@@ -1,16 +1,14 @@
 import CSodium
 
-/// XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha): seals bytes under a key and a nonce so long that a random
-/// one never comes twice.
+/// Authenticated encryption with XChaCha20-Poly1305 (draft-irtf-cfrg-xchacha), whose nonces are long enough
+/// to be chosen at random without collisions.
 public enum XChaChaPoly {
-    /// Bytes of a key.
-    public static let keyByteCount = 32
-    /// Bytes of a nonce.
+    /// The size of a nonce.
     public static let nonceByteCount = 24
-    /// Bytes that a seal adds.
+    /// The size of the authentication tag that `seal` appends.
     public static let tagByteCount = 16
 
-    /// The sealed bytes; `header` stays in clear but is sealed too.
+    /// Returns the ciphertext and tag. `header` is authenticated but not encrypted.
     public static func seal(_ plaintext: [UInt8], header: [UInt8], key: Secret, nonce: [UInt8]) -> [UInt8] {
         SodiumLibrary.ready
         precondition(nonce.count == nonceByteCount, "a nonce of \(nonce.count) bytes")
@@ -21,7 +19,7 @@ public enum XChaChaPoly {
         return sealed
     }
 
-    /// What was sealed; nil if it was not sealed so.
+    /// Returns the plaintext, or nil if authentication fails.
     public static func open(_ sealed: ArraySlice<UInt8>, header: [UInt8], key: Secret, nonce: [UInt8])
         -> [UInt8]?
     {
