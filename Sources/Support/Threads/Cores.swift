@@ -1,37 +1,39 @@
 import Synchronization
 
-/// The cores that a process renders on. Those without a task of their own are lent to tasks that have work to
-/// share, so a single task of many dates keeps all of them busy.
+/// Tracks the CPU cores that a process renders on. Idle cores are lent to tasks with parallel steps, so that
+/// a single task with many dates keeps all cores busy.
 public final class Cores: Sendable {
     private struct State: Sendable {
-        /// Threads at work, lent ones included.
+        /// The number of running threads, including lent ones.
         var busy = 0
-        /// Started when a core is first lent.
+        /// The helper threads, which start when a core is first lent.
         var threads: WorkThreads<@Sendable () -> Void>?
     }
 
-    /// The steps of one call of `share`.
+    /// The progress of one parallel loop.
     private struct Steps {
         var next = 0
         var end: Int
-        /// Lent threads that are at a step.
+        /// The number of lent threads that are running a step.
         var running = 0
     }
 
     private let count: Int
-    private let givesWay: Bool
+    private let hasLowPriority: Bool
     private let state = Mutex(State())
 
-    /// - Parameter givesWay: as for `WorkThreads`.
-    public init(_ count: Int, givesWay: Bool = false) { (self.count, self.givesWay) = (count, givesWay) }
+    /// - Parameter hasLowPriority: lowers the priority of the helper threads.
+    public init(_ count: Int, hasLowPriority: Bool = false) {
+        (self.count, self.hasLowPriority) = (count, hasLowPriority)
+    }
 
     deinit { _ = state.withLock { $0.threads?.close() } }
 
     /// Runs `body`, a task, on the calling thread and counts its core as busy meanwhile.
-    public func working<T>(_ body: () throws -> T) rethrows -> T { try counting(1, body) }
+    public func withBusyCore<T>(_ body: () throws -> T) rethrows -> T { try counting(1, body) }
 
     /// Runs `body`, in which a task waits: its core can be lent meanwhile.
-    public func resting<T>(_ body: () throws -> T) rethrows -> T { try counting(-1, body) }
+    public func withIdleCore<T>(_ body: () throws -> T) rethrows -> T { try counting(-1, body) }
 
     /// Frees the core of a task that waits, or takes it back. Another thread calls this for the task.
     public func setWaiting(_ isWaiting: Bool) { state.withLock { $0.busy += isWaiting ? -1 : 1 } }
@@ -42,26 +44,26 @@ public final class Cores: Sendable {
         return try body()
     }
 
-    /// Runs the steps `0..<count` on the calling thread and on cores that are or become spare. Steps begin in
-    /// ascending order, and each that begins also ends before this returns, so one may wait for an earlier.
+    /// Runs the steps `0..<count` on the calling thread and on cores that are or become idle. Steps start in
+    /// ascending order and end before this returns, so a step may wait for an earlier one.
     ///
-    /// - Parameter goesOn: asked on the calling thread before each of its steps, with the number of those
-    ///   that have begun; after false no other begins.
+    /// - Parameter shouldContinue: is called on the calling thread before each of its steps, with the number
+    ///   of started steps. Once it returns false, no further step starts.
     /// - Returns: whether all steps ran.
     @discardableResult
-    public func share(
-        _ count: Int, while goesOn: (_ begun: Int) -> Bool, _ step: @escaping @Sendable (Int) -> Void
+    public func parallelFor(
+        _ count: Int, while shouldContinue: (_ begun: Int) -> Bool, _ step: @escaping @Sendable (Int) -> Void
     ) -> Bool {
         let steps = Monitor(Steps(end: count))
-        while case let begun = steps.withLock({ $0.next }), begun < count, goesOn(begun) {
-            guard let own = Self.take(steps, isLent: false) else { break }
-            lend(upTo: count - own - 1) { [self, meter = TaskMeter.current, context = WorkContext()] in
+        while case let begun = steps.withLock({ $0.next }), begun < count, shouldContinue(begun) {
+            guard let callerStep = Self.take(steps, isLent: false) else { break }
+            lend(upTo: count - callerStep - 1) { [self, meter = TaskMeter.current, context = WorkContext()] in
                 while !isOverbooked(), let number = Self.take(steps, isLent: true) {
                     context.run { if let meter { meter.measuring { step(number) } } else { step(number) } }
                     steps.change { $0.running -= 1 }
                 }
             }
-            step(own)
+            step(callerStep)
         }
         return steps.wait { steps in
             steps.end = steps.next
@@ -78,7 +80,7 @@ public final class Cores: Sendable {
         }
     }
 
-    /// Whether a task has begun on a core that is lent.
+    /// Whether more threads are running than there are cores, as when a task starts while its core is lent.
     private func isOverbooked() -> Bool { state.withLock { $0.busy > count } }
 
     private func lend(upTo wanted: Int, _ work: @escaping @Sendable () -> Void) {
@@ -86,7 +88,8 @@ public final class Cores: Sendable {
             let spare = max(0, min(wanted, count - max(1, state.busy)))
             state.busy += spare
             if spare > 0, state.threads == nil {
-                state.threads = WorkThreads("worker lent", count: count - 1, givesWay: givesWay) { next in
+                state.threads = WorkThreads("worker lent", count: count - 1, hasLowPriority: hasLowPriority) {
+                    next in
                     while let work = next() { work() }
                 }
             }

@@ -2,17 +2,17 @@ import Foundation
 import Synchronization
 
 extension Array where Element: Sendable {
-    /// As `map`, on up to `threads` threads at once, of which the calling one is the first. The others take
-    /// its priority.
-    public func mapSideBySide<Answer: Sendable>(
-        threads: Int, _ body: @escaping @Sendable (Element) -> Answer
-    ) -> [Answer] {
-        let answers = Mutex([Answer?](repeating: nil, count: count))
+    /// Maps the elements in parallel on up to `threads` threads, including the calling one. The other threads
+    /// inherit its priority.
+    public func parallelMap<Output: Sendable>(
+        threads: Int, _ body: @escaping @Sendable (Element) -> Output
+    ) -> [Output] {
+        let results = Mutex([Output?](repeating: nil, count: count))
         let next = Atomic(0)
         let work = { @Sendable in
             while case let number = next.add(1, ordering: .relaxed).oldValue, number < count {
-                let answer = body(self[number])
-                answers.withLock { $0[number] = answer }
+                let result = body(self[number])
+                results.withLock { $0[number] = result }
             }
         }
         let group = DispatchGroup()
@@ -27,6 +27,6 @@ extension Array where Element: Sendable {
         }
         work()
         group.wait()
-        return answers.withLock { $0.map { $0! } }
+        return results.withLock { $0.map { $0! } }
     }
 }

@@ -1,4 +1,5 @@
-/// What a thread passes to the threads that help it, so that their memory and waits count for the same work.
+/// The task-local values that a thread passes to its helper threads, so that their memory and waits are
+/// attributed to the same work.
 struct WorkContext: Sendable {
     private let account = MemoryAccount.current
     private let group = Waits.group

@@ -1,10 +1,9 @@
 import Foundation
 
-/// Threads that take orders from a queue, in the order in which they came: for work that blocks, on a disk, a
-/// network or a processor.
-public final class WorkThreads<Order: Sendable>: Sendable {
+/// A thread pool with a first-in, first-out queue, for work that blocks on a disk, the network or the CPU.
+public final class WorkThreads<Item: Sendable>: Sendable {
     private struct State: Sendable {
-        var waiting: [Order] = []
+        var waiting: [Item] = []
         var isClosed = false
         var threads: Set<Int> = []
         /// The threads that wait for a read or for memory.
@@ -14,36 +13,37 @@ public final class WorkThreads<Order: Sendable>: Sendable {
 
     private let state = Monitor(State())
     private let name: String
-    private let wanted: Int
+    private let concurrency: Int
     private let maxThreads: Int
-    private let givesWay: Bool
-    private let work: @Sendable (_ next: () -> Order?) -> Void
+    private let hasLowPriority: Bool
+    private let work: @Sendable (_ next: () -> Item?) -> Void
 
     /// - Parameters:
-    ///   - name: of the threads, in debuggers.
-    ///   - count: orders at work at a time, at least 1.
-    ///   - givesWay: whether other threads of the process get a processor first, as gossip must beside pixel
-    ///     work (a nice value of 5, setpriority(2)).
-    ///   - replacesBlocked: whether a new thread takes the place of one that `Waits`, up to a bound.
-    ///   - work: what a thread does: takes the next order until there is none.
+    ///   - name: the name of the threads in debuggers.
+    ///   - count: the number of items that run at a time, at least 1.
+    ///   - hasLowPriority: lowers the threads' priority (a nice value of 5, setpriority(2)), so that pixel
+    ///     work does not delay gossip.
+    ///   - replacesBlocked: starts a new thread, up to a limit, for each that `Waits` reports as blocked.
+    ///   - work: the loop of each thread, which calls `next` until it returns nil.
     public init(
-        _ name: String, count: Int, givesWay: Bool = false, replacesBlocked: Bool = false,
-        work: @escaping @Sendable (_ next: () -> Order?) -> Void
+        _ name: String, count: Int, hasLowPriority: Bool = false, replacesBlocked: Bool = false,
+        work: @escaping @Sendable (_ next: () -> Item?) -> Void
     ) {
-        (self.name, wanted, self.givesWay, self.work) = (name, max(1, count), givesWay, work)
-        maxThreads = replacesBlocked ? 16 * wanted + 32 : wanted
+        (self.name, concurrency, self.hasLowPriority, self.work) = (name, max(1, count), hasLowPriority, work)
+        maxThreads = replacesBlocked ? 16 * concurrency + 32 : concurrency
         startThreads()
     }
 
     private func startThreads() {
-        func take(_ state: inout State) -> Int? {
-            guard !state.isClosed, state.threads.count < min(maxThreads, wanted + state.blocked.count) else {
+        func registerThread(_ state: inout State) -> Int? {
+            guard !state.isClosed, state.threads.count < min(maxThreads, concurrency + state.blocked.count)
+            else {
                 return nil
             }
             defer { state.started += 1 }
             return state.threads.insert(state.started).memberAfterInsert
         }
-        while let number = state.withLock({ take(&$0) }) {
+        while let number = state.withLock({ registerThread(&$0) }) {
             let thread = Thread { [self] in run(number) }
             thread.name = "arbutus \(name) \(number)"
             thread.stackSize = 4 << 20
@@ -52,8 +52,8 @@ public final class WorkThreads<Order: Sendable>: Sendable {
     }
 
     private func run(_ number: Int) {
-        // On Linux 0 is the calling thread.
-        if givesWay { _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5) }
+        // On Linux, the id 0 means the calling thread.
+        if hasLowPriority { _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5) }
         Waits.observing { [self] wait in
             state.change {
                 if wait != nil, $0.threads.contains(number) {
@@ -69,33 +69,31 @@ public final class WorkThreads<Order: Sendable>: Sendable {
         state.change { _ = ($0.threads.remove(number), $0.blocked.remove(number)) }
     }
 
-    /// Orders that wait.
+    /// The number of queued items.
     public var count: Int { state.withLock { $0.waiting.count } }
 
-    /// - Returns: false when the threads have been told to end.
+    /// Queues an item. Returns false if the pool is closed.
     @discardableResult
-    public func add(_ order: Order) -> Bool {
+    public func add(_ item: Item) -> Bool {
         state.offer { state in
             guard !state.isClosed else { return false }
-            state.waiting.append(order)
+            state.waiting.append(item)
             return true
         }
     }
 
-    /// Takes orders back that wait.
-    public func remove(where isMeant: (Order) -> Bool) -> [Order] {
+    /// Removes the matching items from the queue and returns them.
+    public func remove(where matches: (Item) -> Bool) -> [Item] {
         state.withLock { state in
-            let removed = state.waiting.filter(isMeant)
-            state.waiting.removeAll(where: isMeant)
+            let removed = state.waiting.filter(matches)
+            state.waiting.removeAll(where: matches)
             return removed
         }
     }
 
-    /// Takes no more orders.
-    ///
-    /// - Returns: those that waited, which nobody will do.
+    /// Stops accepting items. Returns the queued ones, which will not run.
     @discardableResult
-    public func close() -> [Order] {
+    public func close() -> [Item] {
         state.change { state in
             state.isClosed = true
             defer { state.waiting = [] }
@@ -103,14 +101,14 @@ public final class WorkThreads<Order: Sendable>: Sendable {
         }
     }
 
-    /// Waits until the threads have ended, which they do after `close` and what they have at work.
-    /// A thread that is stuck in a read is left behind.
+    /// Waits until the threads have finished their current items after `close`. A thread that is stuck in a
+    /// read is left behind.
     public func wait() { state.wait { $0.threads == $0.blocked ? () : nil } }
 
-    private func next(for number: Int) -> Order? {
-        state.wait { state -> Order?? in
-            // A thread that was replaced has returned, so one is too many.
-            if state.threads.count > wanted + state.blocked.count, !state.blocked.contains(number) {
+    private func next(for number: Int) -> Item? {
+        state.wait { state -> Item?? in
+            // A blocked thread that was replaced has resumed, so the pool has one thread too many.
+            if state.threads.count > concurrency + state.blocked.count, !state.blocked.contains(number) {
                 state.threads.remove(number)
                 return .some(nil)
             }

@@ -1,19 +1,20 @@
 import Foundation
 import Synchronization
 
-/// The memory that one piece of work has reserved: a task, an assembly, or an attempt at a plan. Code that is
-/// about to allocate much finds the account of its thread. Without a limit, all of this does nothing.
+/// The memory that one piece of work has reserved: rendering a task, assembling output files, or planning a
+/// job. Code that is about to allocate much finds the account of its thread. Without a limit, all of this
+/// does nothing.
 public final class MemoryAccount: Sendable {
     @TaskLocal static var current: MemoryAccount?
 
     /// Small reservations are taken from the budget in steps of this size.
     private static let step = 1 << 20
     /// Work that nobody can cancel, such as an HTTP request, waits for this long.
-    private static let patience = Duration.seconds(30)
+    private static let maxWait = Duration.seconds(30)
 
     private let budget: MemoryBudget
     private let number: Int
-    private let turn = NSLock()
+    private let exclusiveLock = NSLock()
     private let isStopped: @Sendable (_ waited: Duration) -> Bool
     private let state = Mutex<(used: Int, granted: Int, refusal: MemoryShortage?)>((0, 0, nil))
 
@@ -30,9 +31,10 @@ public final class MemoryAccount: Sendable {
     ) throws -> Value {
         guard budget.limit != nil else { return try body() }
         while true {
-            let account = MemoryAccount(budget) { isStopped?() ?? ($0 > patience) }
+            let account = MemoryAccount(budget) { isStopped?() ?? ($0 > maxWait) }
             let number = account.number
             budget.change { $0.accounts[number] = .init(kind: kind) }
+            // The account is suspended while its thread is blocked in a read, which may never return.
             let result = Waits.observing { wait in
                 budget.change { $0.suspend(number, wait?.source != nil) }
             } during: {
@@ -69,15 +71,15 @@ public final class MemoryAccount: Sendable {
         }
     }
 
-    /// Is like `holding`, for threads that work side by side on one account. They take turns.
+    /// Works like `holding`, but lets only one of the threads that share an account run `body` at a time.
     public static func holdingInTurn<Value>(_ bytes: Int, for purpose: String, _ body: () throws -> Value)
         throws -> Value
     {
         guard let account = current else { return try holding(bytes, for: purpose, body) }
-        return try account.turn.withLock { try holding(bytes, for: purpose, body) }
+        return try account.exclusiveLock.withLock { try holding(bytes, for: purpose, body) }
     }
 
-    /// Reserves as much again for a thread that helps the current task, without waiting.
+    /// Reserves the same amount as the current task has for a helper thread, without waiting.
     ///
     /// - Returns: the function that releases it, or nil if the memory is not free.
     static func reserveForLentThread() -> (@Sendable () -> Void)? {

@@ -3,12 +3,12 @@ import Synchronization
 /// The memory limit of the process. Work reserves from it through a `MemoryAccount`, and caches use what is
 /// left (Memory.md).
 public final class MemoryBudget: Sendable {
-    /// Has no limit until a command sets one.
+    /// The budget of this process. It has no limit until a command sets one.
     public static let shared = MemoryBudget()
 
     private typealias Reclaimer = (isAlive: @Sendable () -> Bool, release: @Sendable (Double) -> Void)
 
-    /// The order in which caches give way.
+    /// The order in which caches are evicted.
     public enum Stage: Sendable {
         /// Decoded blocks and spare buffers shrink by as much as is missing.
         case blocks
@@ -16,14 +16,15 @@ public final class MemoryBudget: Sendable {
         case idle
     }
 
-    /// A refusal adds this much for the program and its caches, so that the limit which it names is enough.
-    private static let usualBytes = 144 << 20
+    /// The error for a refused reservation suggests a higher limit. It adds this much for the program and its
+    /// caches, so that the suggestion is enough.
+    private static let overheadBytes = 144 << 20
 
     private struct State {
         var ledger = MemoryLedger(limit: .max)
         var lastNumber = 0
-        var measured = ContinuousClock.now
-        var emptied = ContinuousClock.now - .seconds(1)
+        var lastMeasurement = ContinuousClock.now
+        var lastEviction = ContinuousClock.now - .seconds(1)
     }
 
     private let state = Monitor(State())
@@ -33,7 +34,7 @@ public final class MemoryBudget: Sendable {
 
     init(resident: @escaping @Sendable () -> Int = { ResidentMemory.bytes() }) { self.resident = resident }
 
-    /// Is nil if there is none.
+    /// The limit in bytes, or nil if there is none.
     public var limit: Int? {
         if case let bytes = limitBytes.load(ordering: .relaxed), bytes > 0 { bytes } else { nil }
     }
@@ -44,12 +45,12 @@ public final class MemoryBudget: Sendable {
     /// The bytes that running work has reserved.
     public var reserved: Int { state.withLock { $0.ledger.reserved } }
 
-    /// Is called once, before any work or cache exists.
+    /// Sets the limit. Call it once, before any work or cache exists.
     public func setLimit(_ bytes: Int) {
         state.withLock {
             $0.ledger = MemoryLedger(limit: bytes)
             // The first reservations may come before the next measurement is due.
-            $0.ledger.measured(resident: resident())
+            $0.ledger.updateBase(resident: resident())
         }
         limitBytes.store(bytes, ordering: .relaxed)
     }
@@ -79,39 +80,41 @@ public final class MemoryBudget: Sendable {
         }
     }
 
-    /// The bytes that data may take which could also go to disk. Some memory stays free for other work.
-    public var spare: Int { limit.map { limit in look { $0.free } - limit / 16 } ?? .max }
+    /// The bytes available to data that could also spill to disk. Some memory stays free for other work.
+    public var spare: Int { limit.map { limit in withLedger { $0.free } - limit / 16 } ?? .max }
 
-    /// Shrinks caches until the limit holds with so many bytes more. The caller holds no lock of a cache.
-    public func relieve(by wanted: Int = 0) {
-        guard limit != nil, look({ $0.free }) < wanted, !shrinkBlocks(for: wanted) else { return }
-        if state.withLock({ .now - $0.emptied >= .seconds(1) }) { dropIdle() }
+    /// Shrinks caches until `wanted` more bytes fit. The caller must not hold the lock of a cache.
+    public func shrinkCaches(by wanted: Int = 0) {
+        guard limit != nil, withLedger({ $0.free }) < wanted, !shrinkBlocks(for: wanted) else { return }
+        if state.withLock({ .now - $0.lastEviction >= .seconds(1) }) { dropIdle() }
     }
 
-    /// Returns whether that was enough.
+    /// Evicts decoded blocks, and returns whether `wanted` bytes are free afterwards.
     private func shrinkBlocks(for wanted: Int) -> Bool {
-        let fraction = look { ledger in
-            // A little more goes than is missing, so that this is rare.
+        let fraction = withLedger { ledger in
+            // Evicting a little more than is missing keeps evictions rare.
             let excess = min(
                 wanted - ledger.free + ledger.blocks / 10, ledger.blocks - MemoryLedger.minBlockBytes)
             return Double(max(0, excess)) / Double(max(1, ledger.blocks))
         }
         for reclaimer in reclaimers.withLock({ $0[.blocks] ?? [] }) { reclaimer.release(fraction) }
-        return look(afresh: true) { $0.free } >= wanted
+        return withLedger(afresh: true) { $0.free } >= wanted
     }
 
     private func dropIdle() {
-        state.withLock { $0.emptied = .now }
+        state.withLock { $0.lastEviction = .now }
         for reclaimer in reclaimers.withLock({ $0[.idle] ?? [] }) { reclaimer.release(1) }
         for reclaimer in reclaimers.withLock({ $0[.blocks] ?? [] }) { reclaimer.release(0) }
         ResidentMemory.trim()
     }
 
-    private func look<Value: Sendable>(afresh: Bool = false, _ body: (inout MemoryLedger) -> Value) -> Value {
+    private func withLedger<Value: Sendable>(afresh: Bool = false, _ body: (inout MemoryLedger) -> Value)
+        -> Value
+    {
         state.withLock { state in
-            if afresh || .now - state.measured > .milliseconds(5) {
-                state.ledger.measured(resident: resident())
-                state.measured = .now
+            if afresh || .now - state.lastMeasurement > .milliseconds(5) {
+                state.ledger.updateBase(resident: resident())
+                state.lastMeasurement = .now
             }
             return body(&state.ledger)
         }
@@ -132,11 +135,11 @@ public final class MemoryBudget: Sendable {
     /// it.
     func openIfFree(_ bytes: Int, helping task: Int) -> Int? {
         let number = nextNumber()
-        return look { ledger in
+        return withLedger { ledger in
             guard ledger.requests.isEmpty,
                 bytes <= ledger.free + max(0, ledger.blocks - MemoryLedger.minBlockBytes)
             else { return nil }
-            ledger.accounts[number] = .init(kind: .task, bytes: bytes, helps: task)
+            ledger.accounts[number] = .init(kind: .task, bytes: bytes, parentAccount: task)
             return number
         }
     }
@@ -152,7 +155,7 @@ public final class MemoryBudget: Sendable {
         defer { change { $0.requests.removeAll { $0.ticket == request.ticket } } }
         var (hasReclaimed, isFirst) = (false, true)
         while true {
-            let (verdict, ledger) = look(afresh: !isFirst) { ledger in
+            let (verdict, ledger) = withLedger(afresh: !isFirst) { ledger in
                 let verdict = ledger.verdict(on: request, hasReclaimed: hasReclaimed)
                 if verdict == .grant {
                     ledger.accounts[account]?.bytes += bytes
@@ -164,7 +167,7 @@ public final class MemoryBudget: Sendable {
             func shortage(_ kind: MemoryShortage.Kind) -> MemoryShortage {
                 let used =
                     kind == .tooLarge
-                    ? Self.usualBytes + (ledger.accounts[account]?.bytes ?? 0)
+                    ? Self.overheadBytes + (ledger.accounts[account]?.bytes ?? 0)
                     : ledger.limit - ledger.free
                 return MemoryShortage(kind: kind, purpose: purpose, needed: used + bytes, limit: ledger.limit)
             }
@@ -172,8 +175,8 @@ public final class MemoryBudget: Sendable {
             case .grant: return
             case .refuse(let kind): throw shortage(kind)
             case .reclaim:
-                // If the blocks were enough, another thread may take that room, and the other caches are
-                // still full.
+                // If evicting blocks was enough, retry without setting `hasReclaimed`: another thread may
+                // take the freed memory, and the other caches are still full.
                 guard !shrinkBlocks(for: bytes) else { continue }
                 dropIdle()
                 hasReclaimed = true

@@ -1,16 +1,18 @@
-/// Decides who gets memory, from the reservations and the measured size of the process (Memory.md).
+/// Decides which memory requests are granted, from the existing reservations and the measured size of the
+/// process (Memory.md).
 struct MemoryLedger: Sendable {
     /// The state of one piece of work.
     struct Account: Sendable {
         let kind: WorkKind
         var bytes = 0
-        /// It waits for a read, maybe for ever, so it neither grows nor ends.
+        /// The work is blocked in a read, maybe for ever, so it neither grows nor ends.
         var isSuspended = false
-        /// The account of the task that this thread is lent to.
-        var helps: Int?
+        /// The account of the task that this thread helps, if it is a helper thread.
+        var parentAccount: Int?
     }
 
     struct Request: Sendable {
+        /// The request's number in order of arrival.
         let ticket: Int
         let account: Int
         let bytes: Int
@@ -44,48 +46,51 @@ struct MemoryLedger: Sendable {
 
     var reserved: Int { accounts.values.reduce(0) { $0 + ($1.isSuspended ? 0 : $1.bytes) } }
 
-    /// Is negative if the process may outgrow its limit.
+    /// The unreserved bytes, which are negative if the process may outgrow its limit.
     var free: Int { limit - base - reserved - series - max(blocks, Self.minBlockBytes) }
 
     mutating func suspend(_ number: Int, _ isSuspended: Bool) {
-        for (other, account) in accounts where other == number || account.helps == number {
+        for (other, account) in accounts where other == number || account.parentAccount == number {
             accounts[other]?.isSuspended = isSuspended
         }
     }
 
-    /// Corrects `base`. Nobody knows how much of the reservations is in use, so a measurement gives only
-    /// bounds.
-    mutating func measured(resident: Int) {
-        let rest = max(0, resident - blocks - series)
-        base = min(max(base, rest - reserved), rest)
+    /// Corrects `base` from the resident size. Anything from none to all of the reserved bytes may be in use,
+    /// so the measurement gives only a lower and an upper bound.
+    mutating func updateBase(resident: Int) {
+        let unaccounted = max(0, resident - blocks - series)
+        base = min(max(base, unaccounted - reserved), unaccounted)
     }
 
     /// - Parameter hasReclaimed: the caches have just been emptied.
     func verdict(on request: Request, hasReclaimed: Bool) -> Verdict {
-        let held = accounts[request.account]?.bytes ?? 0
-        guard Self.programBytes + held + request.bytes <= limit else { return .refuse(.tooLarge) }
+        let ownBytes = accounts[request.account]?.bytes ?? 0
+        guard Self.programBytes + ownBytes + request.bytes <= limit else { return .refuse(.tooLarge) }
         if requests.reduce(0, { $0 + $1.bytes }) <= free { return .grant }
         let waiting = Set(requests.map(\.account))
-        let holders = waiting.filter { accounts[$0]?.bytes ?? 0 > 0 }
+        let waitingWithMemory = waiting.filter { accounts[$0]?.bytes ?? 0 > 0 }
         let running = accounts.filter { $1.bytes > 0 && !$1.isSuspended && !waiting.contains($0) }.values
-        let ofTasks = running.reduce(0) { $0 + ($1.kind == .task ? $1.bytes : 0) }
-        let room = limit - Self.programBytes - Self.minBlockBytes - reserved
-        // Work that has begun goes first. A request may be overtaken only while it waits for long work
-        // anyway.
-        let isBehind =
-            held == 0
+        let taskBytes = running.reduce(0) { $0 + ($1.kind == .task ? $1.bytes : 0) }
+        let available = limit - Self.programBytes - Self.minBlockBytes - reserved
+        // Work that already holds memory goes first. A request may be overtaken only while it has to wait for
+        // long-running work anyway.
+        let mustQueue =
+            ownBytes == 0
             && requests.contains { other in
-                (other.ticket < request.ticket || holders.contains(other.account))
+                (other.ticket < request.ticket || waitingWithMemory.contains(other.account))
                     && (running.allSatisfy { $0.kind == .task }
-                        || ofTasks > 0 && other.bytes <= room + ofTasks)
+                        || taskBytes > 0 && other.bytes <= available + taskBytes)
             }
-        if isBehind { return .wait }
+        if mustQueue { return .wait }
         if request.bytes <= free { return .grant }
-        if !hasReclaimed, running.isEmpty || request.bytes <= room { return .reclaim }
-        guard running.isEmpty, !requests.contains(where: { holders.contains($0.account) && $0.bytes <= free })
+        if !hasReclaimed, running.isEmpty || request.bytes <= available { return .reclaim }
+        guard running.isEmpty,
+            !requests.contains(where: { waitingWithMemory.contains($0.account) && $0.bytes <= free })
         else { return .wait }
-        // Nobody is going to return memory. If several wait for each other, the youngest starts again.
-        guard holders.count < 2 else { return holders.max() == request.account ? .refuse(.contended) : .wait }
+        // No running work will free memory. If several accounts are deadlocked, the youngest restarts.
+        guard waitingWithMemory.count < 2 else {
+            return waitingWithMemory.max() == request.account ? .refuse(.contended) : .wait
+        }
         // Reservations are upper estimates, so work that is alone may pass the limit a little.
         let fits = base + reserved + series + blocks + request.bytes <= limit + limit / 10
         return fits || accounts[request.account]?.kind != .preparation ? .grant : .refuse(.crowded)
@@ -98,6 +103,7 @@ public enum WorkKind: Sendable {
     case task
     /// An assembly fits for the same reason, but may take long.
     case assembly
-    /// Planning and decoding learn their size as they go, and may be refused.
+    /// Memory for planning or decoding. Its size is not known in advance, so a later request for more may be
+    /// refused.
     case preparation
 }

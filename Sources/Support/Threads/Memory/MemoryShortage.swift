@@ -1,10 +1,10 @@
-/// Says that some work cannot have the memory that it needs.
+/// The error that is thrown when a memory reservation is refused.
 public struct MemoryShortage: Error, Codable, Equatable, Sendable, CustomStringConvertible {
     /// Whether trying again can help.
     public enum Kind: Codable, Sendable {
-        /// It would not fit into an otherwise empty process.
+        /// The work would not fit into an otherwise empty process.
         case tooLarge
-        /// It does not fit beside what the process keeps, such as the plans of other jobs.
+        /// The work does not fit beside long-lived data, such as the plans of other jobs.
         case crowded
         /// Other work is using the memory for now.
         case contended
@@ -19,7 +19,7 @@ public struct MemoryShortage: Error, Codable, Equatable, Sendable, CustomStringC
 
     public var description: String {
         "\(purpose) needs about \(needed / 1_000_000 + 1) MB of memory"
-            + (kind == .tooLarge ? "" : " together with what is in use")
+            + (kind == .tooLarge ? "" : " including memory already in use")
             + ", and the limit is \(limit / 1_000_000) MB; "
             + (kind == .contended ? "try again later" : "raise `memory`")
     }

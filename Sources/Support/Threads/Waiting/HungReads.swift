@@ -1,6 +1,6 @@
 /// The reads of this process that have not returned for a long time.
 public struct HungReads: Sendable {
-    /// A disk that spins up answers sooner.
+    /// A read counts as hung after this time, which is longer than a disk takes to spin up.
     private static let minAge = Duration.seconds(10)
     /// With this many hung files below a folder, its other files are expected to hang too.
     private static let filesPerFolder = 4
@@ -20,15 +20,17 @@ public struct HungReads: Sendable {
         let stuck = reads.filter { $0.source.hasPrefix("/") }
         guard !stuck.isEmpty else { return nil }
         let (files, paths) = (Set(stuck.map(\.source)), paths().map { $0.hasSuffix("/") ? $0 : $0 + "/" })
-        let counts = files.flatMap { file in
+        let hungFilesByFolder = files.flatMap { file in
             file.indices.dropFirst().filter { file[$0] == "/" }.map { String(file[...$0]) }
         }
         .reduce(into: [String: Int]()) { $0[$1, default: 0] += 1 }
-        let full = counts.filter { $1 >= Self.filesPerFolder }.keys
-        let deepest = full.filter { folder in !full.contains { $0 != folder && $0.hasPrefix(folder) } }
+        let hungFolders = hungFilesByFolder.filter { $1 >= Self.filesPerFolder }.keys
+        let deepest = hungFolders.filter { folder in
+            !hungFolders.contains { $0 != folder && $0.hasPrefix(folder) }
+        }
         return stuck.first { read in
-            let area = deepest.first(where: read.source.hasPrefix) ?? read.source + "/"
-            return paths.contains { $0.hasPrefix(area) || area.hasPrefix($0) }
+            let hungPrefix = deepest.first(where: read.source.hasPrefix) ?? read.source + "/"
+            return paths.contains { $0.hasPrefix(hungPrefix) || hungPrefix.hasPrefix($0) }
         }
     }
 }

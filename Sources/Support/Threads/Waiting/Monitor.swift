@@ -1,10 +1,10 @@
 import Foundation
 
-/// State that several threads share, and can wait for: a lock with the state inside, so that nobody touches
-/// it without. Where nobody waits, the standard library's `Mutex` does.
+/// A mutex with a condition variable: it protects shared state, and lets threads wait for changes to it. Use
+/// the standard library's `Mutex` where no thread waits.
 ///
-/// `@unchecked` stands for this one class's promise that `state` is touched under `condition` alone; what is
-/// built of it is checked by the compiler.
+/// The class is `@unchecked Sendable` because it accesses `state` only while `condition` is locked. The
+/// compiler checks the types that are built on it.
 public final class Monitor<State>: @unchecked Sendable {
     private let condition = NSCondition()
     private let state: UnsafeMutablePointer<State>
@@ -20,7 +20,7 @@ public final class Monitor<State>: @unchecked Sendable {
         state.deallocate()
     }
 
-    /// Reads or changes the state; nobody who waits is woken.
+    /// Reads or changes the state without waking any thread.
     public func withLock<Result, Failure: Error>(
         _ body: (inout sending State) throws(Failure) -> sending Result
     ) throws(Failure) -> sending Result {
@@ -29,7 +29,7 @@ public final class Monitor<State>: @unchecked Sendable {
         return try body(&state.pointee)
     }
 
-    /// Changes the state, and has everybody who waits look at it again.
+    /// Changes the state and wakes all waiting threads.
     public func change<Result, Failure: Error>(
         _ body: (inout sending State) throws(Failure) -> sending Result
     ) throws(Failure) -> sending Result {
@@ -41,14 +41,13 @@ public final class Monitor<State>: @unchecked Sendable {
         return try body(&state.pointee)
     }
 
-    /// As `change`, but only one of those who wait looks again: for a change that any of them can take up,
-    /// and that leaves nothing for a second one.
+    /// Changes the state and wakes one waiting thread. Use it when any one of them can consume the change.
     public func offer<Result>(_ body: (inout sending State) -> sending Result) -> sending Result {
         defer { condition.signal() }
         return withLock(body)
     }
 
-    /// Waits until `body` gives something; it is called at once, and again after each change.
+    /// Waits until `body` returns a value. It is called at once, and again after each change.
     public func wait<Result, Failure: Error>(
         for body: (inout sending State) throws(Failure) -> sending Result?
     ) throws(Failure) -> sending Result {
@@ -60,7 +59,7 @@ public final class Monitor<State>: @unchecked Sendable {
         }
     }
 
-    /// Waits until `body` gives something; nil when it did not in time.
+    /// Waits until `body` returns a value. Returns nil on timeout.
     public func wait<Result, Failure: Error>(
         atMost span: Duration, for body: (inout sending State) throws(Failure) -> sending Result?
     ) throws(Failure) -> sending Result? {

@@ -44,6 +44,9 @@ public final class TaskMeter: Sendable {
         return try body()
     }
 
+    /// Counts CPU time that another process has spent for the task on this thread.
+    public static func add(cpuSeconds: Double) { current?.totals.withLock { $0.cpu += max(0, cpuSeconds) } }
+
     /// Counts a wait of the task on this thread.
     public static func waited(_ seconds: Double, for source: String) {
         current?.totals.withLock { $0.waits[source, default: 0] += max(0, seconds) }

@@ -1,6 +1,6 @@
 import Foundation
 
-/// What keeps a thread from working.
+/// The reason why a thread is blocked: a read or a memory reservation.
 public enum Wait: Codable, Equatable, Sendable {
     /// The source is an absolute path, a host, or another node.
     case read(source: String)
@@ -12,13 +12,14 @@ public enum Wait: Codable, Equatable, Sendable {
 /// Notices threads that wait for a read or for memory. A read of a hung disk cannot be interrupted, so all
 /// that others can do is to work around its thread (Stealing.md, Waiting).
 public enum Waits {
-    /// Identifies the job of this thread. An idle thread is taken to wait for what another of its job waits
-    /// for.
+    /// Identifies this thread's job. An idle thread is assumed to share the wait of another thread of the
+    /// job.
     @TaskLocal static var group: ObjectIdentifier?
 
+    /// The seconds between two checks of all threads.
     private static let tick = 0.5
-    /// A thread waits once it has been idle for this many ticks.
-    private static let patience = 4
+    /// A thread counts as blocked once it has been idle for this many ticks.
+    private static let minIdleTicks = 4
 
     private struct Observer: Sendable {
         let report: @Sendable (Wait?) -> Void
@@ -29,11 +30,14 @@ public enum Waits {
         var observers: [Observer] = []
         var group: ObjectIdentifier?
         var read: (source: String, since: ContinuousClock.Instant)?
+        /// A wait that the thread has declared itself.
         var announced: Wait?
         var cpuSeconds = 0.0
         var idleTicks = 0
 
-        var wait: Wait? { idleTicks < patience ? nil : announced ?? read.map { .read(source: $0.source) } }
+        var wait: Wait? {
+            idleTicks < minIdleTicks ? nil : announced ?? read.map { .read(source: $0.source) }
+        }
         var needsWatching: Bool {
             read != nil || announced != nil || observers.contains { $0.reported != nil }
         }
@@ -65,7 +69,7 @@ public enum Waits {
         return try body()
     }
 
-    /// Says that the calling thread waits in a loop of its own, or with nil that it continues.
+    /// Reports that the calling thread waits in a polling loop or, with nil, that it continues.
     public static func announce(_ wait: Wait?) { update { $0.announced = wait } }
 
     /// Runs `body`, and reports from another thread when the calling one begins or ends a wait.
@@ -102,6 +106,7 @@ public enum Waits {
         let reports = state.withLock { state in
             for (thread, entry) in state.threads {
                 let seconds = cpuSeconds(of: thread)
+                // A thread is idle if it used less than 0.5 % of a core.
                 let isIdle = entry.announced != nil || seconds - entry.cpuSeconds < tick / 200
                 state.threads[thread]?.cpuSeconds = seconds
                 state.threads[thread]?.idleTicks = isIdle ? entry.idleTicks + 1 : 0
@@ -112,7 +117,7 @@ public enum Waits {
             var reports: [Observer] = []
             for (thread, entry) in state.threads {
                 let wait =
-                    entry.idleTicks < patience
+                    entry.idleTicks < minIdleTicks
                     ? nil : entry.wait ?? waiting.first { $1.group == entry.group }?.value.wait
                 for (index, observer) in entry.observers.enumerated() where observer.reported != wait {
                     state.threads[thread]?.observers[index].reported = wait
