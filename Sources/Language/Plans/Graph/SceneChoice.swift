@@ -1,23 +1,27 @@
-/// One decision at each pixel: which scenes give it, and what is taken of them (Compositing.md, One choice).
+public import Requests
+
+/// A group of values (planes) that are composited together, so that at each pixel they come from the same
+/// scenes (Compositing.md, One choice).
 public struct SceneChoice: Hashable, Sendable {
-    /// What is computed of each scene. Where the rule compares values, the first decides; the others come
-    /// from the scene that it chose.
+    /// The formulas computed per scene. If the compositing method compares values, the first selects the
+    /// scene.
     public fileprivate(set) var planes: [IndexFormula]
-    /// Whether the first only decides, and is no output. A scene in which it has no value comes last.
+    /// Whether the first plane only ranks scenes and is not an output. Scenes in which it is nodata rank
+    /// last.
     public let isGuided: Bool
-    /// Whether snow may be hidden in it.
+    /// Whether snow may be masked.
     public let canMaskSnow: Bool
-    /// The bands of the plan's condition.
+    /// The bands of the request's `where` condition.
     fileprivate var conditionBands: [String] = []
 
-    /// `bands`, and those that decide whether the scene counts there, sorted.
+    /// All bands to read, including the condition's, sorted.
     public var reads: [String] { Set(bands + conditionBands).sorted() }
 
     /// Common names of the bands that a scene must have at the pixel, sorted.
     public var bands: [String] { Set(planes.flatMap(\.bands)).sorted() }
 
-    /// The place of a plane, which is added where it is missing.
-    fileprivate mutating func place(of plane: IndexFormula) -> Int {
+    /// Returns the index of a plane, appending it if it is missing.
+    fileprivate mutating func index(adding plane: IndexFormula) -> Int {
         if let known = planes.indices.first(where: { planes[$0] == plane && !(isGuided && $0 == 0) }) {
             return known
         }
@@ -26,8 +30,8 @@ public struct SceneChoice: Hashable, Sendable {
     }
 }
 
-/// The choices that a plan's indices need. Each index chooses for itself, but reflectance and true colour
-/// share one scene where the rule takes one, and fit together; a guide chooses for all.
+/// The scene selections of all outputs. Each index selects independently, but reflectance bands and true
+/// colour share a scene if the method picks one. A guide index, as in `max:ndvi`, selects for all.
 public struct SceneChoices: Hashable, Sendable {
     /// Where a plane of an output comes from.
     public struct Source: Hashable, Sendable {
@@ -36,18 +40,18 @@ public struct SceneChoices: Hashable, Sendable {
     }
 
     public private(set) var all: [SceneChoice] = []
-    /// For each index of the plan its planes: three of true colour, one of all others. Of a formula over
-    /// time, its inputs.
+    /// The planes of each output: three for true colour, the inputs of a formula over time, and otherwise
+    /// one.
     public private(set) var outputs: [[Source]] = []
 
-    /// Planes of values that all choices take of a scene.
+    /// The total number of planes computed per scene.
     public var planeCount: Int { all.reduce(0) { $0 + $1.planes.count } }
 
     /// - Parameters:
     ///   - pick: how composites find their scene.
-    ///   - guide: what decides for all composites.
-    init(_ indices: [SpectralIndex], pick: Statistic.Pick?, guide: GuideIndex?, loneBands: [String] = []) {
-        // The choice that bands, or all composites, have in common.
+    ///   - guide: the index that selects the scene for all composites.
+    init(_ indices: [OutputLayer], pick: Statistic.Pick?, guide: GuideIndex?, loneBands: [String] = []) {
+        // The group that reflectance bands share. With a guide index, all composites share it.
         var shared: Int?
         if let guide, indices.contains(where: { !$0.isOverTime }) {
             all = [SceneChoice(planes: [guide.formula], isGuided: true, canMaskSnow: guide.canMaskSnow)]
@@ -56,7 +60,8 @@ public struct SceneChoices: Hashable, Sendable {
         let sharesBands = pick == .first || pick == .bySpectrum
         for index in indices {
             if let formula = index.formula.overTime {
-                outputs.append(formula.inputs.map { alone($0.formula, $0.canMaskSnow, but: shared) })
+                outputs.append(
+                    formula.inputs.map { separateChoice($0.formula, $0.canMaskSnow, except: shared) })
             } else if guide != nil
                 || sharesBands && index.formula.isReflectance && !loneBands.contains(index.bands[0])
             {
@@ -66,21 +71,24 @@ public struct SceneChoices: Hashable, Sendable {
                 }
                 shared = choice
                 outputs.append(
-                    index.formula.planes.map { Source(choice: choice, plane: all[choice].place(of: $0)) })
+                    index.formula.planes.map { Source(choice: choice, plane: all[choice].index(adding: $0)) })
             } else {
-                outputs.append(index.formula.planes.map { alone($0, index.canMaskSnow, but: shared) })
+                outputs.append(
+                    index.formula.planes.map { separateChoice($0, index.canMaskSnow, except: shared) })
             }
         }
     }
 
-    fileprivate func reading(_ condition: SceneCondition?) -> SceneChoices {
-        var own = self
-        for choice in all.indices { own.all[choice].conditionBands = condition?.formula.bands ?? [] }
-        return own
+    func reading(_ condition: SceneCondition?) -> SceneChoices {
+        var copy = self
+        for choice in all.indices { copy.all[choice].conditionBands = condition?.formula.bands ?? [] }
+        return copy
     }
 
-    /// The choice of a single plane, which is added where it is missing.
-    private mutating func alone(_ plane: IndexFormula, _ canMaskSnow: Bool, but shared: Int?) -> Source {
+    /// Finds or adds a group that holds only this plane. The group `shared` is never reused for it.
+    private mutating func separateChoice(_ plane: IndexFormula, _ canMaskSnow: Bool, except shared: Int?)
+        -> Source
+    {
         let choice = SceneChoice(planes: [plane], isGuided: false, canMaskSnow: canMaskSnow)
         let known = all.indices.first { $0 != shared && all[$0] == choice }
         if known == nil { all.append(choice) }
@@ -88,30 +96,8 @@ public struct SceneChoices: Hashable, Sendable {
     }
 }
 
-extension MosaicPlan {
-    /// Whether some of its outputs are formulas over time.
-    public var hasTimeFormulas: Bool { indices.contains(where: \.isOverTime) }
-
-    /// Whether each pixel of an index comes from one scene, which can be named.
-    public func picksScene(ofIndex number: Int) -> Bool {
-        rules.select.pick != nil && !indices[number].isOverTime
-    }
-
-    /// Whether the dates of its scenes decide values.
-    public var usesDates: Bool {
-        (indices.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self))
-            .contains(where: \.usesDates)
-    }
-
-    /// The decisions that its outputs need.
-    public var choices: SceneChoices {
-        SceneChoices(indices, pick: rules.select.pick, guide: rules.guide, loneBands: rules.loneBands ?? [])
-            .reading(rules.condition)
-    }
-}
-
 extension IndexFormula {
-    /// What an output holds: red, green and blue are planes of their own.
+    /// The formula split into one formula per output channel.
     fileprivate var planes: [IndexFormula] {
         guard case .reflectance(let bands) = self else { return [self] }
         return bands.map { .reflectance([$0]) }

@@ -1,69 +1,75 @@
-/// The graph of a task with its dates, cut into sweeps (Engine.md).
+import Requests
+
+/// The execution plan of a task: its dataflow graph, bound to its dates and divided into sweeps, each of
+/// which reads its scenes once (Engine.md).
 public struct TaskGraph: Sendable {
-    /// What decides the values of a step in given blocks. The tasks of other periods may have the same.
-    public struct StepName: Hashable, Sendable {
+    /// The cache key of a time step's values in given blocks. Tasks of other periods may share it.
+    public struct StepCacheKey: Hashable, Sendable {
         public let scenes: [Int]
-        /// Those of the graph; nil for one that no output wants of this step.
+        /// The graph's inputs, with nil for each that this step does not need.
         let inputs: [OutputGraph.Input?]
     }
 
-    /// A step that has scenes.
+    /// A time step that has scenes.
     public struct Step: Sendable {
-        public let name: StepName
-        /// Its row in the sources of `overSteps`.
+        public let cacheKey: StepCacheKey
+        /// The step's row in the sources of `overSteps`.
         public let row: Int
-        /// The task's planes of reasons that it enters.
+        /// The status planes that the step contributes to. They record why a pixel is nodata (`Reason`).
         public let reasons: [Int]
         fileprivate let scenes: [TaskScene]
     }
 
     public let graph: OutputGraph
-    /// For each plane of reasons, the input that it is about. Outputs that look at other dates have their
-    /// own.
+    /// The input that each status plane describes. Outputs that use different dates have separate planes.
     public let reasons: [Int]
-    /// For each output, the plane of reasons of each of its inputs.
+    /// For each output, the status plane of each of its inputs.
     public let outputReasons: [[Int]]
-    /// Without steps: they give the outputs. Each comes with the task's numbers of its planes of reasons.
+    /// The sweeps of a job without time steps, each with the indices of its status planes.
     public private(set) var sweeps: [(sweep: Sweep, reasons: [Int])] = []
     public private(set) var steps: [Step] = []
-    /// With steps: it makes the outputs of their values.
+    /// The stage that computes the outputs from the time steps, if the job has any.
     public private(set) var overSteps: GraphStage?
+    /// The optimisations that are enabled.
     private let shortcuts: Shortcuts
-    /// The scope of each plane of reasons.
+    /// The date selection (`PlanGraph.scopes`) of each status plane.
     private let scopes: [Int]
 
     private init(_ graph: OutputGraph, _ shortcuts: Shortcuts) {
-        var pairs: [[Int]] = []
+        var inputsAndScopes: [[Int]] = []
         outputReasons = graph.outputs.map { output in
-            output.inputs.map { pairs.place(adding: [$0, output.scope]) }
+            output.inputs.map { inputsAndScopes.index(adding: [$0, output.scope]) }
         }
-        (reasons, scopes) = (pairs.map { $0[0] }, pairs.map { $0[1] })
+        (reasons, scopes) = (inputsAndScopes.map { $0[0] }, inputsAndScopes.map { $0[1] })
         (self.graph, self.shortcuts) = (graph, shortcuts)
     }
 
-    /// - Parameter scenes: in the order in which they count within their passes.
+    /// - Parameter scenes: the scenes, ordered by precedence within their satellite passes.
     init(_ graph: OutputGraph, scenes: [TaskScene], _ shortcuts: Shortcuts) {
         self.init(graph, shortcuts)
-        // `first` goes ahead: it needs the order of the plan, and mostly few scenes.
-        for isFirst in [true, false] {
-            let own = reasons.indices.filter { (graph.inputs[reasons[$0]].pick == .first) == isFirst }
-            guard !own.isEmpty else { continue }
-            var seen = scenes.compactMap { scene -> TaskScene? in
+        // The `first` method is swept first, because it needs plan order and usually few scenes.
+        for picksFirst in [true, false] {
+            let statusPlanes = reasons.indices.filter {
+                (graph.inputs[reasons[$0]].pick == .first) == picksFirst
+            }
+            guard !statusPlanes.isEmpty else { continue }
+            var sweptScenes = scenes.compactMap { scene -> TaskScene? in
                 var scene = scene
-                scene.reasons = own.indices.filter { scene.row.scopes.contains(scopes[own[$0]]) }
+                scene.reasons = statusPlanes.indices.filter {
+                    scene.row.scopes.contains(scopes[statusPlanes[$0]])
+                }
                 return scene.reasons.isEmpty ? nil : scene
             }
-            if isFirst { seen.sort { $0.place < $1.place } }
-            let targets = zip(graph.outputs, outputReasons).filter { own.contains($1[0]) }.flatMap(\.0.nodes)
-            sweeps.append(
-                (
-                    Sweep(graph, scenes: seen, targets: targets, reasons: own.map { reasons[$0] }, shortcuts),
-                    own
-                ))
+            if picksFirst { sweptScenes.sort { $0.place < $1.place } }
+            let targets = zip(graph.outputs, outputReasons).filter { statusPlanes.contains($1[0]) }.flatMap(
+                \.0.nodes)
+            let inputs = statusPlanes.map { reasons[$0] }
+            let sweep = Sweep(graph, scenes: sweptScenes, targets: targets, reasons: inputs, shortcuts)
+            sweeps.append((sweep, statusPlanes))
         }
     }
 
-    /// - Parameter steps: in the order of time; with the rows of their strips, where they have their own.
+    /// - Parameter steps: the steps in chronological order, each with an optional strip height.
     init(
         _ graph: OutputGraph, steps: [(row: SeriesRow, scenes: [TaskScene], stripRows: Int?)],
         _ shortcuts: Shortcuts
@@ -73,32 +79,32 @@ public struct TaskGraph: Sendable {
             graph, on: [.steps: steps.map(\.row)], targets: Set(graph.outputs.flatMap(\.nodes)).sorted(),
             isGiven: graph.isStepValue)
         for (row, step) in steps.enumerated() where !step.scenes.isEmpty {
-            let own = reasons.indices.filter { step.row.scopes.contains(scopes[$0]) }
+            let statusPlanes = reasons.indices.filter { step.row.scopes.contains(scopes[$0]) }
             let inputs = graph.inputs.enumerated().map { number, input in
-                own.contains { reasons[$0] == number }
+                statusPlanes.contains { reasons[$0] == number }
                     ? OutputGraph.Input(choice: input.choice, stripRows: step.stripRows ?? input.stripRows)
                     : nil
             }
-            let name = StepName(scenes: step.scenes.map(\.number), inputs: inputs)
-            self.steps.append(Step(name: name, row: row, reasons: own, scenes: step.scenes))
+            let cacheKey = StepCacheKey(scenes: step.scenes.map(\.number), inputs: inputs)
+            self.steps.append(Step(cacheKey: cacheKey, row: row, reasons: statusPlanes, scenes: step.scenes))
         }
     }
 
-    /// The nodes that each step gives.
+    /// The nodes that are computed for each time step.
     public var stepNodes: [Int] { overSteps?.sources.filter { $0.layer == nil }.map(\.node) ?? [] }
 
-    /// What makes a step. It has a plane of reasons for each input.
+    /// Returns the sweep that computes a step. It has a status plane for each input.
     public func sweep(of step: Step) -> Sweep {
         var (graph, scenes) = (graph, step.scenes)
-        graph.inputs = zip(step.name.inputs, graph.inputs).map { $0 ?? $1 }
-        let wanted = graph.inputs.indices.filter { step.name.inputs[$0] != nil }
+        graph.inputs = zip(step.cacheKey.inputs, graph.inputs).map { $0 ?? $1 }
+        let wanted = graph.inputs.indices.filter { step.cacheKey.inputs[$0] != nil }
         for place in scenes.indices { scenes[place].reasons = wanted }
         return Sweep(
             graph, scenes: scenes, step: overSteps?.series[.steps]?[step.row], targets: stepNodes,
             reasons: Array(graph.inputs.indices), shortcuts)
     }
 
-    /// All that it computes after reading.
+    /// All stages that run after reading.
     var stages: [GraphStage] {
         sweeps.map(\.sweep.stage) + steps.map { sweep(of: $0).stage } + [overSteps].compactMap(\.self)
     }

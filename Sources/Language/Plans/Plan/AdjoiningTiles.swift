@@ -1,20 +1,24 @@
+public import Basics
+public import Requests
+
 /// Finds the scenes that are tiles of one image, so that a coarse pixel on a seam is the mean of the samples
 /// on both sides (Grid.md, Resampling).
 public enum AdjoiningTiles {
     /// How many job pixels beyond its edge a tile reads of its neighbours, which suffices for cubic
     /// resampling.
     public static let margin = 3
-    /// From this ratio of a job pixel to a sample on, samples are averaged.
+    /// Samples are averaged if a job pixel is at least this many times as wide as a source pixel.
     public static let minRatio = 1.95
 
     private struct TileGroup: Hashable {
         let band: String
         let crs: CRS
-        let numbers: [Double?]
+        /// The time, pixel width, scale and offset, which the tiles of one image share.
+        let sharedProperties: [Double?]
     }
 
-    /// Sets `Band.tiling`, and widens the extents of such scenes, so that a task has all the tiles that it
-    /// reads.
+    /// Records the whole image's grid in each tile's `Band.tiling`, and widens the extents of such scenes, so
+    /// that a task has all the tiles that it reads.
     public static func join(_ scenes: inout [Scene], _ placements: inout [Placement], on job: Grid) {
         let coarse = scenes.indices.filter {
             placements[$0].ratio(of: job, to: placements[$0].finest) >= minRatio
@@ -25,12 +29,13 @@ public enum AdjoiningTiles {
         for number in coarse {
             for (name, band) in scenes[number].bands
             where band.isClasses != true && placements[number].ratio(of: job, to: band.grid) >= minRatio {
-                let numbers = [
+                let properties = [
                     scenes[passes[number]].acquired, Double(Float(band.grid.pixelWidth)),
                     band.radiometry.scale, band.radiometry.offset,
                 ]
-                groups[TileGroup(band: name, crs: band.grid.crs, numbers: numbers), default: []].append(
-                    (number, band.grid))
+                groups[TileGroup(band: name, crs: band.grid.crs, sharedProperties: properties), default: []]
+                    .append(
+                        (number, band.grid))
             }
         }
         var joined: Set<Int> = []
@@ -43,10 +48,8 @@ public enum AdjoiningTiles {
             let touching = tiles.filter { tile in
                 windows.contains { $0 != tile.window && !$0.intersection(tile.window.widened(by: 1)).isEmpty }
             }
-            guard let left = touching.map(\.window.x).min(), let top = touching.map(\.window.y).min(),
-                let right = touching.map(\.window.endX).max(), let bottom = touching.map(\.window.endY).max()
-            else { continue }
-            let whole = first.part(PixelWindow(x: left, y: top, width: right - left, height: bottom - top))
+            guard !touching.isEmpty else { continue }
+            let whole = first.part(.around(touching.map(\.window)))
             for tile in touching { scenes[tile.scene].bands[key.band]?.tiling = whole }
             joined.formUnion(touching.map(\.scene))
         }
@@ -62,7 +65,7 @@ extension MosaicPlan {
     public func tiles(adjoining number: Int, band name: String) -> [Scene] {
         guard let band = scenes[number].bands[name], band.tiling != nil else { return [] }
         let scene = scenes[number]
-        let tolerance = Overpass(scene)?.longest ?? 0
+        let tolerance = Overpass(scene)?.maxDuration ?? 0
         return scenes.indices.filter { other in
             guard extents[other].intersects(extents[number]),
                 abs((scenes[other].acquired ?? 0) - (scene.acquired ?? 0)) <= tolerance,
@@ -83,7 +86,7 @@ extension Placement {
 }
 
 extension Grid {
-    /// Returns where another grid lies in this one; nil if their pixels differ.
+    /// Returns the window that another grid covers in this one, or nil if their pixels are not aligned.
     public func window(of other: Grid) -> PixelWindow? {
         other.offset(in: self).map { other.window.offset(x: $0.x, y: $0.y) }
     }

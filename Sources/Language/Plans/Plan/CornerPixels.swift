@@ -1,13 +1,15 @@
-// A resampled pixel is a mean of four samples, and has a value where half of their weight does. In the corner
-// of a raster three of the four do not exist. They count for nothing there, else each tile would lose its
-// corners, and a mosaic a pixel wherever four tiles meet.
+public import Basics
+import Requests
+
+// Keeps the pixels at the corners of resampled rasters. A resampled pixel is a weighted mean of four samples,
+// and is valid if half of the weight is. At a corner, the three missing samples are ignored; otherwise a
+// mosaic would lose a pixel wherever four tiles meet.
 
 extension MosaicPlan {
-    /// Whether a window of the job grid may have pixels in the corner of a scene that only the sample there
-    /// gives a value. It decides that they get one, and is part of a task's description: results that are
-    /// older have none there.
+    /// Returns whether a window of the job grid may contain pixels that depend only on a scene's corner
+    /// sample. The answer is part of the task's cache key, because older cached results have nodata there.
     ///
-    /// - Parameter bands: `usedBands`.
+    /// - Parameter bands: the names of the bands that the job reads.
     public func hasCornerPixels(of number: Int, in window: PixelWindow, bands: [String]) -> Bool {
         guard rules.resampling != .nearest else { return false }
         let window = grid.bounds(of: window)
@@ -18,13 +20,13 @@ extension MosaicPlan {
             let reach = (
                 x: max(source.pixelWidth, grid.pixelWidth), y: max(source.pixelHeight, grid.pixelHeight)
             )
-            let touches = [bounds.left, bounds.right].contains {
+            let isNearSide = [bounds.left, bounds.right].contains {
                 window.left - reach.x < $0 && $0 < window.right + reach.x
             }
-            let isLevel = [bounds.bottom, bounds.top].contains {
+            let isNearTopOrBottom = [bounds.bottom, bounds.top].contains {
                 window.bottom - reach.y < $0 && $0 < window.top + reach.y
             }
-            return touches && isLevel && grid.losesCorners(of: source)
+            return isNearSide && isNearTopOrBottom && grid.losesCorners(of: source)
         }
     }
 }
@@ -33,18 +35,17 @@ extension Grid {
     /// Whether a pixel whose centre lies in a corner of `source` has less than half of its weight there.
     fileprivate func losesCorners(of source: Grid) -> Bool {
         let bounds = source.bounds
-        let x =
-            [
-                inset((bounds.left - originX) / pixelWidth), inset((originX - bounds.right) / pixelWidth),
-            ].min()! * pixelWidth / source.pixelWidth
-        let y =
-            [
-                inset((originY - bounds.top) / pixelHeight), inset((bounds.bottom - originY) / pixelHeight),
-            ].min()! * pixelHeight / source.pixelHeight
+        let columnInset = min(
+            inset((bounds.left - originX) / pixelWidth), inset((originX - bounds.right) / pixelWidth))
+        let rowInset = min(
+            inset((originY - bounds.top) / pixelHeight), inset((bounds.bottom - originY) / pixelHeight))
+        let x = columnInset * pixelWidth / source.pixelWidth
+        let y = rowInset * pixelHeight / source.pixelHeight
+        // Along each axis, a centre on the edge has half of its weight inside, and one further in has more.
         return min(1, 0.5 + x) * min(1, 0.5 + y) < 0.499
     }
 
-    /// From an edge to the first pixel centre behind it, in pixels; one on the edge counts.
+    /// Returns the distance in pixels from an edge to the first pixel centre on or after it.
     private func inset(_ edge: Double) -> Double {
         let place = edge - 0.5
         return (place - 1e-3).rounded(.up) - place
@@ -52,8 +53,7 @@ extension Grid {
 }
 
 extension Bounds {
-    /// Whether a window reaches an edge of the rectangle: each corner of a raster that was turned into it
-    /// lies on one.
+    /// Whether a window reaches the outer 64th of this box, where the corners of a reprojected raster lie.
     fileprivate func hasEdge(in window: Bounds) -> Bool {
         let (x, y) = ((right - left) / 64, (top - bottom) / 64)
         return window.left < left + x || window.right > right - x || window.bottom < bottom + y
