@@ -1,53 +1,56 @@
-/// The fields of a job that makes tables: what its plan carries of them to every node. Outlines are in pixels
-/// of the job grid, x to the right and y downwards from its corner, so that nobody needs PROJ or the file
-/// again.
+public import Basics
+
+/// The polygons ("fields") for which a job computes zonal statistics, as its plan stores them. Coordinates
+/// are pixels of the job grid, x to the right and y downwards, so that nodes need neither PROJ nor the vector
+/// file.
 ///
-/// Corners are rounded to 2⁻²⁴ of a pixel, less than a thousandth of a millimetre at 10 m.
+/// Vertices are rounded to 2⁻²⁴ of a pixel, less than a thousandth of a millimetre at 10 m.
 public struct FieldOutlines: Hashable, Sendable {
-    /// Of the job grid, in pixels.
+    /// The size of the job grid in pixels.
     public let columns: Int
     public let rows: Int
-    /// What the table calls them, in its order.
+    /// The names of the fields, in table order.
     public private(set) var names: [String] = []
-    /// What there is to say of them, in sentences.
+    /// Warnings about the fields.
     public var warnings: [String] = []
-    /// What was chosen in reading and measuring them.
+    /// Messages about the choices made in reading and measuring the fields.
     public var notes: [String] = []
-    /// The column of the file that has the names; empty: the rows are numbered. nil in plans of before.
+    /// The attribute that supplies the names. It is empty if fields are numbered, and nil in older plans.
     public var nameColumn: String?
-    /// Columns of the file that the tables have too.
+    /// The attributes that are copied into the tables.
     public var kept: [FieldColumn] = []
     /// Whether the job makes one table with a row for each pixel.
     public var listsPixels = false
-    /// Whether tasks render no more of a block than lies around its fields. Plans of before have whole
-    /// blocks, which warped pixels show in their last bits.
+    /// Whether tasks render only the part of a block around its fields. Older plans render whole blocks,
+    /// which changes the last bits of warped pixels.
     public private(set) var isCropped = true
-    /// The outlines as text (`PackedNumbers`), one field behind the other.
+    /// The outlines of all fields, as variable-length differences between vertices.
     private(set) var bytes: [UInt8] = []
-    /// Where each field begins in them, and where the last one ends.
-    private var starts = [0]
-    /// The corners of all fields, and for each ring the place behind its last one, counted within the field.
+    /// The offset of each field in `bytes`, followed by the end offset.
+    private var byteOffsets = [0]
+    /// The vertices of all fields, and each ring's end index within its field.
     private var (x, y, ends) = ([Double](), [Double](), [UInt32]())
-    /// Where each field's corners and rings begin, and where the last ones end.
-    private var (corners, rings) = ([0], [0])
-    /// Of each field, in pixels, also where it lies outside the grid.
+    /// The index of each field's first vertex and first ring, followed by the end indices.
+    private var (firstVertices, firstRings) = ([0], [0])
+    /// The area of each field in pixels, including any part outside the grid.
     public private(set) var areas: [Double] = []
     /// The part of the grid that a field's polygons touch.
     private var windows: [PixelWindow] = []
     /// Fields that touch a block of the grid, ascending, by row × 2³² + column.
     private var blocks: [Int: [Int32]] = [:]
 
-    /// A closed chain of corners; an outer ring and its holes run in opposite directions.
+    /// A closed chain of vertices. An outer ring and its holes run in opposite directions.
     public struct Ring: Hashable, Sendable {
         public var x: [Double]
         public var y: [Double]
 
         public init(x: [Double], y: [Double]) { (self.x, self.y) = (x, y) }
 
-        /// Positive where the corners run clockwise as seen on the grid.
+        /// The area, which is positive if the vertices run clockwise on the grid.
         public var signedArea: Double {
             guard let left = x.first, let top = y.first else { return 0 }
-            // From the first corner: products of far coordinates would lose a small area.
+            // Work relative to the first vertex, because products of large coordinates would lose a small
+            // area.
             return zip(x.indices, x.indices.dropFirst()).reduce(0) { sum, edge in
                 let (a, b) = edge
                 return sum + ((x[a] - left) * (y[b] - top) - (x[b] - left) * (y[a] - top)) / 2
@@ -55,18 +58,30 @@ public struct FieldOutlines: Hashable, Sendable {
         }
     }
 
-    /// No fields yet.
+    /// Creates an empty set of fields.
     public init(columns: Int, rows: Int) { (self.columns, self.rows) = (columns, rows) }
+
+    /// One field that covers a whole grid.
+    public init(covering grid: Grid) {
+        self.init(columns: grid.columns, rows: grid.rows)
+        let (right, bottom) = (Double(grid.columns), Double(grid.rows))
+        add("all", [[Ring(x: [0, right, right, 0, 0], y: [0, 0, bottom, bottom, 0])]])
+        notes = [
+            "the job's area is measured as a single field, in whole pixels; use `fields` to measure "
+                + "exact outlines"
+        ]
+    }
 
     /// How many fields there are.
     public var count: Int { names.count }
 
     /// Adds a field.
     ///
-    /// - Parameter polygons: not overlapping, each with its outer ring first; none where nothing is enclosed.
+    /// - Parameter polygons: non-overlapping polygons, each with its outer ring first. The list is empty if
+    ///   the field has no area.
     public mutating func add(_ name: String, _ polygons: [[Ring]]) {
         bytes += Self.packed(polygons)
-        precondition(take(name), "a field of \(polygons.count) polygons cannot be read again")
+        precondition(decodeField(name), "a field of \(polygons.count) polygons cannot be read again")
     }
 
     /// - Throws: `PlanError` when a field would have an absurd number of tasks.
@@ -75,8 +90,8 @@ public struct FieldOutlines: Hashable, Sendable {
         try whole.map { try Planner.checkTasks(columns: $0.width, rows: $0.height, edge: 1024) }
     }
 
-    /// Hands `body` the corners of a field's rings, and for each ring the place behind its last corner.
-    public func withCorners<T>(
+    /// Calls `body` with a field's vertices and the end index of each ring.
+    public func withVertices<T>(
         of field: Int,
         _ body: (_ x: UnsafePointer<Double>, _ y: UnsafePointer<Double>, _ ends: UnsafeBufferPointer<UInt32>)
             -> T
@@ -84,33 +99,36 @@ public struct FieldOutlines: Hashable, Sendable {
         x.withUnsafeBufferPointer { x in
             y.withUnsafeBufferPointer { y in
                 ends.withUnsafeBufferPointer { ends in
-                    // A field without polygons may be the only one.
+                    // The vertex arrays are empty if no field has a polygon.
                     guard let allX = x.baseAddress, let allY = y.baseAddress else {
                         return withUnsafePointer(to: 0.0) { body($0, $0, ends) }
                     }
-                    let own = UnsafeBufferPointer(rebasing: ends[rings[field]..<rings[field + 1]])
-                    return body(allX + corners[field], allY + corners[field], own)
+                    let ringEnds = UnsafeBufferPointer(
+                        rebasing: ends[firstRings[field]..<firstRings[field + 1]])
+                    return body(allX + firstVertices[field], allY + firstVertices[field], ringEnds)
                 }
             }
         }
     }
 
-    /// Below this share of a pixel there are only rounding errors: an edge between two pixels must not bring
-    /// the minimum of the one beyond it. A plot in a coarse pixel may be smaller than the usual bound.
-    public static func leastShare(ofArea area: Double) -> Double {
-        area > 0 ? min(usualLeastShare, max(1e-15, area * 1e-4)) : usualLeastShare
+    /// Returns the pixel coverage below which an overlap is a rounding error, so that an edge between two
+    /// pixels does not include the outer one. Tiny plots in coarse pixels get a lower threshold.
+    public static func minCoverage(ofArea area: Double) -> Double {
+        area > 0 ? min(defaultMinCoverage, max(1e-15, area * 1e-4)) : defaultMinCoverage
     }
 
-    /// That of all fields from a hundredth of a pixel on.
-    public static let usualLeastShare = 1e-6
+    /// The threshold for fields of at least a hundredth of a pixel.
+    public static let defaultMinCoverage = 1e-6
 
-    /// What decides a field's pixels, as bytes.
-    public func packed(_ field: Int) -> ArraySlice<UInt8> { bytes[starts[field]..<starts[field + 1]] }
+    /// Returns the encoded outline of a field.
+    public func packed(_ field: Int) -> ArraySlice<UInt8> {
+        bytes[byteOffsets[field]..<byteOffsets[field + 1]]
+    }
 
     /// The part of the grid that a field may cover; empty for one outside.
     public func window(of field: Int) -> PixelWindow { windows[field] }
 
-    /// The fields that may cover a pixel of a window that begins and ends with blocks, ascending.
+    /// Returns the fields that may overlap a block-aligned window, in ascending order.
     public func fields(in window: PixelWindow) -> [Int] {
         let found = Self.blocks(of: window).reduce(into: Set<Int32>()) { found, block in
             found.formUnion(blocks[block, default: []])
@@ -118,33 +136,35 @@ public struct FieldOutlines: Hashable, Sendable {
         return found.sorted().map(Int.init)
     }
 
-    /// The squares of `edge` pixels in which a field may cover one, by column and row.
+    /// Returns the grid cells of `edge` pixels that a field may overlap.
     func cells(edge: Int) -> [(column: Int, row: Int)] {
-        let side = edge / MosaicPlan.blockEdge
+        let side = edge / Grid.blockEdge
         return Set(blocks.keys.map { (($0 >> 32) / side) << 32 | (($0 & 0xFFFF_FFFF) / side) }).sorted().map {
             ($0 & 0xFFFF_FFFF, $0 >> 32)
         }
     }
 
-    /// What of a block is rendered: a few small fields each by itself, else the rectangle around all.
+    /// Returns the parts of a block to render: one per field if they are few and small, else their bounding
+    /// box.
     public func windows(in block: PixelWindow) -> [PixelWindow] {
         let numbers = Self.blocks(of: block).flatMap { blocks[$0] ?? [] }
         guard isCropped, !numbers.isEmpty else { return numbers.isEmpty ? [] : [block] }
         let all = numbers.map { windows[Int($0)].intersection(block) }
-        let whole = Self.union(all)
-        var (seen, own, cost) = (Set<PixelWindow>(), [PixelWindow](), 0)
+        let whole = PixelWindow.around(all)
+        var (seen, distinct, cost) = (Set<PixelWindow>(), [PixelWindow](), 0)
+        seen.reserveCapacity(min(all.count, 32))
         for window in all where seen.insert(window).inserted {
-            // A window costs as much as some thousand pixels, however small it is.
+            // Each window has a fixed overhead, equal to the cost of several thousand pixels.
             cost += window.count + 8192
             guard cost < whole.count else { return [whole] }
-            own.append(window)
+            distinct.append(window)
         }
-        return own
+        return distinct
     }
 
-    // MARK: Places
+    // MARK: Spatial index
 
-    private mutating func note(_ window: PixelWindow) {
+    private mutating func addToIndex(_ window: PixelWindow) {
         let number = Int32(names.count - 1)
         for block in Self.blocks(of: window) where blocks[block]?.last != number {
             blocks[block, default: []].append(number)
@@ -153,7 +173,7 @@ public struct FieldOutlines: Hashable, Sendable {
 
     private static func blocks(of window: PixelWindow) -> [Int] {
         guard !window.isEmpty else { return [] }
-        let edge = MosaicPlan.blockEdge
+        let edge = Grid.blockEdge
         return (window.y / edge...(window.endY - 1) / edge).flatMap { row in
             (window.x / edge...(window.endX - 1) / edge).map { row << 32 | $0 }
         }
@@ -169,34 +189,28 @@ public struct FieldOutlines: Hashable, Sendable {
             x: x, y: y, width: Int(min(Double(columns), right.rounded(.up))) - x,
             height: Int(min(Double(rows), bottom.rounded(.up))) - y)
     }
-
-    private static func union(_ windows: [PixelWindow]) -> PixelWindow {
-        guard let x = windows.map(\.x).min(), let y = windows.map(\.y).min(),
-            let endX = windows.map(\.endX).max(), let endY = windows.map(\.endY).max()
-        else { return PixelWindow(x: 0, y: 0, width: 0, height: 0) }
-        return PixelWindow(x: x, y: y, width: endX - x, height: endY - y)
-    }
 }
 
 // MARK: Packed outlines
 
 extension FieldOutlines {
-    private static let unit = 16_777_216.0
-    /// Pixels from the grid's corner beyond which no corner can lie.
-    private static let farthest = 1e11
+    private static let unitsPerPixel = 16_777_216.0
+    /// The maximum magnitude of a coordinate, in pixels.
+    private static let maxCoordinate = 1e11
 
-    /// The number of rings, and of each its corners as steps from the one before. A hole has a number below
-    /// 0.
+    /// Encodes the number of rings, then each ring's vertex count (negative for a hole) and vertex deltas.
     private static func packed(_ polygons: [[Ring]]) -> [UInt8] {
         var bytes: [UInt8] = []
-        func whole(_ value: Double) -> Int { Int((min(farthest, max(-farthest, value)) * unit).rounded()) }
+        func fixedPoint(_ value: Double) -> Int {
+            Int((min(maxCoordinate, max(-maxCoordinate, value)) * unitsPerPixel).rounded())
+        }
         PackedNumbers.put(polygons.reduce(0) { $0 + $1.count }, &bytes)
         var (lastX, lastY) = (0, 0)
         for polygon in polygons {
             for (place, ring) in polygon.enumerated() {
                 PackedNumbers.put(place == 0 ? ring.x.count : -ring.x.count, &bytes)
-                for corner in ring.x.indices {
-                    let (x, y) = (whole(ring.x[corner]), whole(ring.y[corner]))
+                for vertex in ring.x.indices {
+                    let (x, y) = (fixedPoint(ring.x[vertex]), fixedPoint(ring.y[vertex]))
                     PackedNumbers.put(x - lastX, &bytes)
                     PackedNumbers.put(y - lastY, &bytes)
                     (lastX, lastY) = (x, y)
@@ -206,12 +220,12 @@ extension FieldOutlines {
         return bytes
     }
 
-    private typealias Corners = (x: [Double], y: [Double], ends: [UInt32], outer: [Int])
+    private typealias DecodedOutline = (x: [Double], y: [Double], ends: [UInt32], outer: [Int])
 
-    /// One field's corners, and which rings are outer ones; nil when the numbers describe no field.
-    private static func unpacked(_ numbers: inout PackedNumbers) -> Corners? {
+    /// Decodes one field's vertices and outer rings, or returns nil for invalid data.
+    private static func unpacked(_ numbers: inout PackedNumbers) -> DecodedOutline? {
         guard let rings = numbers.next(), rings >= 0 else { return nil }
-        var found: Corners = ([], [], [], [])
+        var found: DecodedOutline = ([], [], [], [])
         var (lastX, lastY) = (0, 0)
         for ring in 0..<rings {
             guard let count = numbers.next() else { return nil }
@@ -219,19 +233,19 @@ extension FieldOutlines {
             for _ in 0..<count.magnitude {
                 guard let right = numbers.next(), let down = numbers.next() else { return nil }
                 (lastX, lastY) = (lastX &+ right, lastY &+ down)
-                found.x.append(Double(lastX) / unit)
-                found.y.append(Double(lastY) / unit)
+                found.x.append(Double(lastX) / unitsPerPixel)
+                found.y.append(Double(lastY) / unitsPerPixel)
             }
             found.ends.append(UInt32(clamping: found.x.count))
         }
         return found
     }
 
-    /// Takes the next field of the bytes in; false when they are damaged.
-    private mutating func take(_ name: String) -> Bool {
-        var numbers = PackedNumbers(bytes, from: starts[starts.count - 1])
+    /// Decodes and indexes the next field of `bytes`. Returns false if they are damaged.
+    private mutating func decodeField(_ name: String) -> Bool {
+        var numbers = PackedNumbers(bytes, from: byteOffsets[byteOffsets.count - 1])
         guard let found = Self.unpacked(&numbers) else { return false }
-        var (area, begin, near) = (0.0, 0, [PixelWindow]())
+        var (area, begin, ringWindows) = (0.0, 0, [PixelWindow]())
         names.append(name)
         for (number, end) in found.ends.enumerated() {
             let range = begin..<Int(end)
@@ -241,17 +255,17 @@ extension FieldOutlines {
             guard found.outer.contains(number) else { continue }
             let window = window(of: ring)
             guard !window.isEmpty else { continue }
-            near.append(window)
-            note(window)
+            ringWindows.append(window)
+            addToIndex(window)
         }
         areas.append(abs(area))
-        windows.append(Self.union(near))
-        starts.append(numbers.place)
+        windows.append(PixelWindow.around(ringWindows))
+        byteOffsets.append(numbers.place)
         x += found.x
         y += found.y
         ends += found.ends
-        corners.append(x.count)
-        rings.append(ends.count)
+        firstVertices.append(x.count)
+        firstRings.append(ends.count)
         return true
     }
 }
@@ -270,7 +284,7 @@ extension FieldOutlines: Codable {
         warnings = try keys.decode([String].self, forKey: .warnings)
         bytes = Array(try keys.decode(String.self, forKey: .outlines).utf8)
         for name in try keys.decode([String].self, forKey: .names) {
-            guard take(name) else { throw PlanError("the outlines of the plan's fields are damaged") }
+            guard decodeField(name) else { throw PlanError("the outlines of the plan's fields are damaged") }
         }
         notes = try keys.decodeIfPresent([String].self, forKey: .notes) ?? []
         nameColumn = try keys.decodeIfPresent(String.self, forKey: .nameColumn)
@@ -280,7 +294,9 @@ extension FieldOutlines: Codable {
         guard kept.allSatisfy({ $0.values.count == count }) else {
             throw PlanError("the columns of the plan's fields are damaged")
         }
-        guard starts.last == bytes.count else { throw PlanError("the plan has outlines without a field") }
+        guard byteOffsets.last == bytes.count else {
+            throw PlanError("the plan has outlines without a field")
+        }
     }
 
     public func encode(to encoder: any Encoder) throws {
@@ -298,13 +314,13 @@ extension FieldOutlines: Codable {
     }
 }
 
-/// A column of a file of fields.
+/// An attribute column of the vector file.
 public struct FieldColumn: Codable, Hashable, Sendable {
     public let name: String
-    /// One for each field; empty where it has none.
+    /// One value per field; a missing value is empty.
     public let values: [String]
 
-    /// nil where the format has text alone.
+    /// The data type, or nil if the file format has only text.
     public let kind: Kind?
 
     /// What a column holds.
@@ -315,8 +331,7 @@ public struct FieldColumn: Codable, Hashable, Sendable {
     }
 }
 
-/// Whole numbers as printable characters: five bits in each, the lowest first, with a sixth where more
-/// follow.
+/// Encodes integers as printable characters, each with five bits (lowest first) and a continuation bit.
 struct PackedNumbers {
     private static let first = UInt8(ascii: "?")
     private let bytes: [UInt8]
@@ -324,7 +339,7 @@ struct PackedNumbers {
 
     init(_ bytes: [UInt8], from place: Int) { (self.bytes, self.place) = (bytes, place) }
 
-    /// Appends a number; those near 0 are short.
+    /// Appends a number in zigzag encoding (0, −1, 1, −2, …), so that numbers near 0 are short.
     static func put(_ number: Int, _ bytes: inout [UInt8]) {
         var rest = UInt64(bitPattern: Int64(number << 1 ^ number >> 63))
         while rest >= 32 {
@@ -334,7 +349,7 @@ struct PackedNumbers {
         bytes.append(first + UInt8(rest))
     }
 
-    /// The next number; nil at the end and where there is none.
+    /// Returns the next number, or nil at the end of the data or if the data is invalid.
     mutating func next() -> Int? {
         var (number, shift) = (UInt64(0), UInt64(0))
         while place < bytes.count, shift < 64, bytes[place] >= Self.first, bytes[place] < Self.first + 64 {
@@ -345,15 +360,5 @@ struct PackedNumbers {
             if digit < 32 { return Int(number >> 1) ^ -Int(number & 1) }
         }
         return nil
-    }
-}
-
-extension FieldOutlines {
-    /// One field that covers a whole grid.
-    public init(covering grid: Grid) {
-        self.init(columns: grid.columns, rows: grid.rows)
-        let (right, bottom) = (Double(grid.columns), Double(grid.rows))
-        add("all", [[Ring(x: [0, right, right, 0, 0], y: [0, 0, bottom, bottom, 0])]])
-        notes = ["the one field is the area of the job, in whole pixels; `fields` measures exact outlines"]
     }
 }

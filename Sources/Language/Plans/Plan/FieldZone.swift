@@ -1,18 +1,20 @@
-/// The fields of a table that are measured on one grid, where the job's scenes lie on several
-/// (ZonalStatistics.md, Which grid). To its tasks a zone is the plan.
+public import Basics
+
+/// A group of fields (polygons) whose zonal statistics are computed on one pixel grid. A job has several
+/// zones if its scenes lie on several grids (ZonalStatistics.md, Which grid).
 public struct FieldZone: Codable, Hashable, Sendable {
     public var grid: Grid
-    /// Indices into the plan's scenes, in the order in which they are laid here.
+    /// Indices into the plan's scenes, in this zone's compositing order.
     public var scenes: [Int]
-    /// Of each of these, in the grid's system.
+    /// The extent of each scene in the grid's CRS.
     public var extents: [Bounds]
-    /// Numbers of its fields among those of the plan, ascending.
+    /// The indices of the zone's fields among the plan's fields, in ascending order.
     public var rows: [Int]
-    /// The same in pixels of the grid, without names.
+    /// The outlines of these fields in pixels of the grid, without names.
     public var fields: FieldOutlines
     /// Pixels of the grid by which masked areas grow.
     public var maskBuffer: Double
-    /// The names of the periods in which its fields are measured here; nil: all.
+    /// The names of the periods for which the fields are measured in this zone, or nil for all periods.
     public var periods: [String]?
 
     public init(
@@ -22,9 +24,9 @@ public struct FieldZone: Codable, Hashable, Sendable {
         (self.rows, self.fields, self.maskBuffer) = (rows, fields, maskBuffer)
     }
 
-    func counts(in period: String?) -> Bool { periods?.contains(period ?? "") ?? true }
+    func isActive(in period: String?) -> Bool { periods?.contains(period ?? "") ?? true }
 
-    /// The zone with some of the plan's scenes alone, under their new numbers.
+    /// Returns the zone restricted to some scenes, given a map from old to new scene indices.
     func renumbered(_ places: [Int: Int]) -> FieldZone {
         var zone = self
         zone.extents = zip(scenes, extents).filter { places[$0.0] != nil }.map(\.1)
@@ -34,8 +36,8 @@ public struct FieldZone: Codable, Hashable, Sendable {
 }
 
 extension MosaicPlan {
-    /// The plan as the tasks of a zone see it: with that zone's grid, extents and fields. Scenes and tasks
-    /// keep their numbers. The plan itself for nil, the zone of all tasks where there are none.
+    /// Returns the plan with a zone's grid, extents and fields, or unchanged for nil. Scenes and tasks keep
+    /// their numbers.
     public func zone(_ number: Int?) -> MosaicPlan {
         guard let number, let zone = zones?[number] else { return self }
         var plan = self
@@ -47,43 +49,45 @@ extension MosaicPlan {
         return plan
     }
 
-    /// The plan of each zone; the plan alone where it has none.
+    /// One plan per zone, or just this plan if it has no zones.
     public var zonePlans: [MosaicPlan] { zones?.indices.map(zone) ?? [self] }
 
     /// The grid of which a task's window is a part.
     public func grid(of task: MosaicTask) -> Grid { task.zone.flatMap { zones?[$0].grid } ?? grid }
 
-    /// For each field its zone, 0 where the plan has none, and its number there; nil: no scene touches it.
-    public func fieldPlaces(ofMosaic mosaic: Int) -> [(zone: Int, field: Int)?] {
+    /// Returns each field's zone (0 if the plan has no zones) and its index in that zone. An entry is nil if
+    /// no scene touches the field.
+    public func zoneAndIndexOfFields(ofMosaic mosaic: Int) -> [(zone: Int, field: Int)?] {
         let count = fields?.count ?? 0
         guard let zones else { return (0..<count).map { (0, $0) } }
         var places = [(zone: Int, field: Int)?](repeating: nil, count: count)
-        for (number, zone) in zones.enumerated() where zone.counts(in: periods?[mosaic].name) {
+        for (number, zone) in zones.enumerated() where zone.isActive(in: periods?[mosaic].name) {
             for (field, row) in zone.rows.enumerated() { places[row] = (number, field) }
         }
         return places
     }
 
-    /// The coordinate systems in which pixels are made, each once.
-    public var systems: [CRS] {
+    /// The distinct CRSs of the grids on which tasks render.
+    public var distinctCRSs: [CRS] {
         var seen: Set<CRS> = []
         return (zones?.map(\.grid.crs) ?? [grid.crs]).filter { seen.insert($0).inserted }
     }
 
-    /// - Parameter check: throws for a grid that cannot be.
-    /// - Throws: `PlanError` when no planner makes these zones.
+    /// - Parameter check: throws for an invalid grid.
+    /// - Throws: `PlanError` if the zones are inconsistent.
     func checkZones(by check: (Grid) throws -> Void) throws {
         guard let zones else { return }
         let names = Set(zones.flatMap { $0.periods ?? [] } + [""])
-        var isSound = Set(names.map { name in zones.map { $0.counts(in: name) } }).allSatisfy { counts in
-            let rows = zip(zones, counts).filter(\.1).flatMap(\.0.rows)
+        // No field may belong to two zones in the same period.
+        var isValid = Set(names.map { name in zones.map { $0.isActive(in: name) } }).allSatisfy { isActive in
+            let rows = zip(zones, isActive).filter(\.1).flatMap(\.0.rows)
             return Set(rows).count == rows.count
         }
         for zone in zones {
             try check(zone.grid)
-            let reach = 1e15 * min(zone.grid.pixelWidth, zone.grid.pixelHeight)
-            isSound =
-                isSound && zone.rows == zone.rows.sorted()
+            let maxCoordinate = 1e15 * min(zone.grid.pixelWidth, zone.grid.pixelHeight)
+            isValid =
+                isValid && zone.rows == zone.rows.sorted()
                 && zone.rows.allSatisfy((0..<(fields?.count ?? 0)).contains)
                 && zone.rows.count == zone.fields.count
                 && (zone.fields.columns, zone.fields.rows) == (zone.grid.columns, zone.grid.rows)
@@ -91,16 +95,17 @@ extension MosaicPlan {
                 && zone.scenes.count == zone.extents.count && Set(zone.scenes).count == zone.scenes.count
                 && zone.scenes.allSatisfy(scenes.indices.contains)
                 && zone.extents.allSatisfy {
-                    !$0.isEmpty && max(abs($0.left), abs($0.right), abs($0.bottom), abs($0.top)) < reach
+                    !$0.isEmpty
+                        && max(abs($0.left), abs($0.right), abs($0.bottom), abs($0.top)) < maxCoordinate
                 }
         }
-        guard isSound, fields != nil, !zones.isEmpty else {
+        guard isValid, fields != nil, !zones.isEmpty else {
             throw PlanError("the plan's fields have invalid grids")
         }
     }
 }
 
 extension Bounds {
-    /// The extent of a scene that lies on other grids: it touches nothing.
+    /// An empty extent that intersects nothing. It is used for scenes that belong to other zones.
     static let nowhere = Bounds(left: 1e30, bottom: 1e30, right: -1e30, top: -1e30)
 }

@@ -1,3 +1,6 @@
+public import Basics
+public import Requests
+
 /// A day, month or other period that gets a mosaic of its own, and the scenes that were acquired in it.
 public struct MosaicPeriod: Codable, Hashable, Sendable {
     /// `2024-07-03`, `2024-07`, `2024`, or the first and the last day: `2024-07-01_2024-07-10`. Part of the
@@ -5,18 +8,18 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
     public let name: String
     /// Indices into the plan's scenes, ascending.
     public let scenes: [Int]
-    /// How many of the plan's tasks are its own.
+    /// The number of tasks in this period.
     public var taskCount = 0
-    /// Their numbers, where the tasks of one place follow each other. nil: they follow those of the period
-    /// before.
+    /// The task numbers, if tasks are ordered by location. If it is nil, they follow the previous period's
+    /// tasks.
     var taskNumbers: [Int]?
-    /// The time that it stands for, in seconds since 1970, where formulas over time make it: they may read
-    /// scenes of other periods, and none of its own. nil: that of its scenes.
+    /// The period's time range in seconds since 1970. It is set for formulas over time, whose scenes may all
+    /// belong to other periods.
     public internal(set) var span: ClosedRange<Double>?
 
     public init(name: String, scenes: [Int]) { (self.name, self.scenes) = (name, scenes) }
 
-    /// A job makes at most so many files of values.
+    /// The maximum number of output rasters per job.
     public static let maxMosaics = 10_000
 
     /// The periods that have scenes, the earliest first.
@@ -26,12 +29,12 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
         try all(of: scenes, TimeRules(each: rule), formulas: [], indices: indices) ?? []
     }
 
-    /// The same for the indices of a job; nil without `each`.
+    /// Returns the periods for a job's outputs, or nil if the job is not split by period.
     ///
-    /// - Parameter isTable: the job makes rows, of which there may be any number.
-    /// - Throws: as the other.
+    /// - Parameter isTable: whether the job writes tables, which have no limit on periods.
+    /// - Throws: `PlanError` when a scene has no date, or a job would make too many mosaics.
     public static func all(
-        of scenes: [Scene], _ time: TimeRules, indices: [SpectralIndex], isTable: Bool = false
+        of scenes: [Scene], _ time: TimeRules, indices: [OutputLayer], isTable: Bool = false
     ) throws -> [MosaicPeriod]? {
         try all(of: scenes, time, formulas: indices.map(\.formula), indices: isTable ? 0 : indices.count)
     }
@@ -45,7 +48,7 @@ public struct MosaicPeriod: Codable, Hashable, Sendable {
                 throw PlanError(
                     "cannot make a mosaic for each \(rule.rawValue): scene \(scene.id) has no "
                         + "acquisition date; remove it, put its STAC item beside it, or leave out "
-                        + "`each`" + BandWords.pointer)
+                        + "`each`" + FormulaNames.inspectHint)
             }
             return acquired
         }

@@ -1,15 +1,21 @@
+import Basics
+public import Requests
+
+/// Supports bands in data cubes, such as NetCDF or Zarr, where one file holds many dates.
 extension Band {
-    /// What the cache of blocks calls it. The dates of a cube share a file, but other tasks read each.
+    /// The band's key in the block cache. A cube's dates get separate keys, because different tasks read
+    /// them.
     public var cacheName: String { chunks == nil ? file.address : cacheName(of: number) }
 
-    /// The same for another band of its cube.
+    /// Returns the cache key of another band in the same cube.
     public func cacheName(of number: Int) -> String { "\(file.address)#\(number)" }
 }
 
 extension MosaicPlan {
-    /// The bands of cubes that its tasks read.
+    /// The bands that the plan's tasks read from data cubes.
     public var cubeBands: [Band] {
         let names = usedBands
+        // The outline of a scene is cheap to decode. A mask's `parts` are further masks, maybe in cubes.
         let cubes = scenes.filter { $0.outline.allBands.contains { $0.chunks != nil || $0.parts != nil } }
         return cubes.flatMap { scene in
             (names.map { scene.bands[$0] } + [scene.classification] + (scene.classification?.parts ?? []))
@@ -17,12 +23,12 @@ extension MosaicPlan {
         } + layers.filter { $0.chunks != nil }
     }
 
-    /// Whether chunks hold many dates of a small place. Tasks then go place by place, and are small.
+    /// Whether chunks hold many dates of a small area. Tasks are then small and ordered by location.
     var hasDeepChunks: Bool {
         scenes.allSatisfy { scene in
             scene.outline.bands.values.contains { band in
                 band.chunks.map {
-                    $0.depth > TaskDepth.shallowScenes && max($0.columns, $0.rows) <= Self.blockEdge / 2
+                    $0.depth > TaskDepth.shallowScenes && max($0.columns, $0.rows) <= Grid.blockEdge / 2
                 } ?? false
             }
         }

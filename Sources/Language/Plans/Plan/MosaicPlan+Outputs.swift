@@ -1,12 +1,19 @@
+public import Basics
+public import Requests
+
+/// Derives properties of a plan's outputs, such as units, from the bands and statistics that they use.
 extension MosaicPlan {
-    /// Gives each output that has the values of a band the unit of that band, and its classes. What is no
-    /// reflectance chooses its scenes for itself.
+    /// Copies each source band's unit and class flag to its outputs. Bands other than reflectance are listed
+    /// in `loneBands`, so that gaps in other bands do not affect their choice of scene.
     public mutating func describeOutputs(by uses: BandUses) {
-        let shown = indices.filter { $0.formula.isReflectance && !$0.isTrueColour }.flatMap(\.bands)
-        let lone = shown.filter { name in
+        let plainBands = indices.filter { $0.formula.isReflectance && !$0.isTrueColour }.flatMap(\.bands)
+        // Only reflectance is clamped at zero, so a band that keeps its sign holds another quantity.
+        let independent = plainBands.filter { name in
             scenes.allSatisfy { $0.bands[name].map { $0.radiometry.keepsSign == true } ?? true }
         }
-        if rules.select.pick == .first, indices.count > 1, !lone.isEmpty { rules.loneBands = lone.sorted() }
+        if rules.select.pick == .first, indices.count > 1, !independent.isEmpty {
+            rules.loneBands = independent.sorted()
+        }
         for (place, index) in indices.enumerated() {
             guard let source = uses.sources[index.name] else { continue }
             let bands = rules.layers?[source.name].map { [$0] } ?? scenes.compactMap { $0.bands[source.name] }
@@ -18,8 +25,8 @@ extension MosaicPlan {
         }
     }
 
-    /// Names the outputs whose statistic needs more values than any pixel has.
-    public func shortSeries(by uses: BandUses) -> [JobWarning] {
+    /// Warns of outputs whose statistic needs more observations than any pixel has.
+    public func shortSeriesWarnings(by uses: BandUses) -> [JobWarning] {
         guard !uses.needs.isEmpty, rules.select.statistic.minValues == 1 || rules.time?.step == nil else {
             return []
         }
@@ -27,9 +34,29 @@ extension MosaicPlan {
         return uses.needs.sorted { $0.key < $1.key }.filter { $0.value.values > most }.map { name, need in
             JobWarning(
                 .time,
-                "\(name) will have no value: \(need.statistic) needs \(need.values) values, "
-                    + "and a pixel has at most \(most); "
+                "\(name) will have no valid pixel: \(need.statistic) needs \(need.values) values, "
+                    + "but no pixel has more than \(most); "
                     + "add dates\(step == nil ? "" : ", or choose a shorter `step`")")
         }
+    }
+
+    /// Whether some of its outputs are formulas over time.
+    public var hasTimeFormulas: Bool { indices.contains(where: \.isOverTime) }
+
+    /// Returns whether each pixel of an output comes from a single, identifiable scene.
+    public func picksScene(ofIndex number: Int) -> Bool {
+        rules.select.pick != nil && !indices[number].isOverTime
+    }
+
+    /// Whether pixel values depend on the acquisition dates of the scenes.
+    public var usesDates: Bool {
+        (indices.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self))
+            .contains(where: \.usesDates)
+    }
+
+    /// The scene selections that the outputs need.
+    public var choices: SceneChoices {
+        SceneChoices(indices, pick: rules.select.pick, guide: rules.guide, loneBands: rules.loneBands ?? [])
+            .reading(rules.condition)
     }
 }

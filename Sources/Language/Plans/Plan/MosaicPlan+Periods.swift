@@ -1,5 +1,8 @@
+public import Requests
+
+/// Splits a plan into one mosaic per period, and maps between tasks, mosaics and output files.
 extension MosaicPlan {
-    /// The period of a plan that has just one, as those of `mosaics` do.
+    /// The period of a plan that has exactly one, such as a result of `mosaic(_:)`.
     public var period: MosaicPeriod? { periods?.count == 1 ? periods?[0] : nil }
 
     /// How many mosaics of each index the plan makes.
@@ -27,13 +30,13 @@ extension MosaicPlan {
     public func mosaic(_ number: Int) -> (plan: MosaicPlan, tasks: [Int]) {
         guard let periods else { return (self, Array(tasks.indices)) }
         let period = periods[number]
-        let own = tasks(ofMosaic: number)
+        let taskNumbers = tasks(ofMosaic: number)
         let places = Dictionary(uniqueKeysWithValues: period.scenes.enumerated().map { ($1, $0) })
         var part = self
         part.scenes = period.scenes.map { scenes[$0] }
         part.extents = period.scenes.map { extents[$0] }
         part.zones = zones?.map { $0.renumbered(places) }
-        part.tasks = own.map { tasks[$0] }.enumerated().map { place, task in
+        part.tasks = taskNumbers.map { tasks[$0] }.enumerated().map { place, task in
             MosaicTask(
                 number: place, window: task.window,
                 scenes: task.scenes.compactMap { places[$0] }, period: task.period, zone: task.zone)
@@ -41,26 +44,30 @@ extension MosaicPlan {
         var renumbered = MosaicPeriod(name: period.name, scenes: Array(part.scenes.indices))
         (renumbered.taskCount, renumbered.span) = (period.taskCount, period.span)
         part.periods = [renumbered]
-        return (part, own)
+        return (part, taskNumbers)
     }
 
-    /// One index for each file of values, named as the file is: all indices of the first period, then those
-    /// of the next. Tables are none.
-    public var outputs: [SpectralIndex] {
+    /// One output per raster file, named like the file and ordered by period. It is empty for tables.
+    public var outputs: [OutputLayer] {
         guard fields == nil else { return [] }
         guard let periods else { return indices }
         return periods.flatMap { period in indices.map { $0.during(period) } }
     }
 
-    /// Where the output `number` comes from: its mosaic, and the place of its index in the plan.
+    /// Returns the mosaic that an entry of `outputs` belongs to, and the entry's position in `indices`.
     public func origin(ofOutput number: Int) -> (mosaic: Int, index: Int) {
         (number / indices.count, number % indices.count)
     }
+
+    /// The satellite passes of the scenes, or nil if no output needs them.
+    public var overpasses: Overpasses? {
+        hasTimeFormulas || rules.select.countsPasses ? Overpasses(scenes) : nil
+    }
 }
 
-extension SpectralIndex {
-    /// The index over the scenes of one period.
-    public func during(_ period: MosaicPeriod) -> SpectralIndex {
+extension OutputLayer {
+    /// Returns a copy of the output with the period appended to its name and title.
+    public func during(_ period: MosaicPeriod) -> OutputLayer {
         var index = self
         index.name = "\(name)_\(period.name)"
         index.title = "\(title), \(period.name.split(separator: "_").joined(separator: " to "))"

@@ -1,33 +1,36 @@
-// What a plan knows of its dates, and the checks that need its scenes (Time.md).
+public import Basics
+public import Requests
 
-/// A period that an expression names, and how many dates of the job it holds.
+// Counts the dates of a plan, and checks its formulas over time against its scenes (Time.md).
+
+/// A date selector in square brackets, as in `ndvi[2024]`, and the number of acquisitions that it selects.
 public struct BracketCount: Codable, Hashable, Sendable {
     public let period: String
     public let dates: Int
 }
 
 extension MosaicPlan {
-    /// Which dates its outputs look at.
+    /// The dates that the outputs use.
     public var timeline: Timeline {
         Timeline(
             rules.time ?? TimeRules(), formulas: indices.map(\.formula), times: scenes.compactMap(\.acquired))
     }
 
-    /// The periods that its expressions name.
+    /// The date selectors in the plan's expressions.
     public var brackets: [BracketCount] {
-        let (timeline, numbers) = (timeline, Overpasses(scenes).numbers)
+        let (timeline, passNumbers) = (timeline, Overpasses(scenes).numbers)
         return timeline.brackets.map { bracket in
             let inside = scenes.indices.filter {
                 scenes[$0].acquired.map { timeline.holds($0, in: bracket) } == true
             }
-            return BracketCount(period: bracket.text, dates: Set(inside.map { numbers[$0] }).count)
+            return BracketCount(period: bracket.text, dates: Set(inside.map { passNumbers[$0] }).count)
         }
     }
 
-    /// The most dates, or steps, that a pixel of one of its mosaics can have.
+    /// The most dates, or resampling periods (steps), that a pixel of one of its mosaics can have.
     public var maxDates: Int {
-        let numbers = Overpasses(scenes).numbers
-        let dates = tasks.map { Set($0.scenes.map { numbers[$0] }).count }.max() ?? 1
+        let passNumbers = Overpasses(scenes).numbers
+        let dates = tasks.map { Set($0.scenes.map { passNumbers[$0] }).count }.max() ?? 1
         guard rules.time?.step != nil, rules.select != .count else { return dates }
         let timeline = timeline
         return (periods?.map(\.name) ?? [nil]).map { timeline.steps(for: $0).count }.max() ?? 1
@@ -39,14 +42,15 @@ extension MosaicPlan {
         if usesDates, let scene = scenes.first(where: { $0.acquired.flatMap(CivilDate.init) == nil }) {
             throw PlanError(
                 "the job depends on dates, and scene \(scene.id) has no acquisition date; remove it, or put "
-                    + "its STAC item beside it" + BandWords.pointer)
+                    + "its STAC item beside it" + FormulaNames.inspectHint)
         }
         try checkTimeConflicts()
         if hasTimeFormulas, let empty = brackets.first(where: { $0.dates == 0 }), rules.time?.fill == nil {
-            let hint = rules.time?.step == nil ? "" : " (a step lies at its middle)"
+            let hint = rules.time?.step == nil ? "" : " (a time step is dated at its midpoint)"
             throw PlanError(
-                "the period [\(empty.period)] holds no date of the job\(hint); choose another, or widen "
-                    + "`datetime` and `months`")
+                "the period [\(empty.period)] contains none of the job's dates\(hint); choose another "
+                    + "period, or widen `datetime` and `months`"
+            )
         }
         try checkCost()
     }
@@ -57,7 +61,7 @@ extension MosaicPlan {
         timed.indices.removeAll { !$0.isOverTime }
         guard !timed.indices.isEmpty else { return }
         let graph = PlanGraph(timed)
-        // Periods differ in what their statistics see; each has a deepest task.
+        // Statistics use different dates in each period, so check each period's task with the most scenes.
         let deepest = Dictionary(tasks.map { ($0.period, $0) }) {
             $0.scenes.count < $1.scenes.count ? $1 : $0
         }
@@ -65,48 +69,52 @@ extension MosaicPlan {
             let stages = graph.graph(of: task, []).stages
             for (statistic, dates, _) in stages.flatMap(\.statistics) where dates > statistic.maxValues {
                 throw PlanError(
-                    "\(statistic.name) compares all pairs of \(dates) dates, and takes at most "
-                        + "\(statistic.maxValues); add `step=month` or `step=year`, or use slope")
+                    "\(statistic.name) compares all pairs of \(dates) dates, but supports at most "
+                        + "\(statistic.maxValues); add `step=month` or `step=year`, or use slope"
+                )
             }
             let (bytes, cost) = (stages.map(\.bytes).max() ?? 0, stages.map(\.cost).reduce(0, +))
             guard bytes <= PlanGraph.maxBytes, cost <= PlanGraph.maxCost else {
                 throw PlanError(
-                    "the expressions would take \(cost) steps for each pixel and "
-                        + "\(bytes >> 20) MiB for each thread, and the limits are "
-                        + "\(PlanGraph.maxCost) and \(PlanGraph.maxBytes >> 20); simplify them, or add "
-                        + "`step=month`")
+                    "the expressions would take \(cost) operations for each pixel and \(bytes >> 20) MiB for "
+                        + "each thread, but the limits are \(PlanGraph.maxCost) operations and "
+                        + "\(PlanGraph.maxBytes >> 20) MiB; simplify them, or add `step=month`"
+                )
             }
         }
     }
 
-    /// What its user should know of a trend; nil where all is well.
+    /// Warns if seasonality may distort a trend over several years.
     public var trendWarning: JobWarning? {
         let hasTrend = indices.contains { $0.formula.overTime?.hasTrend == true }
         let times = scenes.compactMap(\.acquired)
-        guard hasTrend, rules.time?.step != .year, rules.time?.each?.joinsYears ?? true,
+        guard hasTrend, rules.time?.step != .year, rules.time?.each?.poolsYears ?? true,
             (times.max() ?? 0) - (times.min() ?? 0) > 366 * 86_400
         else { return nil }
         return JobWarning(
             .time,
-            "seasons enter a slope over several years, and can turn its sign; add `step=year` and the "
-                + "`months` of one season")
+            "seasonal variation affects a slope over several years, and can reverse its sign; add "
+                + "`step=year`, and select one season with `months`")
     }
 
-    /// The plan of what single scenes give its formulas over time: the first input of each index, or all.
-    public func observed(allInputs: Bool = false) -> MosaicPlan {
+    /// Returns a plan whose outputs are the per-scene inputs of the formulas over time: the first of each, or
+    /// all.
+    public func withSceneInputsAsOutputs(allInputs: Bool = false) -> MosaicPlan {
         guard hasTimeFormulas else { return self }
         var plan = self
         (plan.rules.select, plan.rules.guide, plan.rules.time) = (.first, nil, nil)
         guard !allInputs else {
             var seen: Set<TimeInput> = []
-            plan.indices = indices.flatMap { index in index.formula.overTime?.inputs.map(showing) ?? [index] }
-                .filter { !$0.formula.isCover }
-                .filter { seen.insert(TimeInput(formula: $0.formula, canMaskSnow: $0.canMaskSnow)).inserted }
+            plan.indices = indices.flatMap { index in
+                index.formula.overTime?.inputs.map(outputLayer) ?? [index]
+            }
+            .filter { !$0.formula.isCover }
+            .filter { seen.insert(TimeInput(formula: $0.formula, canMaskSnow: $0.canMaskSnow)).inserted }
             return plan
         }
         plan.indices = indices.map { index in
             guard let formula = index.formula.overTime else { return index }
-            var shown = showing(formula.inputs[0])
+            var shown = outputLayer(formula.inputs[0])
             if index.isTrueColour, index.channels == nil {
                 shown.formula = .reflectance(["red", "green", "blue"])
             }
@@ -115,29 +123,30 @@ extension MosaicPlan {
         return plan
     }
 
-    /// The plan whose outputs are the statistics that its expressions name, each once; nil without any.
+    /// A plan with one output for each distinct statistic in the expressions, or nil if they have none.
     public var statistics: MosaicPlan? {
         var (plan, seen) = (self, Set<String>())
-        plan.indices = indices.flatMap { index -> [SpectralIndex] in
+        plan.indices = indices.flatMap { index -> [OutputLayer] in
             guard case .overTime(let whole) = index.formula else { return [] }
             return whole.statistics.filter { seen.insert($0.text).inserted }.map { part in
-                var (own, formula) = (index, whole)
+                var (output, formula) = (index, whole)
                 formula.results = [part.node]
-                (own.name, own.formula) = (part.text, .overTime(formula))
-                return own
+                (output.name, output.formula) = (part.text, .overTime(formula))
+                return output
             }
         }
         return plan.indices.isEmpty ? nil : plan
     }
 
-    private func showing(_ input: TimeInput) -> SpectralIndex {
-        let own = indices.first {
+    private func outputLayer(_ input: TimeInput) -> OutputLayer {
+        let customIndex = indices.first {
             $0.isOwnIndex == true
                 && ($0.formula.overTime?.inputs.last?.formula ?? $0.formula) == input.formula
         }
         let name =
-            BuiltInIndex.of(input.formula)?.name ?? own?.name ?? input.formula.bands.joined(separator: "/")
-        return SpectralIndex(
+            BuiltInIndex.of(input.formula)?.name ?? customIndex?.name
+            ?? input.formula.bands.joined(separator: "/")
+        return OutputLayer(
             name: name, title: name, formula: input.formula, formulaText: name, range: indices[0].range,
             basicColormap: .grey, canMaskSnow: input.canMaskSnow)
     }

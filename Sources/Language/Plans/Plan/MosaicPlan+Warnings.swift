@@ -1,6 +1,10 @@
+public import Basics
+import Requests
+
+/// Collects the warnings that planning produced.
 extension MosaicPlan {
-    /// What planning noticed of the fields, of the job and of its scenes, each finding once.
-    public var findings: [JobWarning] {
+    /// All warnings, with identical warnings of several scenes merged.
+    public var mergedWarnings: [JobWarning] {
         var all = (fields?.warnings ?? []).map { JobWarning(.fields, $0) } + (jobWarnings ?? [])
         var known: [String: Int] = [:]
         for scene in scenes {
@@ -14,8 +18,8 @@ extension MosaicPlan {
         return all
     }
 
-    /// The same as sentences.
-    public var warnings: [String] { findings.map(\.sentence) }
+    /// The warnings as messages.
+    public var warnings: [String] { mergedWarnings.map(\.sentence) }
 
     /// The warnings of the job and of each scene, as the summary and `provenance.json` list them.
     public var warningsByScene: [String] {

@@ -1,0 +1,129 @@
+import Basics
+public import Requests
+
+/// Adds a user's function to a plan, and validates such a plan (Functions.md).
+extension MosaicPlan {
+    /// Returns the plan whose tasks pass this plan's outputs through a function.
+    ///
+    /// - Parameter variables: the outputs of the function, without periods.
+    /// - Throws: `PlanError` if there would be too many rasters or tasks, or `by` does not fit the outputs.
+    public func applying(_ function: PlannedFunction, giving variables: [OutputLayer]) throws -> MosaicPlan {
+        let series = function.periods == nil ? [] : variables.filter { $0.result?.hasTime == true }
+        // The function sends its variables without time first.
+        let single = [false, true].flatMap { hasTime in
+            variables.filter { $0.result?.hasTime == hasTime && !series.contains($0) }
+        }
+        let count = single.count + series.count * function.steps.count
+        guard count <= PlannedFunction.maxRasters else {
+            throw PlanError(
+                "the function would give \(count) rasters, and the limit is \(PlannedFunction.maxRasters); "
+                    + "choose longer periods, or return fewer variables with time")
+        }
+        let outputs =
+            single
+            + function.steps.flatMap { step in
+                series.map { $0.during(functionPeriod: step.period ?? "") }
+            }
+        guard Set(outputs.map(\.name)).count == count else {
+            throw PlanError(
+                "two outputs of the function would have the same name once the period is appended; rename "
+                    + "one of its variables"
+            )
+        }
+        if !variables.isEmpty { try checkGroups(single: single.map(\.name), series: series.map(\.name)) }
+        if fields == nil {
+            try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: Grid.blockEdge)
+        }
+        var plan = MosaicPlan(
+            grid: grid, scenes: scenes, extents: extents, indices: outputs, rules: rules,
+            taskEdge: Grid.blockEdge, fields: fields, zones: zones, function: function)
+        plan.jobWarnings = jobWarnings
+        return plan
+    }
+
+    /// Checks that `by` names a layer or a variable, given the variables without time (`single`) and with it.
+    private func checkGroups(single: [String], series: [String]) throws {
+        guard let by = rules.areas?.by, !single.contains(by), rules.layers?[by] == nil else { return }
+        guard series.contains(by) else {
+            throw PlanError(
+                "`by` \(RequestError.quoted(by)) is not a variable of the function or a layer; "
+                    + "use \((single + series).prefix(12).joined(separator: ", "))")
+        }
+        guard single.isEmpty else {
+            throw PlanError(
+                "`by=\(by)` varies over time, but the function's variable \(single[0]) has no time "
+                    + "dimension; return that variable in a separate job"
+            )
+        }
+    }
+
+    /// The plan of the same job without its function.
+    public var withoutFunction: MosaicPlan {
+        guard let function else { return self }
+        return MosaicPlan(
+            grid: grid, scenes: scenes, extents: extents, indices: function.inputs, rules: rules,
+            taskEdge: taskEdge, periods: function.periods, fields: fields, zones: zones)
+    }
+
+    /// Returns the period of an output of one mosaic: that of the mosaic, or of a function's series.
+    public func period(of output: OutputLayer) -> MosaicPeriod? {
+        guard let name = output.result?.period, let step = function?.steps.first(where: { $0.period == name })
+        else { return self.period }
+        var period = function?.periods?.first { $0.name == name } ?? MosaicPeriod(name: name, scenes: [])
+        period.span = step.start...step.end
+        return period
+    }
+
+    /// Returns the scenes of an output of one mosaic. In a function's series, these are those of its period.
+    public func scenes(of output: OutputLayer) -> [Scene] {
+        output.result?.period == nil ? scenes : period(of: output)?.scenes.map { scenes[$0] } ?? []
+    }
+
+    /// Returns the plan with only the period of an output of a function's series, for the rows of its table.
+    public func during(periodOf output: OutputLayer) -> MosaicPlan {
+        guard let period = function?.periods?.first(where: { $0.name == output.result?.period }) else {
+            return self
+        }
+        var plan = self
+        plan.periods = [period]
+        return plan
+    }
+
+    /// The outputs without their periods, each once.
+    public var variables: [OutputLayer] {
+        function.map { indices.prefix($0.probe?.outputs.count ?? 0).map(\.variable) } ?? indices
+    }
+
+    /// Validates a plan with a function that was loaded from storage or received from another node.
+    func check(_ function: PlannedFunction, answering request: MosaicRequest) throws {
+        let (limit, reach) = (1 << 40, function.whole ?? grid.window)
+        guard let probe = function.probe, function.program != nil, request.function != nil,
+            (0...MosaicRequest.maxMargin).contains(function.margin), taskEdge == Grid.blockEdge,
+            (0...1 << 44).contains(function.allowance ?? 0), (1...1e6).contains(function.timeout),
+            [reach.x, reach.y, reach.width, reach.height].allSatisfy((-limit...limit).contains),
+            reach.contains(grid.window), !function.steps.isEmpty,
+            function.steps.allSatisfy({ $0.start <= $0.end && abs($0.start) < 1e12 && abs($0.end) < 1e12 }),
+            function.overview.map({ $0.scale.nonzeroBitCount == 1 && $0.side >= $0.scale }) ?? true
+        else { throw PlanError("the plan has an invalid function") }
+        try probe.validate()
+        var input = self
+        (input.function, input.indices, input.periods) = (nil, function.inputs, function.periods)
+        try input.checkInputs(answering: request) { $0 == function.periods }
+        for variable in variables { try variable.range.validate() }
+        let remade = try input.applying(function, giving: variables)
+        try FunctionInput(of: remade, largestOnly: true)?.plan.checkCost()
+        guard Set(variables.map(\.name)) == Set(probe.outputs.map(\.name)),
+            remade.indices.map(\.name) == indices.map(\.name), !indices.contains(where: \.isTrueColour),
+            periods == nil, hasTasks(of: remade)
+        else { throw PlanError("the plan's tasks or outputs do not match its function") }
+    }
+}
+
+extension OutputLayer {
+    /// Returns the raster of a function's variable for one period.
+    public func during(functionPeriod period: String) -> OutputLayer {
+        var output = during(MosaicPeriod(name: period, scenes: []))
+        output.result = FunctionResult(variable: name, period: period, hasTime: true)
+        return output
+    }
+}
