@@ -1,46 +1,70 @@
+import Basics
+public import Requests
+
+/// Validates plans that were loaded from storage or received from another node.
 extension MosaicPlan {
-    /// Checks that a planner can have made the plan: for plans that came from elsewhere. Tasks and indices
-    /// are made again and compared, so that nothing after this meets a value that no planner gives.
+    /// Derives the tasks and outputs again and compares them, so that later code sees only values that the
+    /// planner can produce.
     ///
     /// - Parameters:
-    ///   - request: the one that the plan is said to answer.
-    ///   - inAnyOrder: accepts another order of tasks, which cannot be derived from an `outline`.
-    /// - Throws: `RequestError` or `PlanError` with the first value that cannot be.
+    ///   - request: the request from which the plan was supposedly made.
+    ///   - inAnyOrder: accepts any task order, which cannot be derived without decoding the scenes' bands.
+    /// - Throws: `RequestError` or `PlanError` for the first invalid value.
     public func check(answering request: MosaicRequest, inAnyOrder: Bool = false) throws {
+        if let function { return try check(function, answering: request) }
+        try checkInputs(answering: request) { periods in
+            let remade = MosaicPlan(
+                grid: grid, scenes: scenes, extents: extents, indices: indices, rules: rules,
+                taskEdge: taskEdge, periods: periods, fields: fields, zones: zones,
+                isByPeriod: self.periods?.first?.taskNumbers == nil)
+            return inAnyOrder ? hasTasks(of: remade) : remade.tasks == tasks && remade.periods == self.periods
+        }
+        // A sheet may have no scene in a period that an expression names.
+        try checkCost()
+    }
+
+    /// Validates the outputs, the grid, the scenes and the rules.
+    ///
+    /// - Parameter hasTasksFor: returns whether the plan matches the periods that follow from its scenes.
+    func checkInputs(answering request: MosaicRequest, _ hasTasksFor: ([MosaicPeriod]?) -> Bool) throws {
         var request = request
-        request.words.windowSeconds = rules.time?.windowSeconds
-        do { try checkExactly(answering: request, inAnyOrder: inAnyOrder) } catch {
-            // An earlier release may have made the plan.
-            request.words.isLegacy = true
-            guard (try? checkExactly(answering: request, inAnyOrder: inAnyOrder)) != nil else { throw error }
+        // Only planning measures how far moving windows reach, so the request takes that from the plan.
+        request.formulaNames.windowSeconds = rules.time?.windowSeconds
+        do { try checkExactly(answering: request, hasTasksFor) } catch {
+            // An earlier release may have made the plan, so try again with its interpretation of formulas.
+            request.formulaNames.isLegacy = true
+            guard (try? checkExactly(answering: request, hasTasksFor)) != nil else { throw error }
         }
     }
 
-    private func checkExactly(answering request: MosaicRequest, inAnyOrder: Bool) throws {
-        guard
-            Set(rules.models?.filter { $1.signature.isValid }.keys.sorted() ?? [])
-                == Set(request.models?.keys.sorted() ?? []),
-            rules.models?.count ?? 0 == request.models?.count ?? 0, rules.areas == AreaRules(of: request)
+    private func checkExactly(answering request: MosaicRequest, _ hasTasksFor: ([MosaicPeriod]?) -> Bool)
+        throws
+    {
+        let models = rules.models ?? [:]
+        guard models.values.allSatisfy(\.signature.isValid),
+            Set(models.keys) == Set((request.models ?? [:]).keys),
+            rules.areas == AreaRules(of: request)
         else { throw PlanError("the plan's models or columns differ from those of its request") }
-        // Plans of 0.4.0 do not list a band that is called as a date is.
-        let request = request.reading(
-            own: BandWords.dates.intersection(usedBands).union(rules.ownBands ?? [])
-        ).calling(rules.models)
+        // Plans of 0.4.0 do not list stored bands that are named like a date variable, such as `month`.
+        let request = request.resolved(
+            ownBands: FormulaNames.dates.intersection(usedBands).union(rules.ownBands ?? []),
+            models: rules.models)
         try request.validate()
-        // Ranges that the request leaves open are the planner's to choose.
+        // The planner chooses the colour ranges that the request does not set.
         let ranges = Dictionary(indices.map { ($0.name, $0.range) }) { first, _ in first }
         var outputs = try RequestedOutputs(request)
         outputs.areAllOverTime = indices.allSatisfy(\.isOverTime)
-        // Plans from before an index had its own colours keep those of then, as their pictures do.
+        // Older plans lack index-specific colour maps, so compare the `basic` outputs, which have no display
+        // metadata.
         guard try outputs.indices(ranges: ranges).map(\.index.basic) == indices.map(\.basic) else {
             throw PlanError("the plan's indices differ from those of its request")
         }
         guard try GuideIndex(of: request) == rules.guide else {
-            throw PlanError("the plan chooses scenes by another index than its request")
+            throw PlanError("the plan and its request rank scenes by different indices")
         }
         for index in indices { try index.range.validate() }
         try Self.check(grid, "the job grid")
-        guard taskEdge.nonzeroBitCount == 1, (MosaicPlan.blockEdge...65_536).contains(taskEdge) else {
+        guard taskEdge.nonzeroBitCount == 1, (Grid.blockEdge...65_536).contains(taskEdge) else {
             throw PlanError("the plan has invalid tasks of \(taskEdge) pixels a side")
         }
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: taskEdge) }
@@ -50,9 +74,9 @@ extension MosaicPlan {
         }
         for (scene, extent) in zip(scenes, extents) {
             let edges = [extent.left, extent.bottom, extent.right, extent.top]
-            let reach = edges.map { abs($0) }.max() ?? 0
+            let largestCoordinate = edges.map { abs($0) }.max() ?? 0
             guard edges.allSatisfy(\.isFinite), !extent.isEmpty,
-                reach < 1e15 * min(grid.pixelWidth, grid.pixelHeight)
+                largestCoordinate < 1e15 * min(grid.pixelWidth, grid.pixelHeight)
             else { throw PlanError("scene \(scene.id) has an invalid extent") }
             try Self.checkBands(of: scene)
         }
@@ -69,20 +93,13 @@ extension MosaicPlan {
         guard request.makesTables == (fields != nil),
             fields.map({ $0.columns == grid.columns && $0.rows == grid.rows }) ?? true
         else { throw PlanError("the plan's fields do not match its request and grid") }
-        let remade = MosaicPlan(
-            grid: grid, scenes: scenes, extents: extents, indices: indices, rules: rules, taskEdge: taskEdge,
-            periods: periods, fields: fields, zones: zones,
-            isByPeriod: self.periods?.first?.taskNumbers == nil)
-        guard inAnyOrder ? hasTasks(of: remade) : remade.tasks == tasks && remade.periods == self.periods
-        else {
+        guard hasTasksFor(periods) else {
             throw PlanError("the plan's tasks do not match its grid and scenes")
         }
-        // A sheet may have no scene in a period that an expression names.
-        try checkCost()
     }
 
     /// Returns whether each mosaic has the tasks that it has in another plan, in whatever order.
-    private func hasTasks(of other: MosaicPlan) -> Bool {
+    func hasTasks(of other: MosaicPlan) -> Bool {
         func unnumbered(_ plan: MosaicPlan, _ mosaic: Int) -> Set<MosaicTask> {
             Set(
                 plan.tasks(ofMosaic: mosaic).map { number in
@@ -102,20 +119,20 @@ extension MosaicPlan {
             && (0..<mosaicCount).allSatisfy { unnumbered(self, $0) == unnumbered(other, $0) }
     }
 
-    /// - Throws: `PlanError` if no planner gives a scene such bands.
+    /// - Throws: `PlanError` if a band of the scene is invalid.
     public static func checkBands(of scene: Scene) throws {
         for band in scene.allBands { try check(band, of: "scene \(scene.id)") }
     }
 
-    private static func check(_ band: Band, of owner: @autoclosure () -> String) throws {
-        try check(band.grid, "a band of \(owner())")
+    private static func check(_ band: Band, of subject: @autoclosure () -> String) throws {
+        try check(band.grid, "a band of \(subject())")
         guard band.number >= 1, band.radiometry.scale.isFinite, band.radiometry.offset.isFinite,
             band.files.allSatisfy({ !$0.address.isEmpty && !$0.address.utf8.contains(0) }),
-            band.halvings == nil, band.chunks?.isValid ?? true, band.coding?.isValid ?? true,
-            band.gaps?.values.count ?? 0 <= 4 * BandFacts.maxNodata,
+            band.halvings == nil, band.chunks?.isValid ?? true, band.decoding?.coding?.isValid ?? true,
+            band.nodata.gaps?.values.count ?? 0 <= 4 * BandFacts.maxNodata,
             (band.parts ?? []).allSatisfy({ $0.parts == nil && $0.grid.crs == band.grid.crs })
-        else { throw PlanError("\(owner()) has an invalid band") }
-        for part in band.parts ?? [] { try check(part, of: owner()) }
+        else { throw PlanError("\(subject()) has an invalid band") }
+        for part in band.parts ?? [] { try check(part, of: subject()) }
     }
 
     private static func check(_ grid: Grid, _ what: @autoclosure () -> String) throws {

@@ -1,25 +1,28 @@
-/// What the graphs of a plan's tasks have in common: its choices, its passes, and which dates each output
-/// looks at.
+import Basics
+import Requests
+
+/// Builds the execution plan (`TaskGraph`) of each task. It holds what all tasks of a plan share: the scene
+/// selections, the satellite passes, and the dates that each output uses.
 public struct PlanGraph: Sendable {
-    /// Working memory of a thread, and steps of arithmetic for a pixel, at most.
+    /// The limits on working memory per thread, and on arithmetic operations per pixel.
     public static let maxBytes = 64 << 20
     public static let maxCost = 5_000_000
 
-    /// When a scene counts: at the time of the earliest scene of its pass.
-    private struct Moment: Sendable {
+    /// The effective time of a scene, which is the time of the earliest scene of its pass.
+    private struct PassTime: Sendable {
         let time: Double
         let step: TimeStep?
         let period: String?
     }
 
     public let choices: SceneChoices
-    /// nil where no output counts passes.
+    /// The satellite passes, or nil if no output needs them.
     let passes: Overpasses?
     private let plan: MosaicPlan
-    private let moments: [Moment]
-    /// The dates that outputs look at, as if each were alone in its job; and the scenes that it would have.
-    private let scopes: [(timeline: Timeline, needs: [Bool])]
-    /// For each index its place in `scopes`.
+    private let passTimes: [PassTime]
+    /// A scope holds the dates and scenes that an output would use if it were the job's only output.
+    private let scopes: [(timeline: Timeline, needsScene: [Bool])]
+    /// The index in `scopes` of each output.
     private let scopeNumbers: [Int]
     /// The first scene of each pass in plan order.
     private let firstScenes: [Int: Int]
@@ -30,34 +33,36 @@ public struct PlanGraph: Sendable {
         let (rules, times) = (plan.rules.time ?? TimeRules(), plan.scenes.map { $0.acquired ?? .nan })
         let numbers = passes?.numbers ?? Array(times.indices)
         firstScenes = Dictionary(zip(numbers, numbers.indices), uniquingKeysWith: min)
-        let ofPass = Dictionary(zip(numbers, times), uniquingKeysWith: min).mapValues { time in
+        let timesByPass = Dictionary(zip(numbers, times), uniquingKeysWith: min).mapValues { time in
             let step = rules.step(at: time)
-            return Moment(time: time, step: step, period: step?.period ?? rules.period(at: time))
+            return PassTime(time: time, step: step, period: step?.period ?? rules.period(at: time))
         }
-        moments = numbers.compactMap { ofPass[$0] }
-        var (known, scopes) = ([Timeline.View](), [(timeline: Timeline, needs: [Bool])]())
+        passTimes = numbers.compactMap { timesByPass[$0] }
+        var (distinctViews, scopes) = ([Timeline.View](), [(timeline: Timeline, needsScene: [Bool])]())
         scopeNumbers = plan.indices.map { index in
-            let own = Timeline(rules, formulas: [index.formula])
-            let number = known.place(adding: own.view)
+            let timeline = Timeline(rules, formulas: [index.formula])
+            let number = distinctViews.index(adding: timeline.view)
             guard number == scopes.count else { return number }
-            let needs = times.map { own.seesPeriod || own.needs($0) }
-            let seen = zip(times, needs).filter { $1 && !$0.isNaN }.map(\.0)
-            scopes.append((Timeline(rules, formulas: [index.formula], times: seen), needs))
+            let needsScene = times.map { timeline.seesPeriod || timeline.needs($0) }
+            let neededTimes = zip(times, needsScene).filter { $1 && !$0.isNaN }.map(\.0)
+            scopes.append((Timeline(rules, formulas: [index.formula], times: neededTimes), needsScene))
             return number
         }
         self.scopes = scopes
     }
 
-    /// - Parameter isRead: whether a scene of the task touches the blocks at hand.
+    /// - Parameter isRead: whether a scene of the task touches the blocks that are being rendered.
     public func graph(
-        of task: MosaicTask, _ shortcuts: Shortcuts = .all, isRead: (Int) -> Bool = { _ in true }
+        of task: MosaicTask, _ shortcuts: Shortcuts = .all,
+        reading isRead: (Int) -> Bool = { _ in true }
     ) -> TaskGraph {
         let stepsOfScopes = scopes.map { Set($0.timeline.steps(for: task.period)) }
         let scenes = scenes(of: task, stepsOfScopes)
         let isWarped = TaskDepth.isDeep(task.scenes) && plan.isWarped(task)
         let hasStepStrips = hasStepStrips(task)
         let views = zip(plan.indices, scopeNumbers).map { index, scope in
-            // Strips show only in warped values. Elsewhere outputs of different dates share their inputs.
+            // Strip height affects only warped values. Otherwise outputs of different dates share their
+            // inputs.
             let count = isWarped ? scenes.count { $0.row.scopes.contains(scope) } : task.scenes.count
             return (scope, TaskDepth.stripRows(scenes: plan.hasStrips(index) && !hasStepStrips ? count : 0))
         }
@@ -65,48 +70,48 @@ public struct PlanGraph: Sendable {
         guard plan.rules.time?.steps != nil else {
             return TaskGraph(graph, scenes: scenes.filter { isRead($0.number) }, shortcuts)
         }
-        let members = Dictionary(grouping: scenes) { moments[$0.number].step }
-        let all = Set(stepsOfScopes.joined()).union(members.keys.compactMap(\.self)).sorted {
+        let scenesByStep = Dictionary(grouping: scenes) { passTimes[$0.number].step }
+        let all = Set(stepsOfScopes.joined()).union(scenesByStep.keys.compactMap(\.self)).sorted {
             $0.start < $1.start
         }
         let steps = all.enumerated().map { place, step in
-            let own = members[step] ?? []
+            let stepScenes = scenesByStep[step] ?? []
             let row = SeriesRow(
                 time: step.middle, place: place + 1, isInPeriod: step.period == task.period,
                 scopes: scopes.indices.filter {
-                    stepsOfScopes[$0].contains(step) || own.first?.row.scopes.contains($0) == true
+                    stepsOfScopes[$0].contains(step) || stepScenes.first?.row.scopes.contains($0) == true
                 }, step: step)
-            let strips = TaskDepth.stripRows(scenes: plan.rules.select.hasStrips ? own.count : 0)
-            return (row, own.filter { isRead($0.number) }, hasStepStrips ? strips : nil)
+            let strips = TaskDepth.stripRows(scenes: plan.rules.select.hasStrips ? stepScenes.count : 0)
+            return (row, stepScenes.filter { isRead($0.number) }, hasStepStrips ? strips : nil)
         }
         return TaskGraph(graph, steps: steps, shortcuts)
     }
 
-    /// Whether each step has the strips that a mosaic of its scenes alone would have, so that it has the same
-    /// bits in all periods.
+    /// Returns whether each time step is read with the strip height that a mosaic of only its scenes would
+    /// use. The step's values are then bit-identical in all periods.
     func hasStepStrips(_ task: MosaicTask) -> Bool {
         guard let time = plan.rules.time, time.each != nil, time.steps != nil else { return false }
-        let isShared = time.fill != nil || task.scenes.contains { moments[$0].period != task.period }
+        let isShared = time.fill != nil || task.scenes.contains { passTimes[$0].period != task.period }
         return time.step == nil || isShared && !plan.isWarped(task)
     }
 
-    /// Whether some output does not look at all scenes of a task.
+    /// Returns whether some output uses only a subset of the task's scenes.
     func isSelective(_ task: MosaicTask) -> Bool {
         guard task.period != nil || scopes.contains(where: { !$0.timeline.seesPeriod }) else { return false }
         let steps = scopes.map { Set($0.timeline.steps(for: task.period)) }
         return task.scenes.contains { scene in
-            scopes.indices.contains { !sees($0, scene, in: task.period, steps[$0]) }
+            scopes.indices.contains { !scopeUses($0, scene, in: task.period, steps[$0]) }
         }
     }
 
-    /// The places of a task's scenes, in the order in which they count within their passes.
+    /// Returns the indices of a task's scenes, ordered by precedence within their passes.
     func passOrder(of task: MosaicTask) -> [Int] {
         guard plan.rules.keepsOrder == true, let passes else { return Array(task.scenes.indices) }
         let crs = plan.grid(of: task).crs
-        let firsts = task.scenes.map { firstScenes[passes.numbers[$0]] ?? $0 }
+        let passStarts = task.scenes.map { firstScenes[passes.numbers[$0]] ?? $0 }
         let keys = task.scenes.map { Overpasses.key(of: plan.scenes[$0], in: crs) }
         return task.scenes.indices.sorted {
-            firsts[$0] == firsts[$1] ? keys[$0] < keys[$1] : firsts[$0] < firsts[$1]
+            passStarts[$0] == passStarts[$1] ? keys[$0] < keys[$1] : passStarts[$0] < passStarts[$1]
         }
     }
 
@@ -114,22 +119,22 @@ public struct PlanGraph: Sendable {
         passOrder(of: task).compactMap { place in
             let number = task.scenes[place]
             let row = SeriesRow(
-                time: moments[number].time, place: place + 1,
+                time: passTimes[number].time, place: place + 1,
                 cloudCover: plan.scenes[number].cloudCover ?? 100,
-                isInPeriod: task.period == nil || moments[number].period == task.period,
-                scopes: scopes.indices.filter { sees($0, number, in: task.period, steps[$0]) })
+                isInPeriod: task.period == nil || passTimes[number].period == task.period,
+                scopes: scopes.indices.filter { scopeUses($0, number, in: task.period, steps[$0]) })
             return row.scopes.isEmpty
                 ? nil : TaskScene(number: number, pass: passes?.numbers[number] ?? number, row: row)
         }
     }
 
-    /// - Parameter steps: those of the scope that decide the period.
-    private func sees(_ scope: Int, _ scene: Int, in period: String?, _ steps: Set<TimeStep>) -> Bool {
-        let (timeline, needs) = scopes[scope]
-        guard period != nil, needs[scene] else { return needs[scene] }
-        if let step = moments[scene].step { return steps.contains(step) }
+    /// - Parameter steps: the scope's time steps that affect the period.
+    private func scopeUses(_ scope: Int, _ scene: Int, in period: String?, _ steps: Set<TimeStep>) -> Bool {
+        let (timeline, needsScene) = scopes[scope]
+        guard period != nil, needsScene[scene] else { return needsScene[scene] }
+        if let step = passTimes[scene].step { return steps.contains(step) }
         return timeline.view.hasWindows
-            || timeline.view.selects(isInPeriod: moments[scene].period == period) {
+            || timeline.view.selects(isInPeriod: passTimes[scene].period == period) {
                 $0.contains(plan.scenes[scene].acquired ?? .nan)
             }
     }

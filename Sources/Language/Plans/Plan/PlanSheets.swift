@@ -1,5 +1,9 @@
-/// A sheet of a mosaic: its place among the others, counted from the upper left, and its pixels.
-public struct SheetPlace: Hashable, Sendable {
+public import Basics
+public import Requests
+
+/// The position of a sheet, one of the square files into which a large mosaic is split. Columns and rows
+/// count from the upper left.
+public struct SheetPosition: Hashable, Sendable {
     public let column: Int
     public let row: Int
     public let window: PixelWindow
@@ -9,13 +13,13 @@ public struct SheetPlace: Hashable, Sendable {
         window = PixelWindow(x: column * side, y: row * side, width: side, height: side).intersection(whole)
     }
 
-    /// The sheet of a number, which counts them row by row from 1.
+    /// Locates a sheet by its number. Sheets are numbered row by row from 1.
     public init(number: Int, in whole: PixelWindow, side: Int) {
         let columns = (whole.width + side - 1) / side
         self.init(column: (number - 1) % columns, row: (number - 1) / columns, in: whole, side: side)
     }
 
-    /// Its number in a mosaic.
+    /// Returns the sheet's number in a mosaic.
     public func number(in whole: PixelWindow, side: Int) -> Int {
         row * ((whole.width + side - 1) / side) + column + 1
     }
@@ -24,43 +28,44 @@ public struct SheetPlace: Hashable, Sendable {
 extension MosaicPlan {
     /// The sheets that a scene touches, row by row.
     ///
-    /// - Parameter side: in pixels.
+    /// - Parameter side: the side of a sheet in pixels.
     /// - Throws: `PlanError` when there would be too many.
-    public func sheets(side: Int) throws -> [SheetPlace] {
+    public func sheets(side: Int) throws -> [SheetPosition] {
         let (columns, rows) = ((grid.columns + side - 1) / side, (grid.rows + side - 1) / side)
-        guard columns * rows <= SheetPart.most else {
+        guard columns * rows <= SheetPart.maxCount else {
             throw PlanError(
-                "the mosaic would have \(columns * rows) sheets, and the limit is \(SheetPart.most); choose "
-                    + "larger `sheets`")
+                "the mosaic would have \(columns * rows) sheets, and the limit is \(SheetPart.maxCount); "
+                    + "choose larger `sheets`")
         }
         return (0..<rows).flatMap { row in
             (0..<columns).compactMap { column in
-                let place = SheetPlace(column: column, row: row, in: grid.window, side: side)
+                let place = SheetPosition(column: column, row: row, in: grid.window, side: side)
                 let bounds = grid.bounds(of: place.window)
                 return extents.contains { $0.intersects(bounds) } ? place : nil
             }
         }
     }
 
-    /// A part of the mosaic as a plan of its own, with the scenes that touch it. Its pixels are those of the
-    /// whole one, or averages of them.
+    /// Returns a part of the mosaic as a separate plan, with the scenes that touch it. Its pixels equal those
+    /// of the whole mosaic, or are averages of them.
     ///
-    /// - Parameter rule: the request's, for the periods.
-    /// - Throws: `PlanError` when the part lies outside, or no scene touches it.
-    public func part(_ part: SheetPart, each rule: PeriodRule?) throws -> MosaicPlan {
+    /// - Parameter rule: the request's period rule.
+    /// - Throws: `PlanError` if the part is outside the mosaic, or no scene touches it.
+    public func part(_ part: SheetPart, each rule: PeriodRule?, isOverview: Bool = false) throws -> MosaicPlan
+    {
         guard fields == nil, grid.window.contains(part.window), !part.window.isEmpty, part.scale > 0 else {
             throw PlanError("the sheet is not a part of its mosaic")
         }
-        var own = grid
-        let (corner, scale) = (grid.bounds(of: part.window), Double(part.scale))
-        (own.originX, own.originY) = (corner.left, corner.top)
-        (own.pixelWidth, own.pixelHeight) = (grid.pixelWidth * scale, grid.pixelHeight * scale)
-        own.columns = (part.window.width + part.scale - 1) / part.scale
-        own.rows = (part.window.height + part.scale - 1) / part.scale
-        var touching = scenes.indices.filter { extents[$0].intersects(own.bounds) }
-        guard !touching.isEmpty else { throw PlanError("no scene touches the sheet") }
+        var partGrid = grid.part(part.window)
+        let scale = Double(part.scale)
+        (partGrid.pixelWidth, partGrid.pixelHeight) = (grid.pixelWidth * scale, grid.pixelHeight * scale)
+        partGrid.columns = (part.window.width + part.scale - 1) / part.scale
+        partGrid.rows = (part.window.height + part.scale - 1) / part.scale
+        let reach = partGrid.bounds(of: partGrid.window.padded(by: function?.margin ?? 0))
+        var touching = scenes.indices.filter { extents[$0].intersects(reach) }
+        guard !touching.isEmpty else { throw PlanError("no scene overlaps this sheet") }
         if rules.provenance {
-            // `provenance.tif` numbers the scenes of a period: alike in all sheets, if all have all of them.
+            // Every sheet keeps all scenes of a period, so that `provenance.tif` numbers them consistently.
             let (near, all) = (Set(touching), periods?.map(\.scenes) ?? [Array(scenes.indices)])
             touching = Set(all.filter { $0.contains(where: near.contains) }.joined()).sorted()
         }
@@ -70,15 +75,30 @@ extension MosaicPlan {
             rules.maskBuffer /= scale
         }
         let scenes = touching.map { self.scenes[$0] }
+        if var function {
+            let time = rules.time ?? TimeRules(each: function.periods == nil ? nil : rule)
+            function.periods = try MosaicPeriod.all(of: scenes, time, indices: function.inputs)
+            function.whole = isOverview ? nil : grid.window.offset(x: -part.window.x, y: -part.window.y)
+            function.overview =
+                isOverview ? .init(side: part.side, scale: part.scale, sheets: part.plan) : nil
+            guard part.side % part.scale == 0 else {
+                throw PlanError(
+                    "the sheets are too small to build the overview of this mosaic; choose larger `sheets`")
+            }
+            return MosaicPlan(
+                grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, indices: indices,
+                rules: rules, taskEdge: taskEdge, function: function)
+        }
         // The other sheets keep all nodes busy. With smaller tasks, several would decode the same tile.
-        let least = part.scale > 1 ? 0 : min(taskEdge, 1024)
+        let minTaskEdge = part.scale > 1 ? 0 : min(taskEdge, 1024)
         return MosaicPlan(
-            grid: own, scenes: scenes, extents: touching.map { extents[$0] }, indices: indices, rules: rules,
-            taskEdge: max(least, Planner.taskEdge(columns: own.columns, rows: own.rows)),
+            grid: partGrid, scenes: scenes, extents: touching.map { extents[$0] }, indices: indices,
+            rules: rules,
+            taskEdge: max(minTaskEdge, Planner.taskEdge(columns: partGrid.columns, rows: partGrid.rows)),
             periods: try MosaicPeriod.all(of: scenes, rules.time ?? TimeRules(each: rule), indices: indices))
     }
 
-    /// How many pixels of the mosaic make a side of one of its overview: a power of two, as files hold them.
+    /// The downsampling factor of the mosaic's overview. It is a power of two, like the overviews in files.
     public var overviewScale: Int {
         var scale = 1
         while max(grid.columns, grid.rows) > scale * SheetPart.overviewSide { scale *= 2 }

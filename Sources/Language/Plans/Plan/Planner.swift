@@ -1,10 +1,13 @@
-/// Where a scene lies in the job's CRS; made by the shell, which has PROJ.
+public import Basics
+public import Requests
+
+/// The extent and resolution of a scene in the job's CRS. The caller computes them with PROJ.
 public struct Placement: Hashable, Sendable {
     /// The union of the bounds of the bands used, in the job's CRS.
     public var extent: Bounds
     /// The finest band used, on its own grid.
     public var finest: Grid
-    /// Its pixel size in units of the job's CRS.
+    /// The finest band's pixel size in units of the job's CRS.
     public var pixelWidth: Double
     public var pixelHeight: Double
 
@@ -16,22 +19,21 @@ public struct Placement: Hashable, Sendable {
     }
 }
 
-/// From request and scenes to the job grid (Grid.md, Size and place).
+/// Chooses a job's pixel grid and task size from its request and scenes (Grid.md, Size and place).
 public enum Planner {
     /// Pixels on a side above which a mosaic cannot be written as TIFF or PNG.
     public static let largestSide = Int(Int32.max)
     /// Tasks above which a job is refused as absurd.
     public static let maxTasks = 4_000_000
 
-    /// How much finer than the scenes a mosaic may be; beyond, a slip of the pen (degrees for metres) is
-    /// likelier.
-    static let finestFactor = 100.0
+    /// The maximum upsampling factor. A larger one is probably a confusion of degrees and metres.
+    static let maxUpsampling = 100.0
 
     /// The job grid.
     ///
-    /// Without `crs`, `resolution` and a mixture of systems the grid has the phase of the first scene in
-    /// plan order; otherwise its lines are multiples of the resolution. The extent is that of the scenes or
-    /// of the area asked for, extended outward to whole pixels.
+    /// The grid is aligned with the first scene, unless the request sets `crs` or `resolution` or the scenes
+    /// differ in CRS; then it is aligned to multiples of the resolution. It covers the requested area or the
+    /// scenes, rounded outward to whole pixels.
     ///
     /// - Parameters:
     ///   - placements: in plan order, not empty.
@@ -50,56 +52,57 @@ public enum Planner {
         let snapped =
             request.crs != nil || request.resolution != nil || placements.contains { $0.finest.crs != crs }
         let finest = placements.map { min($0.pixelWidth, $0.pixelHeight) }.reduce(.infinity, min)
-        if let resolution = request.resolution, resolution * finestFactor < finest * (1 - 1e-9) {
+        if let resolution = request.resolution, resolution * maxUpsampling < finest * (1 - 1e-9) {
             throw PlanError(
-                "`resolution` \(resolution) is over \(Int(finestFactor)) times finer than the "
+                "`resolution` \(resolution) is over \(Int(maxUpsampling)) times finer than the "
                     + "scenes (\(finest) in \(crs)); choose a coarser one")
         }
         if let resolution = request.resolution,
             resolution > max(union.right - union.left, union.top - union.bottom)
         {
             throw PlanError(
-                "a pixel of `resolution` \(resolution) is larger than all scenes together "
-                    + "(\(text(union)) in \(crs)); use the units of that coordinate system")
+                "a pixel of `resolution` \(resolution) is larger than all scenes together (\(text(union)) in "
+                    + "\(crs)); give `resolution` in the units of that CRS"
+            )
         }
         let width = request.resolution ?? placements.map(\.pixelWidth).reduce(.infinity, min)
         let height = request.resolution ?? placements.map(\.pixelHeight).reduce(.infinity, min)
         let origin: (x: Double, y: Double) =
             snapped ? (0, 0) : (placements[0].finest.originX, placements[0].finest.originY)
-        let lattice = Grid(
+        let unboundedGrid = Grid(
             crs: crs, originX: origin.x, originY: origin.y, pixelWidth: width, pixelHeight: height,
             columns: 0,
             rows: 0)
-        return try cut(lattice, to: area ?? union)
+        return try cut(unboundedGrid, to: area ?? union)
     }
 
-    private static func cut(_ lattice: Grid, to area: Bounds) throws -> Grid {
-        let columns = (area.right - area.left) / lattice.pixelWidth
-        let rows = (area.top - area.bottom) / lattice.pixelHeight
+    private static func cut(_ unboundedGrid: Grid, to area: Bounds) throws -> Grid {
+        let columns = (area.right - area.left) / unboundedGrid.pixelWidth
+        let rows = (area.top - area.bottom) / unboundedGrid.pixelHeight
         let limit = Double(largestSide)
         guard columns.isFinite, rows.isFinite, columns < limit, rows < limit,
-            abs(area.left - lattice.originX) / lattice.pixelWidth < 1e15,
-            abs(area.top - lattice.originY) / lattice.pixelHeight < 1e15
+            abs(area.left - unboundedGrid.originX) / unboundedGrid.pixelWidth < 1e15,
+            abs(area.top - unboundedGrid.originY) / unboundedGrid.pixelHeight < 1e15
         else {
             throw PlanError(
                 "the mosaic would have more than \(largestSide) pixels a side; choose a smaller "
                     + "area or a coarser `resolution`")
         }
-        let window = lattice.windowCovering(area)
+        let window = unboundedGrid.windowCovering(area)
         guard !window.isEmpty else {
             throw PlanError("the area is smaller than a pixel; check `bbox`")
         }
-        return lattice.part(window)
+        return unboundedGrid.part(window)
     }
 
-    /// The side of a task in pixels: 1024 where that leaves some dozens of tasks to share, less for a smaller
-    /// mosaic, and 2048 for one that has a thousand of these.
+    /// Returns the side of a task in pixels: 1024 if that gives some dozens of tasks, less for a smaller
+    /// mosaic, and 2048 for a mosaic that has a thousand tasks of that size.
     ///
-    /// It decides how work is shared and never a byte of the result.
+    /// The size affects only how work is distributed, and never the result.
     public static func taskEdge(columns: Int, rows: Int) -> Int {
-        for (edge, least) in [(2048, 1000), (1024, 24)]
-        where ((columns + edge - 1) / edge) * ((rows + edge - 1) / edge) >= least { return edge }
-        return MosaicPlan.blockEdge
+        for (edge, minTasks) in [(2048, 1000), (1024, 24)]
+        where ((columns + edge - 1) / edge) * ((rows + edge - 1) / edge) >= minTasks { return edge }
+        return Grid.blockEdge
     }
 
     /// - Throws: `PlanError` when a mosaic of this size would have an absurd number of tasks.

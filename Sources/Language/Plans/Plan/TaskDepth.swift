@@ -1,41 +1,49 @@
-/// What follows from the number of a task's scenes (Engine.md, Sweeps).
+public import Basics
+import Requests
+
+/// Chooses how a task reads its input from its depth, which is its number of scenes (Engine.md, Sweeps).
 ///
 /// A task of few scenes is rendered block by block, and the cache keeps what neighbours share. No cache holds
 /// hundreds of dates, so a deep task takes each scene once for all of its blocks.
 public enum TaskDepth {
     /// A task with more scenes is deep.
     public static let shallowScenes = 16
-    /// Side of a deep task: that of the blocks of Sentinel-2's files.
+    /// The side of a deep task in pixels, which matches the blocks of Sentinel-2 files.
     static let deepEdge = 1024
-    /// With more outputs a task is one block: a worker holds its pixels of each.
+    /// With more outputs, a deep task shrinks to one block, because a worker holds all outputs in memory.
     public static let manyOutputs = 64
 
     /// Whether a task with these scenes is deep.
     public static func isDeep(_ scenes: [Int]) -> Bool { scenes.count > shallowScenes }
 
-    /// Rows of the strips of a block, each of which is hidden or not, and has its own origin of warped
-    /// coordinates. Both can show in a result, so the number depends on the scenes alone.
+    /// Returns the height of the strips in which a block is read. Masking and warping work per strip and can
+    /// affect the result, so the height depends only on the number of scenes.
     static func stripRows(scenes: Int) -> Int {
-        max(1, shallowScenes * MosaicPlan.blockEdge / max(shallowScenes, scenes))
+        max(1, shallowScenes * Grid.blockEdge / max(shallowScenes, scenes))
     }
 }
 
 extension SelectionRule {
-    /// Whether deep tasks read its outputs in strips.
+    /// Whether tasks with many scenes read blocks in strips under this compositing method.
     var hasStrips: Bool { composite == nil || statistic.running == nil }
 }
 
 extension MosaicPlan {
-    /// The blocks of the job grid that a task reads, row by row: all, or what lies under fields.
+    /// Returns the blocks that a task reads, row by row. Zonal statistics read only the parts under their
+    /// polygons.
     public func blocks(of task: MosaicTask) -> [PixelWindow] {
-        let fields = task.zone.flatMap { zones?[$0].fields } ?? fields
-        return fields.map { task.window.blocks.flatMap($0.windows(in:)) } ?? task.window.blocks
+        fields(of: task).map { task.window.blocks.flatMap($0.windows(in:)) } ?? task.window.blocks
     }
 
-    /// Whether all its outputs take the first scene with a value, and so mostly read few.
+    /// Returns the fields on the grid of a task, or nil for a mosaic.
+    public func fields(of task: MosaicTask) -> FieldOutlines? {
+        isFunctionInput == true ? nil : task.zone.flatMap { zones?[$0].fields } ?? fields
+    }
+
+    /// Whether all outputs take the first valid scene, so that tasks usually read only a few scenes.
     public var stopsEarly: Bool { rules.select.pick == .first && !hasTimeFormulas }
 
-    /// Whether the mosaics of several periods are made of the same steps.
+    /// Whether the mosaics of several periods use the same time steps.
     public var sharesSteps: Bool {
         guard let time = rules.time, time.each != nil, time.steps != nil else { return false }
         return time.fill != nil || indices.contains { $0.formula.overTime?.brackets.isEmpty == false }
@@ -46,9 +54,9 @@ extension MosaicPlan {
         TaskDepth.isDeep(task.scenes) && !stopsEarly || sharesSteps
     }
 
-    func hasStrips(_ index: SpectralIndex) -> Bool { index.isOverTime || rules.select.hasStrips }
+    func hasStrips(_ index: OutputLayer) -> Bool { index.isOverTime || rules.select.hasStrips }
 
-    /// Whether strips show in the last bits of a task's values.
+    /// Whether strip height affects the last bits of a task's values.
     func isWarped(_ task: MosaicTask) -> Bool { isWarped(task.scenes, to: grid(of: task).crs) }
 
     private func isWarped(_ numbers: some Sequence<Int>, to crs: CRS) -> Bool {
@@ -56,15 +64,16 @@ extension MosaicPlan {
             || numbers.contains { scenes[$0].bands.values.contains { $0.grid.crs != crs } }
     }
 
-    /// The plan with tasks that suit long series, if it has any: a smaller task would decode a quarter of a
-    /// source block on every date, and a larger one would need more memory for no gain.
+    /// The plan with a task size that suits long time series, if it has any. A smaller task would decode a
+    /// quarter of a source block on every date, and a larger one would need more memory for no gain.
     public var fittedToDepth: MosaicPlan {
         let edge =
-            hasDeepChunks || indices.count > TaskDepth.manyOutputs ? MosaicPlan.blockEdge : TaskDepth.deepEdge
-        guard taskEdge != edge, max(grid.columns, grid.rows) > MosaicPlan.blockEdge,
+            hasDeepChunks || indices.count > TaskDepth.manyOutputs ? Grid.blockEdge : TaskDepth.deepEdge
+        guard taskEdge != edge, max(grid.columns, grid.rows) > Grid.blockEdge,
             !stopsEarly, tasks.contains(where: { TaskDepth.isDeep($0.scenes) })
         else { return self }
-        // Another number of scenes in a task means other strips, which warped pixels show in their last bit.
+        // Resizing tasks may change their scene counts and thus their strip height, which affects the last
+        // bit of warped pixels.
         guard
             !indices.contains(where: hasStrips) || !isWarped(scenes.indices, to: grid.crs)
                 || Set(extents).count == 1
@@ -76,9 +85,9 @@ extension MosaicPlan {
 }
 
 extension PixelWindow {
-    /// Its blocks, counted from its own corner, row by row.
+    /// The window's blocks, counted from its corner, row by row.
     public var blocks: [PixelWindow] {
-        let edge = MosaicPlan.blockEdge
+        let edge = Grid.blockEdge
         return stride(from: y, to: endY, by: edge).flatMap { top in
             stride(from: x, to: endX, by: edge).map {
                 PixelWindow(x: $0, y: top, width: edge, height: edge).intersection(self)

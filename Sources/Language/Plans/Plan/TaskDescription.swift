@@ -1,22 +1,27 @@
+import Basics
+public import Requests
+
+/// Serialises the inputs of a task for its cache key, and lists the files that a plan reads.
 extension MosaicPlan {
-    /// All that decides a task's bytes, except the engine itself (whose fingerprint the shell adds): grid
-    /// cell, scenes, bands, radiometry, indices, rules, encoding (Jobs.md, Results).
+    /// Returns everything that affects a task's result: grid cell, scenes, bands, radiometry, outputs, rules
+    /// and encoding. The caller adds the engine's fingerprint (Jobs.md, Results).
     ///
-    /// The number of tasks, their order and scenes elsewhere leave it alone, so adding a scene changes the
-    /// keys of the tasks that it touches and of no others.
+    /// Other tasks and their scenes do not affect it, so a new scene changes only the keys of the tasks that
+    /// it touches.
     ///
-    /// - Parameter graph: the plan's, where many tasks are described.
+    /// - Parameter graph: the plan's graph, to avoid rebuilding it for each task.
     public func description(of task: MosaicTask, in graph: PlanGraph? = nil) -> CanonicalBytes {
         let (graph, isOverTime) = (graph ?? PlanGraph(self), hasTimeFormulas)
         let hasComposites = indices.contains { !$0.isOverTime }
-        // The order of the scenes tells the rules apart that take the first one.
+        // Methods that take the first valid scene differ only in the order of the scenes.
         let rule = rules.select.pick == .first ? "first" : rules.select.statistic.name
+        // The order decides which scene counts where those of one satellite pass overlap.
         let order = graph.passOrder(of: task)
         let numbers = hasComposites ? task.scenes : order.map { task.scenes[$0] }
         var bytes = CanonicalBytes("arbutus task 3")
-        var lattice = grid
-        (lattice.columns, lattice.rows) = (0, 0)
-        bytes.append(lattice)
+        var unsizedGrid = grid
+        (unsizedGrid.columns, unsizedGrid.rows) = (0, 0)
+        bytes.append(unsizedGrid)
         for value in [task.window.x, task.window.y, task.window.width, task.window.height] {
             bytes.append(value)
         }
@@ -34,7 +39,7 @@ extension MosaicPlan {
                 bytes.append(scenes[number].acquired)
             }
             if isOverTime { bytes.append(scenes[number].cloudCover) }
-            // Where a warped scene comes to lie depends on the grid files that PROJ finds.
+            // The position of a warped scene depends on the datum shift grids that PROJ finds.
             let extent = extents[number]
             for edge in [extent.left, extent.bottom, extent.right, extent.top] { bytes.append(edge) }
             if hasCornerPixels(of: number, in: task.window, bands: bands) { bytes.append("corner pixels") }
@@ -45,7 +50,7 @@ extension MosaicPlan {
         return bytes
     }
 
-    /// Says which of a task's scenes count once where they overlap.
+    /// Appends which of a task's scenes share a satellite pass, and so count once where they overlap.
     private func describe(_ passes: Overpasses, of scenes: [Int], _ bytes: inout CanonicalBytes) {
         var first: [Int: Int] = [:]
         for (place, number) in scenes.enumerated() {
@@ -56,6 +61,28 @@ extension MosaicPlan {
             for value in [place, earlier] { bytes.append(value) }
             bytes.append("are one pass")
         }
+    }
+
+    /// Returns what affects the result of a function's task beside its input, which the caller adds.
+    public func description(of task: MosaicTask, _ chunk: FunctionInput.Chunk) -> CanonicalBytes {
+        var bytes = CanonicalBytes("arbutus function 1")
+        guard let function else { return bytes }
+        bytes.append(function.program?.identity)
+        bytes.append("\(function.environment ?? 0) \(function.probe?.localModules ?? "")")
+        bytes.append(function.overview?.sheets)
+        bytes.append(grid(of: task).part(task.window))
+        for window in [chunk.inner, chunk.window] {
+            for value in [window.x, window.y, window.width, window.height] { bytes.append(value) }
+        }
+        for step in function.steps { bytes.append("\(step.period ?? "") \(step.start)") }
+        for input in function.inputs { bytes.append("\(input.name) \(input.title) \(input.unit ?? "")") }
+        for output in indices {
+            bytes.append("\(output.name) \(output.classes?.map(\.value) ?? [])")
+            describe(output, &bytes)
+        }
+        // A table may be grouped by an output, which the input's rules do not name.
+        bytes.append(rules.areas.map { "\($0.by ?? "") \($0.columns.contains(.mode))" })
+        return bytes
     }
 
     private func describeRules(_ bytes: inout CanonicalBytes) {
@@ -82,7 +109,7 @@ extension MosaicPlan {
             bytes.append(guide.text)
             bytes.append(guide.canMaskSnow)
         }
-        if let own = rules.ownBands { bytes.append("own bands \(own)") }
+        if let storedBands = rules.ownBands { bytes.append("own bands \(storedBands)") }
         if let lone = rules.loneBands { bytes.append("lone bands \(lone)") }
         if let masks = rules.maskBands { bytes.append("masks as stored \(masks)") }
         if let season = rules.season { bytes.append("season from \(season.text)") }
@@ -103,7 +130,7 @@ extension MosaicPlan {
         }
     }
 
-    private func describe(_ index: SpectralIndex, _ bytes: inout CanonicalBytes) {
+    private func describe(_ index: OutputLayer, _ bytes: inout CanonicalBytes) {
         bytes.append(index.formulaText)
         bytes.append(index.range.low)
         bytes.append(index.range.high)
@@ -112,7 +139,8 @@ extension MosaicPlan {
         if index.isDiscrete { bytes.append("overviews of dates") }
         if let formula = index.formula.overTime {
             bytes.append("by \(formula.method)")
-            // Steps act on an index, but on the bands of an expression with the same text.
+            // Temporal resampling applies to an index's values, but to an expression's bands. So the two need
+            // different keys even if their text is the same.
             let isBuiltInText = BuiltInIndex.all.contains { $0.formula == index.formulaText }
             if index.isOwnIndex == true { bytes.append("as an index") }
             if isBuiltInText, formula.inputs.allSatisfy(\.formula.isReflectance) { bytes.append("of bands") }
@@ -120,7 +148,7 @@ extension MosaicPlan {
         if case .program(let program) = index.formula, program.usesDates || !program.layers.isEmpty {
             bytes.append("where there is \(program.bands)")
         }
-        // An expression may read `red`, too, and choose its scenes otherwise.
+        // An expression may also be just `red`, but it selects scenes differently from the band output.
         guard case .reflectance = index.formula else { return }
         bytes.append(index.isTrueColour ? "true colour 1" : "reflectance")
     }
@@ -143,25 +171,26 @@ extension MosaicPlan {
         bytes.append(band.number)
         bytes.append(band.grid)
         bytes.append(band.sample.rawValue)
-        bytes.append(band.nodata)
+        bytes.append(band.nodata.value)
         bytes.append(band.radiometry.scale)
         bytes.append(band.radiometry.offset)
-        // Only where they change a byte: the keys of other bands are as they were before these rules.
-        if let zero = band.zero { bytes.append("0 is \(zero.rawValue)") }
-        for companion in band.companions ?? [] {
+        // The remaining properties are appended only if set, so that other bands keep their released keys.
+        if let zero = band.nodata.zero { bytes.append("0 is \(zero.rawValue)") }
+        for companion in band.nodata.companions {
             bytes.append(companion.address)
             bytes.append(companion.size)
             bytes.append(companion.version)
         }
-        if let flags = band.flags { bytes.append("flags are \(flags.rawValue)") }
-        if let numbers = band.maskNumbers { bytes.append("numbers are \(numbers)") }
-        if let coding = band.coding { bytes.append("coded \(coding.text)") }
+        if case .numbers(let numbers) = band.decoding { bytes.append("numbers are \(numbers)") }
+        if case .flags(let coding) = band.decoding {
+            bytes.append(QualityFlags(coding).map { "flags are \($0.rawValue)" } ?? "coded \(coding.text)")
+        }
         if band.radiometry.keepsSign == true { bytes.append("keeps its sign") }
         if band.chunks?.isVariable == true { bytes.append("lies by its coordinates") }
-        if let gaps = band.gaps {
+        if let gaps = band.nodata.gaps {
             bytes.append("without \(gaps.values), within \(gaps.valid.map { [$0.low, $0.high] } ?? [])")
         }
-        if band.assumesFill == true { bytes.append("without the usual fill") }
+        if band.nodata.assumesFill { bytes.append("without the usual fill") }
         if let isClasses = band.isClasses { bytes.append(isClasses ? "classes" : "measurements") }
         if let tiling = band.tiling { bytes.append(tiling) }
         for part in band.parts ?? [] {
@@ -170,30 +199,30 @@ extension MosaicPlan {
         }
     }
 
-    /// Addresses of the files that hold these bands of any scene.
+    /// Returns the paths or URLs of the files that hold these bands, in all scenes.
     public func files(of bands: some Sequence<String>) -> Set<String> {
         Set(scenes.flatMap { scene in bands.flatMap { scene.bands[$0]?.files ?? [] } }.map(\.address))
     }
 
-    /// Addresses of all files that the tasks read.
+    /// The paths or URLs of all files that the tasks read.
     public var files: Set<String> {
         let masks =
             rules.mask == .none ? [] : scenes.flatMap { $0.classification?.files ?? [] }.map(\.address)
         return files(of: usedBands).union(masks).union(sideFiles)
     }
 
-    /// Addresses of its layers and models.
+    /// The paths or URLs of the plan's layers and models.
     public var sideFiles: [String] {
         layers.map(\.file.address)
             + (rules.models?.values.map(\.source).filter(PlannedModel.isAddress).sorted() ?? [])
     }
 
-    /// Its layers, in the order of their names.
+    /// The static raster layers, sorted by name.
     public var layers: [Band] { (rules.layers ?? [:]).sorted { $0.key < $1.key }.map(\.value) }
 
     /// The bands that the indices use, the condition, and the index that chooses between scenes, sorted.
     public var usedBands: [String] {
         let others = [rules.guide?.formula, rules.condition?.formula].flatMap { $0?.bands ?? [] }
-        return Set(indices.flatMap(\.bands) + others).sorted()
+        return Set((function?.inputs ?? indices).flatMap(\.bands) + others).sorted()
     }
 }

@@ -1,56 +1,63 @@
-/// What a task holds of each pixel, and which of its blocks it renders together (Engine.md, Memory). None of
-/// this decides a byte.
+public import Basics
+
+/// Estimates the memory that a task needs, and groups its blocks into batches that fit (Engine.md, Memory).
+/// Batching does not affect the output.
 public struct TaskMemory: Sendable {
-    private static let blockPixels = MosaicPlan.blockEdge * MosaicPlan.blockEdge
-    /// So many steps may be at work at once before their series go to the disk.
+    private static let blockPixels = Grid.blockEdge * Grid.blockEdge
+    /// The number of time steps (periods of temporal resampling) that may be in progress before their series
+    /// spill to disk.
     private static let stepsAtOnce = 4
 
-    /// Bytes of a pixel that do not grow with the dates.
+    /// The bytes per pixel that do not depend on the number of dates.
     public let resultBytes: Int
-    /// Bytes of a pixel's observations.
+    /// The bytes per pixel for observations.
     public let seriesBytes: Int
-    /// Bytes of a pixel's steps.
+    /// The bytes per pixel for time steps.
     public let stepBytes: Int
-    /// Bytes of series that every worker has room for.
-    public let ownBytes: Int
+    /// The bytes for time series that are reserved for every worker.
+    public let reservedBytes: Int
     /// Bytes that a thread holds while it computes.
     public let workBytes: Int
 
     public init(_ task: TaskGraph) {
-        let longest = task.steps.max { $0.name.scenes.count < $1.name.scenes.count }
-        let sweeps = task.sweeps.map(\.sweep) + [longest.map(task.sweep)].compactMap(\.self)
-        let outputs = task.graph.outputs.reduce(4 * task.graph.layers.count) { $0 + 4 * $1.planes.count + 3 }
-        let overSteps = task.overSteps.map { 4 * $0.targets.count + task.reasons.count } ?? 0
-        resultBytes = sweeps.reduce(outputs + overSteps) { $0 + $1.resultBytes }
-        let isShort = longest.map { !TaskDepth.isDeep($0.name.scenes) } ?? false
+        // A sweep reads a set of scenes once. The time step with the most scenes has the largest sweep.
+        let deepestStep = task.steps.max { $0.cacheKey.scenes.count < $1.cacheKey.scenes.count }
+        let sweeps = task.sweeps.map(\.sweep) + [deepestStep.map(task.sweep)].compactMap(\.self)
+        let outputBytes = task.graph.outputs.reduce(4 * task.graph.layers.count) {
+            $0 + 4 * $1.planes.count + 3
+        }
+        let overStepsBytes = task.overSteps.map { 4 * $0.targets.count + task.reasons.count } ?? 0
+        resultBytes = sweeps.reduce(outputBytes + overStepsBytes) { $0 + $1.resultBytes }
+        let areStepsShallow = deepestStep.map { !TaskDepth.isDeep($0.cacheKey.scenes) } ?? false
         seriesBytes =
-            (sweeps.map(\.seriesBytes).max() ?? 0) * (isShort ? min(task.steps.count, Self.stepsAtOnce) : 1)
+            (sweeps.map(\.seriesBytes).max() ?? 0)
+            * (areStepsShallow ? min(task.steps.count, Self.stepsAtOnce) : 1)
         stepBytes = task.steps.count * (4 * task.stepNodes.count + task.graph.inputs.count)
-        ownBytes =
-            sweeps.flatMap(\.kept.values).reduce(0) { $0 + 4 * min($1, TaskDepth.shallowScenes) }
+        reservedBytes =
+            sweeps.flatMap(\.storedSeriesRows.values).reduce(0) { $0 + 4 * min($1, TaskDepth.shallowScenes) }
             * Self.blockPixels
         workBytes = (sweeps.map(\.stage) + [task.overSteps].compactMap(\.self)).map(\.bytes).max() ?? 0
     }
 
-    /// Bytes of results beyond a worker's own, for so many pixels together.
+    /// Returns the bytes of results that a batch needs beyond a worker's reserved memory.
     public func borrowedResultBytes(pixels: Int) -> Int { max(0, pixels - Self.blockPixels) * resultBytes }
 
-    /// Each step has chunks of its own, which may be half empty.
-    public func roomForSteps(pixels: Int) -> Int { 2 * pixels * stepBytes }
+    /// Returns the bytes for time steps. Each step has separate chunks, which may be half empty.
+    public func bytesForSteps(pixels: Int) -> Int { 2 * pixels * stepBytes }
 
-    /// Bytes beyond a worker's own with which so many pixels need no disk.
+    /// Returns the extra bytes that a batch needs to avoid spilling to disk.
     ///
     /// - Parameter withSteps: false where steps outlast the task, and so are counted apart.
     public func wantedBytes(pixels: Int, withSteps: Bool) -> Int {
-        borrowedResultBytes(pixels: pixels) + max(0, pixels * seriesBytes - ownBytes)
-            + (withSteps ? roomForSteps(pixels: pixels) : 0)
+        borrowedResultBytes(pixels: pixels) + max(0, pixels * seriesBytes - reservedBytes)
+            + (withSteps ? bytesForSteps(pixels: pixels) : 0)
     }
 
     /// Groups blocks, so that a source block under several of them is decoded once.
     ///
     /// - Parameters:
-    ///   - bytes: of memory beyond a worker's own.
-    ///   - diskBytes: for the series that do not fit there.
+    ///   - bytes: the memory available beyond a worker's reserve.
+    ///   - diskBytes: the disk space for series that do not fit in memory.
     public func batches(of blocks: [PixelWindow], bytes: Int, diskBytes: Int) -> [[PixelWindow]] {
         var (batches, pixels) = ([[PixelWindow]](), 0)
         for block in blocks {

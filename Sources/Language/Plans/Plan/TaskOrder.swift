@@ -1,9 +1,10 @@
-/// How tasks follow each other. A job is shared out in ranges of this order, and a source block that lies on
-/// both sides of a cut is decoded twice: the fewer neighbours a cut parts that share blocks, the better.
+import Basics
+
+/// The order in which tasks traverse the grid. Nodes take ranges of this order, and a source block that two
+/// ranges share is decoded twice, so tasks that share blocks should be close.
 ///
-/// Where the edges of the tasks are also edges of the sources' blocks from above to below, a row shares
-/// nothing with the next one, and rows part the fewest; columns likewise. Otherwise neighbours share blocks
-/// in both directions, and a Hilbert curve keeps both close.
+/// Row order is best if task rows align with the source blocks, and column order if task columns do.
+/// Otherwise a Hilbert curve keeps neighbours close in both directions.
 enum TaskOrder: Equatable {
     case rows, columns, hilbert
 
@@ -31,7 +32,7 @@ enum TaskOrder: Equatable {
 
     private static func isWhole(_ value: Double) -> Bool { abs(value - value.rounded()) < 1e-6 }
 
-    /// The place in the order of a cell of `columns` × `rows` tasks.
+    /// Returns the position of a cell in a grid of `columns` × `rows` tasks.
     func place(column: Int, row: Int, columns: Int, rows: Int) -> Int {
         switch self {
         case .rows: return row * columns + column

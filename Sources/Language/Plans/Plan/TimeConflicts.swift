@@ -1,5 +1,9 @@
-// Refuses combinations of the options of time whose result would not be what they say (Expressions.md,
-// Order). Stored plans are not checked again.
+public import Basics
+import Requests
+
+// Rejects combinations of time options that would give misleading results (Expressions.md, Order). A bracket
+// is a date selector, as in `ndvi[2024]`, and a step is a resampling period. Stored plans are not checked
+// again.
 
 extension MosaicPlan {
     /// - Throws: `PlanError` with a remedy.
@@ -17,27 +21,30 @@ extension MosaicPlan {
             ", or use `each=\($0.rawValue)` to compare the same part of each year"
         }
         throw PlanError(
-            "every statistic has a bracket, so `each=\(each.rawValue)` would repeat one result "
-                + "under the name "
-                + "of each period; leave out `each`\(other ?? "")")
+            "every statistic has its own period in brackets, so `each=\(each.rawValue)` would give the "
+                + "same result for every period; leave out `each`\(other ?? "")"
+        )
     }
 
-    /// A short step belongs to a bracket by its centre. That is too coarse for a year, and for a step that
-    /// is longer than the bracket.
+    /// Checks a date selector (bracket) that cuts through time steps. A step is selected if its centre is in
+    /// the bracket, which is too coarse for yearly steps and for steps longer than the bracket.
     private func check(_ bracket: DateRange, against time: TimeRules, _ times: Set<Double>) throws {
         guard let rule = time.steps, rule != .date, !bracket.isWhole(rule) else { return }
         let steps = time.steps(from: times.min() ?? .nan, to: times.max() ?? .nan)
-        let isCut = steps.contains { step in
+        let cutsAStep = steps.contains { step in
             let whole = DateRange(from: step.covered.lowerBound, to: step.covered.upperBound - 1)
             let isInside =
                 bracket.contains(step.covered.lowerBound) && bracket.contains(step.covered.upperBound - 1)
             return bracket.overlaps(whole) && !isInside
         }
         let days = ((bracket.end ?? .infinity) - (bracket.start ?? -.infinity)) / 86_400
-        guard isCut, rule == .year || days + 3 < Double(rule.days) else { return }
+        // The 3 days of tolerance keep a short month such as February from counting as less than a step.
+        guard cutsAStep, rule == .year || days + 3 < Double(rule.days) else { return }
         throw PlanError(
-            "the bracket [\(bracket.text)] cuts a step, which has one value for the whole \(rule.title); use "
-                + "`step=\(bracket.isWhole(.month) ? "month" : "date")`, or select the season with `months`")
+            "the period [\(bracket.text)] covers only part of a time step, which has one value for the whole "
+                + "\(rule.title); use `step=\(bracket.isWhole(.month) ? "month" : "date")`, or select the "
+                + "season with `months`"
+        )
     }
 
     private func checkColumns(of formula: TimeFormula, _ time: TimeRules, _ times: Set<Double>) throws {
@@ -45,8 +52,8 @@ extension MosaicPlan {
         guard let first = periods.first else { return }
         guard time.each == nil else {
             throw PlanError(
-                "the model takes columns of fixed periods, such as \(first.name), "
-                    + "and gives one result; leave out `each`"
+                "the model takes inputs from fixed periods, such as \(first.name), and gives one result; "
+                    + "leave out `each`"
             )
         }
         let dates =
@@ -54,8 +61,9 @@ extension MosaicPlan {
             ? Array(times) : time.steps(from: times.min() ?? .nan, to: times.max() ?? .nan).map(\.centre)
         guard let empty = periods.first(where: { !dates.contains(where: $0.contains) }) else { return }
         throw PlanError(
-            "the model takes a column of \(empty.name), and the job has no date then; add such scenes, or "
-                + "write the arguments for other dates between the model's parentheses")
+            "the model needs an input from \(empty.name), but the job has no scene in that period; add "
+                + "scenes of that period, or call the model with explicit arguments for other dates"
+        )
     }
 
     private func checkPeriods(
@@ -68,8 +76,8 @@ extension MosaicPlan {
             guard dates == [nil], window.lag != 0 || window.length > 1, maxDates <= max(1, abs(window.lag))
             else { continue }
             throw PlanError(
-                "in \(name), lag and moving stay within the `months` of one \(each.title), which has too few "
-                    + "dates for them; use `step=\(each.rawValue)` to count whole periods, "
+                "in \(name), lag and moving have too few dates, because they use only the selected "
+                    + "`months` of one \(each.title); use `step=\(each.rawValue)` to count whole periods, "
                     + "or leave out `each`"
             )
         }
@@ -81,24 +89,26 @@ extension MosaicPlan {
             == true
         {
             throw PlanError(
-                "\(part.text) would see a single value, because `fill` first reduces each \(each.title) by "
+                "\(part.text) would be computed from a single value, because `fill` first composites each "
+                    + "\(each.title) with "
                     + "`select=\(rules.select)`; use `step=\(each.days > 20 ? "10-days" : "date")`, "
                     + "or leave out `fill`"
             )
         }
     }
 
-    /// Warns of a reference that has all seasons, where each result has only one.
+    /// Warns if an output is the same for all periods, or if each period is compared with a reference that
+    /// spans all seasons.
     public var referenceWarning: JobWarning? {
-        guard let time = rules.time, let each = time.each, !each.joinsYears, mosaicCount > 1 else {
+        guard let time = rules.time, let each = time.each, !each.poolsYears, mosaicCount > 1 else {
             return nil
         }
-        let names = Set(indices.flatMap { BandWords.all(in: $0.formulaText) })
+        let names = Set(indices.flatMap { FormulaNames.all(in: $0.formulaText) })
         if let constant = indices.first(where: { $0.ignoresPeriod && !names.contains($0.name) }) {
             return JobWarning(
                 .time,
                 "\(constant.name) is the same for all periods of `each`, "
-                    + "because each of its statistics has a bracket"
+                    + "because each of its statistics has a fixed period in brackets"
             )
         }
         guard let rule = each.overYears, time.months?.months.count != 1,
@@ -106,21 +116,21 @@ extension MosaicPlan {
         else { return nil }
         return JobWarning(
             .time,
-            "the bracket [\(bracket.text)] has all seasons, whichever period of `each` is computed; "
-                + "to compare "
-                + "with the same part of those years, use `each=\(rule.rawValue)` and a bracket on both sides"
+            "the period [\(bracket.text)] includes all seasons, so every period of `each` is compared "
+                + "with whole years; to compare it with the same part of those years, use "
+                + "`each=\(rule.rawValue)` and put a period in brackets on both sides of the comparison"
         )
     }
 }
 
-extension SpectralIndex {
+extension OutputLayer {
     fileprivate var ignoresPeriod: Bool {
         formula.overTime.map { !$0.seesPeriod && $0.recurringBrackets == nil } ?? false
     }
 }
 
-extension TimeNode {
-    /// Returns the statistic that it computes over the mosaic's period, if it does so.
+extension GraphNode {
+    /// Returns the statistic that the node computes over the mosaic's period, if any.
     fileprivate func statisticOfPeriod(in formula: TimeFormula) -> Statistic? {
         if case .reduce(let rule, .period) = operation { return rule.statistic }
         guard case .percentile(let percent) = operation,
@@ -131,7 +141,7 @@ extension TimeNode {
 }
 
 extension PeriodRule {
-    /// The rule that joins the same period of all years, where there is one.
+    /// The rule that groups the same period across all years, such as all Marches, if there is one.
     fileprivate var overYears: PeriodRule? {
         switch self {
         case .month: .monthOfYear

@@ -1,0 +1,120 @@
+public import Basics
+public import Requests
+
+/// A user's Python function in a plan, with the description of its input (Functions.md).
+///
+/// Each task of such a plan is one chunk with all periods. The plan has no periods itself: its outputs are
+/// the function's variables, those with time once for each period.
+public struct PlannedFunction: Codable, Hashable, Sendable {
+    /// The code or a file of the function.
+    public struct File: Codable, Hashable, Sendable {
+        /// The content behind `PlannedModel.inlinePrefix`, or a path, which only `run` reads.
+        public let source: String
+        public let digest: String
+
+        public init(source: String, digest: String) { (self.source, self.digest) = (source, digest) }
+    }
+
+    /// The code, arguments and files that a process loads before its first chunk.
+    public struct Program: Codable, Hashable, Sendable {
+        /// `FILE:NAME` for source code, and a plain name for a pickle.
+        public let name: String
+        public let code: File
+        public let arguments: [String: String]
+        public let files: [String: File]
+
+        public init(name: String, code: File, arguments: [String: String], files: [String: File]) {
+            (self.name, self.code, self.arguments, self.files) = (name, code, arguments, files)
+        }
+
+        /// A text that differs between programs that may give different results.
+        public var identity: String {
+            let pairs = [arguments, files.mapValues(\.digest)].map { $0.sorted { $0.key < $1.key } }
+            return "\(name) \(code.digest) \(pairs.map { $0.map { [$0.key, $0.value] } })"
+        }
+    }
+
+    /// An entry of the time axis, which is the same for all chunks and sheets.
+    public struct Step: Codable, Hashable, Sendable {
+        /// The name of the period, or nil in a job without periods.
+        public let period: String?
+        /// The first and the last time, in seconds since 1970. The first is the coordinate.
+        public let start, end: Double
+    }
+
+    /// The size of the sheets from which an overview is made, and its downsampling factor.
+    public struct Overview: Codable, Hashable, Sendable {
+        public let side, scale: Int
+        /// The hash of the whole mosaic's task keys, which determine the sheets.
+        let sheets: String
+    }
+
+    /// The most rasters that a function may give, because one task result lists all of them.
+    public static let maxRasters = 5000
+
+    /// Is nil while only the input is needed, as for the probe.
+    public var program: Program?
+    public var probe: FunctionProbe?
+    /// The fingerprint of the Python environment that all tasks must use.
+    public var environment: UInt64?
+    /// The limits of the process: its memory beside the chunk in bytes, and its seconds for one chunk.
+    public var allowance: Int?
+    public var timeout = MosaicRequest.defaultFunctionTimeout
+    public let margin: Int
+    public let steps: [Step]
+    /// The outputs that the job would have without the function.
+    public let inputs: [OutputLayer]
+    /// The periods of the input. A sheet lacks those in which it has no scene.
+    public internal(set) var periods: [MosaicPeriod]?
+    /// The whole mosaic in the pixels of a sheet, whose margins reach into it.
+    var whole: PixelWindow?
+    /// Is true if the grid ends at the outermost fields, whose margins then reach to the edge of the scenes.
+    var readsBeyondGrid = false
+    /// Is set in the plan of an overview, whose tasks shrink the finished sheets and call no function.
+    public internal(set) var overview: Overview?
+
+    /// The number of planes in a chunk.
+    public var inputPlanes: Int { steps.count * inputs.reduce(0) { $0 + ($1.isTrueColour ? 3 : 1) } }
+
+    /// Returns the most memory that the function's process may use for a chunk of this size.
+    public func memoryLimit(for window: PixelWindow) -> Int {
+        let pixels = window.padded(by: margin).count
+        let chunk = 4 * pixels * inputPlanes
+        // The probe sees neither the allocations of compiled libraries nor a chunk with other data,
+        // so 128 MiB and a quarter are added to what it measured.
+        let measured = probe.map {
+            $0.baseBytes + (128 << 20) + max(chunk, $0.bytesPerPixel * pixels / 4 * 5)
+        }
+        return chunk + (allowance ?? measured ?? (1 << 30) + 4 * chunk)
+    }
+}
+
+extension PlannedFunction {
+    /// Describes the input of a function from the plan of the same job without it.
+    public init(input plan: MosaicPlan, of request: MosaicRequest) {
+        func step(_ name: String?, _ times: [Double]) -> Step {
+            Step(period: name, start: times.min()?.rounded() ?? 0, end: times.max()?.rounded() ?? 0)
+        }
+        let steps = plan.periods?.map { period in
+            let span = period.span.map { [$0.lowerBound, $0.upperBound] }
+            return step(period.name, span ?? period.scenes.compactMap { plan.scenes[$0].acquired })
+        }
+        self.init(
+            margin: request.margin ?? 0,
+            steps: steps?.sorted { ($0.start, $0.period ?? "") < ($1.start, $1.period ?? "") }
+                ?? [step(nil, plan.scenes.compactMap(\.acquired))],
+            inputs: plan.indices, periods: plan.periods?.map(\.withoutTasks))
+        readsBeyondGrid = request.fields != nil && request.area == nil && request.like == nil
+        allowance = request.functionMemory.map { Int($0 * 1e6) }
+        timeout = request.functionTimeout ?? timeout
+    }
+}
+
+extension MosaicPeriod {
+    /// The period without the numbers of its tasks.
+    var withoutTasks: MosaicPeriod {
+        var period = self
+        (period.taskCount, period.taskNumbers) = (0, nil)
+        return period
+    }
+}
