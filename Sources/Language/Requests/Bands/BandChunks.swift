@@ -1,17 +1,17 @@
-/// How a band of a cube is stored together with others (Cubes.md).
+/// Describes the chunk layout of the data cube that contains a band (Cubes.md).
 public struct BandChunks: Codable, Hashable, Sendable {
     public let columns: Int
     public let rows: Int
-    /// Bands in a chunk.
+    /// The number of bands in a chunk.
     public let depth: Int
-    /// Bands in the cube.
+    /// The number of bands in the cube.
     public let count: Int
-    /// true: the cube is a variable of NetCDF or Zarr. false: it is a raster whose bands are dates.
+    /// Is true for a NetCDF or Zarr variable, and false for a raster with one band per date.
     public let isVariable: Bool
 
-    /// Bytes of a decoded chunk, at most.
+    /// The maximum size of a decoded chunk.
     public static let maxBytes = 0xFFFF_FFFF
-    /// Small chunks are decoded together, up to so many bytes.
+    /// Small chunks are decoded in groups of up to this size.
     public static let tileBytes = 8 << 20
 
     public init(columns: Int, rows: Int, depth: Int, count: Int, isVariable: Bool) {
@@ -22,7 +22,7 @@ public struct BandChunks: Codable, Hashable, Sendable {
     /// Samples in a chunk.
     public var samples: Int { columns * rows * depth }
 
-    var isValid: Bool {
+    package var isValid: Bool {
         min(columns, rows, depth, count) >= 1
             && Double(columns) * Double(rows) * Double(depth) <= Double(Self.maxBytes)
     }

@@ -1,5 +1,5 @@
-/// What the numbers of a band mean, merged from all who say something (Description.md). The fields are those
-/// of `BandFacts`.
+/// Describes how to interpret a band's samples: scale, offset, nodata and unit. It merges the `BandFacts` of
+/// all metadata sources, and records the origin of each value (Description.md).
 public struct BandDescription: Codable, Hashable, Sendable {
     public var scale: Fact<Double>?
     public var offset: Fact<Double>?
@@ -8,7 +8,7 @@ public struct BandDescription: Codable, Hashable, Sendable {
     public var unit: Fact<String>?
     public var isClasses: Fact<Bool>?
     public var isReflectance: Fact<Bool>?
-    /// Whether the usual fill of its type is no data, because the band declares none.
+    /// Whether conventional fill values such as −9999 count as nodata, because the band declares none.
     public var assumesFill: Bool
 
     private enum CodingKeys: String, CodingKey {
@@ -21,26 +21,34 @@ public struct BandDescription: Codable, Hashable, Sendable {
     /// Takes each field from the first source that has it, in the order of `FactOrigin`.
     public init(merging sources: [FactOrigin: BandFacts], of sample: SampleType) {
         let ordered = FactOrigin.allCases.compactMap { origin in sources[origin].map { (origin, $0) } }
-        func all<Value>(_ field: (BandFacts) -> Value?) -> [Fact<Value>] {
+        func candidates<Value>(_ field: (BandFacts) -> Value?) -> [Fact<Value>] {
             ordered.compactMap { origin, facts in field(facts).map { Fact($0, origin) } }
         }
-        (scale, valid, unit) = (all(\.scale).first, all(\.valid).first, all(\.unit).first)
-        (isClasses, isReflectance) = (all(\.isClasses).first, all(\.isReflectance).first)
+        (scale, valid, unit) = (
+            candidates(\.scale).first, candidates(\.valid).first, candidates(\.unit).first
+        )
+        (isClasses, isReflectance) = (candidates(\.isClasses).first, candidates(\.isReflectance).first)
 
-        // An offset belongs to the scale that it was written with.
+        // Ignore an offset from a source that declares a different scale.
         let factor = scale?.value ?? 1
-        offset = all { Self.agree($0.scale ?? factor, factor) ? $0.offset : nil }.first
+        offset = candidates { Self.agree($0.scale ?? factor, factor) ? $0.offset : nil }.first
 
-        let lists = all(\.nodata)
-        let declared = lists.filter { [.option, .userProfile, .item, .file].contains($0.origin) }
+        let nodataLists = candidates(\.nodata)
+        let declared = nodataLists.filter { [.option, .userProfile, .item, .file].contains($0.origin) }
         assumesFill = declared.isEmpty
-        guard var first = lists.first else { return }
-        // Overruling must not make a measurement of a file's fill. Only 0 is often declared by mistake.
-        let (isOption, isNone) = (first.origin == .option, first.value.isEmpty && first.origin != .item)
-        for value in declared.flatMap(\.value) where !isNone && !first.value.contains(value) {
-            if isOption ? sample.usualFill?.contains(value) == true : value != 0 { first.value.append(value) }
+        guard var merged = nodataLists.first else { return }
+        // The first source wins, but must not turn a file's fill value into data, so the declared values are
+        // added: under an option the conventional fill values, and otherwise all but 0, which is often
+        // declared by mistake.
+        let (isOption, disablesNodata) = (
+            merged.origin == .option, merged.value.isEmpty && merged.origin != .item
+        )
+        for value in declared.flatMap(\.value) where !disablesNodata && !merged.value.contains(value) {
+            if isOption ? sample.usualFill?.contains(value) == true : value != 0 {
+                merged.value.append(value)
+            }
         }
-        nodata = first
+        nodata = merged
     }
 
     /// Whether two scales are the same but for the rounding to float32.

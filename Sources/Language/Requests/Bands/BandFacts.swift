@@ -1,18 +1,19 @@
-/// What one source says of a band; nil where it is silent (Description.md).
+/// The metadata that one source, such as a file or a STAC item, gives for a band. Unspecified fields are nil
+/// (Description.md).
 public struct BandFacts: Codable, Hashable, Sendable {
     /// value = scale · stored number + offset.
     public var scale: Double?
     public var offset: Double?
-    /// The stored numbers that mean no data. An empty list says that none does, but for NaN.
+    /// The nodata values. An empty list means that only NaN is nodata.
     public var nodata: [Double]?
-    /// Stored numbers outside it mean no data.
+    /// Samples outside this range are nodata.
     public var valid: ValueRange?
     public var unit: String?
-    /// Whether its numbers are codes or bits, which have no mean.
+    /// Whether the samples are class codes or bit flags, which cannot be averaged.
     public var isClasses: Bool?
     public var isReflectance: Bool?
 
-    /// The most values without data that a source can name.
+    /// The maximum number of nodata values per source.
     public static let maxNodata = 32
 
     public init(
@@ -23,9 +24,8 @@ public struct BandFacts: Codable, Hashable, Sendable {
         (self.unit, self.isClasses, self.isReflectance) = (unit, isClasses, isReflectance)
     }
 
-    /// The same without a scale and an offset that cannot be, or that change nothing: programs write 1 and 0
-    /// where they know neither.
-    public var withoutIdleScale: BandFacts {
+    /// A copy without an invalid or identity scale and offset. Programs write 1 and 0 when they know neither.
+    public var withoutIdentityScale: BandFacts {
         var facts = self
         facts.scale = scale.flatMap { Float($0).isNormal ? $0 : nil }
         facts.offset = offset.flatMap { Float($0 / (facts.scale ?? 1)).isFinite ? $0 : nil }
@@ -34,19 +34,20 @@ public struct BandFacts: Codable, Hashable, Sendable {
     }
 }
 
-/// Who says a fact. The cases are in the order in which they count.
+/// The source of a metadata value, in order of precedence.
 public enum FactOrigin: String, Codable, CaseIterable, Sendable {
     case option
     case userProfile = "user_profile"
-    /// What a built-in profile says that the maker's files get wrong.
+    /// A profile is the YAML description of a satellite product. A built-in one corrects a known error in the
+    /// provider's files.
     case correction
     case item, file, profile, name
     /// How the request's formulas use the band.
     case formula
     case pixels, assumed
 
-    /// For people.
-    public var words: String {
+    /// The display name.
+    public var displayName: String {
         switch self {
         case .userProfile: "your profile"
         case .correction: "profile"
@@ -55,7 +56,7 @@ public enum FactOrigin: String, Codable, CaseIterable, Sendable {
     }
 }
 
-/// A value, and who says it.
+/// A metadata value with its source.
 public struct Fact<Value: Codable & Hashable & Sendable>: Codable, Hashable, Sendable {
     public var value: Value
     public var origin: FactOrigin

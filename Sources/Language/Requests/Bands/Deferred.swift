@@ -48,11 +48,13 @@ public struct Deferred<Value: Codable & Hashable & Sendable>: Codable, Hashable,
     }
 
     /// What the property held before `postpone`, or else the property itself.
-    var template: Deferred { if case .pending(let template, _) = storage { template } else { self } }
+    package var template: Deferred { if case .pending(let template, _) = storage { template } else { self } }
 
-    var isDecoded: Bool { if case .pending(_, let decoded) = storage { decoded.isComputed } else { true } }
+    package var isDecoded: Bool {
+        if case .pending(_, let decoded) = storage { decoded.isComputed } else { true }
+    }
 
-    mutating func postpone(_ decode: @escaping @Sendable () -> Deferred) {
+    package mutating func postpone(_ decode: @escaping @Sendable () -> Deferred) {
         storage = .pending(template: self, Lazy(decode))
     }
 

@@ -1,13 +1,13 @@
-/// How the numbers of a classification become SCL classes (Profiles.md, Masks). The first flag that a pixel
-/// has gives its class.
+/// Translates the samples of a quality band to Sentinel-2 scene classification (SCL) classes. The first
+/// matching flag gives a pixel's class (Profiles.md, Masks).
 public struct MaskCoding: Codable, Hashable, Sendable {
-    /// Numbers or bits with one meaning.
+    /// A test on a sample's value or bits, and the class that a match gives.
     public struct Flag: Codable, Hashable, Sendable {
-        /// The band of the mask's file that has it, from 1; nil: the mask's own.
+        /// The band of the file to test, from 1, or nil for the mask's default band.
         public var band: Int?
-        /// The bits that make its number, the lowest first; nil: all.
+        /// The bits to extract, lowest first, or nil for the whole sample.
         public var bits: [Int]?
-        /// The numbers that mean it; nil: all but 0.
+        /// The matching values, or nil for any nonzero value.
         public var values: [Int]?
         public var sclClass: UInt8
 
@@ -21,13 +21,14 @@ public struct MaskCoding: Codable, Hashable, Sendable {
         }
     }
 
-    /// What a flag can say, as profiles write it.
+    /// The meanings that a product profile can give to a flag.
     public enum Meaning: String, CaseIterable, Sendable {
         case nodata, defective, shadow, clear, water
         case nearCloud = "near-cloud"
         case cloud, cirrus, snow, unknown
 
-        /// Clear land has a class that masks seldom name; an unknown one is hidden by every mask.
+        /// The equivalent SCL class. `clear` maps to one that is rarely masked, and `unknown` is always
+        /// masked.
         public var sclClass: UInt8 {
             switch self {
             case .nodata: 0
@@ -56,7 +57,7 @@ public struct MaskCoding: Codable, Hashable, Sendable {
         (self.flags, self.otherwise) = (flags, otherwise.sclClass)
     }
 
-    /// Whether it can be decoded: for one that came from elsewhere.
+    /// Whether the coding is within the decoder's limits. Received plans are checked with this.
     public var isValid: Bool {
         flags.count <= Self.maxFlags
             && flags.allSatisfy { flag in
@@ -65,20 +66,22 @@ public struct MaskCoding: Codable, Hashable, Sendable {
             }
     }
 
-    /// The bands that its flags lie in, each once; nil is the mask's own.
+    /// The distinct bands that the flags test, with nil for the mask's default band.
     public var bands: [Int?] { Set(flags.map(\.band)).sorted { $0 ?? 0 < $1 ?? 0 } }
 
-    /// The classes of its flags in their order, and `otherwise` behind them.
+    /// The classes of the flags in order, followed by `otherwise`.
     public var classes: [UInt8] { flags.map(\.sclClass) + [otherwise] }
 
-    /// For each sample of a band, the place in `classes` of the first flag that it has.
+    /// Returns, for each possible sample of a band, the index in `classes` of the first matching flag.
     public func ranks(in band: Int?) -> [UInt8] {
-        let own = flags.indices.filter { flags[$0].band == band }
-        return Self.samples.map { sample in UInt8(own.first { flags[$0].isSet(in: sample) } ?? flags.count) }
+        let bandFlags = flags.indices.filter { flags[$0].band == band }
+        return Self.samples.map { sample in
+            UInt8(bandFlags.first { flags[$0].isSet(in: sample) } ?? flags.count)
+        }
     }
 
-    /// For the keys of tasks.
-    var text: String {
+    /// The coding's representation in task keys.
+    package var text: String {
         flags.map { "\($0.band ?? 0) \($0.bits ?? []) \($0.values ?? []) \($0.sclClass), " }.joined()
             + "\(otherwise)"
     }

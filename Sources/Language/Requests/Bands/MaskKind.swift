@@ -1,34 +1,33 @@
-/// Who made a mask of the user's own, and so what its numbers say (Clouds.md, Own masks).
+/// The tool or product that made a user-supplied cloud mask, which defines its values (Clouds.md, Own masks).
 public enum MaskKind: String, Codable, CaseIterable, Sendable {
-    /// 0 clear, 1 hidden.
+    /// 0 clear, 1 masked.
     case flags
     /// 0 clear, 1 thick cloud, 2 thin cloud, 3 shadow.
     case omnicloudmask
-    /// How probable a cloud is.
+    /// The values are cloud probabilities.
     case s2cloudless
-    /// How clear the pixel is: `cs` or `cs_cdf`.
+    /// The values are Cloud Score+ clearness scores: `cs` or `cs_cdf`.
     case cloudscore
-    /// The masks of products, decoded as these are.
+    /// The standard quality bands of satellite products.
     case scl, fmask, udm2, qa60
     case qaPixel = "qa_pixel"
     case pixelQA = "pixel_qa"
-
 }
 
-/// What the numbers of a user's own mask say. They count as the SCL classes that mean the same.
+/// Translates the values of a user-supplied mask to Sentinel-2 scene classification (SCL) classes.
 public enum MaskNumbers: Codable, Hashable, Sendable {
-    /// These hide their pixels, all others do not.
+    /// Only the listed values are masked.
     case hidden([Int])
-    /// The SCL class of each number from 0 on; every mask hides the numbers beyond.
+    /// A table of SCL classes, indexed by value. Values beyond it are always masked.
     case classes([UInt8])
-    /// Probabilities of a cloud: from here on they hide.
+    /// Cloud probabilities at or above the threshold are masked.
     case cloudy(from: Double)
-    /// Clearness: what is below hides.
+    /// Clearness scores below the threshold are masked.
     case clear(from: Double)
 
     private static let (clear, cloud) = (MaskCoding.Meaning.clear.sclClass, MaskCoding.Meaning.cloud.sclClass)
 
-    /// The SCL class of a number that is data.
+    /// Returns the SCL class of a valid sample.
     public func sclClass(of number: Float) -> UInt8 {
         switch self {
         case .hidden(let numbers): numbers.contains { Float($0) == number } ? Self.cloud : Self.clear

@@ -1,8 +1,8 @@
-/// Which scenes of a product are one pass.
+/// Defines which scenes of a product belong to the same satellite pass.
 public struct PassRule: Codable, Hashable, Sendable {
-    /// Products of the same satellites share it.
+    /// The name of the constellation, which all products of the same satellites share.
     public let constellation: String
-    /// The longest pass.
+    /// The maximum duration of a pass.
     public let seconds: Double
 
     public init(constellation: String, seconds: Double) {

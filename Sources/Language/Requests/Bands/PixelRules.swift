@@ -1,14 +1,14 @@
-/// What a reflectance below zero becomes.
+/// Says whether negative reflectance is clamped to zero or kept.
 public enum ClampRule: String, Codable, CaseIterable, Sendable { case zero, keep }
 
-/// How the samples of another lattice become ours (Grid.md, Resampling).
+/// The kernel that resamples a scene to the job's pixel grid (Grid.md, Resampling).
 public enum Resampling: String, Codable, CaseIterable, Sendable { case nearest, bilinear, cubic }
 
-/// What pixels are made of that are at least twice as large as a scene's (Grid.md, Resampling).
+/// The data that is averaged when downsampling by a factor of two or more (Grid.md, Resampling).
 public enum AveragingRule: String, Codable, CaseIterable, Sendable {
     case samples
-    /// The coarser resolutions that a JPEG 2000 holds.
+    /// Uses the reduced resolution levels of JPEG 2000 files.
     case wavelet
-    /// These, and the overviews that a GeoTIFF holds.
+    /// Uses GeoTIFF overviews as well as JPEG 2000 levels.
     case overviews
 }

@@ -1,5 +1,6 @@
-/// The short names that stored plans and the keys of tasks have for five codings. They never change: what a
-/// product's mask means is in the profiles, and a plan has any other coding in full.
+/// Short names for five well-known encodings of quality bands. Stored plans and the cache keys of tasks use
+/// them, so they never change. Product profiles define the masks, and plans store any other `MaskCoding` in
+/// full.
 public enum QualityFlags: String, Codable, CaseIterable, Sendable {
     /// `QA_PIXEL` of Landsat Collection 2 (USGS, Landsat 8-9 Collection 2 Level 2 Science Product Guide).
     case qaPixel
@@ -13,12 +14,12 @@ public enum QualityFlags: String, Codable, CaseIterable, Sendable {
     /// Fmask as its authors' program writes it: 0 land, 1 water, 2 shadow, 3 snow, 4 cloud, 255 no data.
     case fmaskCodes
 
-    /// How `mask` speaks of flags.
+    /// Help text that explains how quality flags map to the classes of the `mask` option.
     public static let meaning =
-        "Landsat's QA_PIXEL and HLS's Fmask are read as fill 0, shadow 3, water 6, near cloud "
-        + "8, cloud 9, cirrus 10, snow 11"
+        "Landsat's QA_PIXEL and HLS's Fmask are mapped to these classes: fill 0, shadow 3, water 6, near "
+        + "cloud 8, cloud 9, cirrus 10, snow 11"
 
-    /// nil for a coding without a short name.
+    /// Returns nil for a coding without a short name.
     public init?(_ coding: MaskCoding) {
         guard let known = Self.byCoding[coding] else { return nil }
         self = known
@@ -26,7 +27,7 @@ public enum QualityFlags: String, Codable, CaseIterable, Sendable {
 
     private static let byCoding = Dictionary(uniqueKeysWithValues: allCases.map { ($0.coding, $0) })
 
-    /// What its samples say. Of several flags the one counts that hides most.
+    /// The full coding. If a pixel has several flags, the most severe one wins.
     public var coding: MaskCoding {
         typealias Flag = MaskCoding.Flag
         func bits(_ flags: KeyValuePairs<MaskCoding.Meaning, Int>) -> [Flag] {
@@ -35,25 +36,27 @@ public enum QualityFlags: String, Codable, CaseIterable, Sendable {
         func listed(_ meanings: [MaskCoding.Meaning]) -> [Flag] {
             meanings.enumerated().map { Flag($0.element, values: [$0.offset]) }
         }
-        let (zero, top) = (Flag(.nodata, values: [0]), Flag(.nodata, values: [255]))
+        let (nodataAt0, nodataAt255) = (Flag(.nodata, values: [0]), Flag(.nodata, values: [255]))
         switch self {
         case .qaPixel:
             return MaskCoding(
-                [zero]
+                [nodataAt0]
                     + bits([
                         .nodata: 0, .cloud: 3, .cirrus: 2, .shadow: 4, .nearCloud: 1, .snow: 5, .water: 7,
                     ]))
         case .pixelQA:
             let cirrus = Flag(.cirrus, bits: [8, 9], values: [3])
             return MaskCoding(
-                [zero] + bits([.nodata: 0, .cloud: 5]) + [cirrus] + bits([.shadow: 3, .snow: 4, .water: 2]))
+                [nodataAt0] + bits([.nodata: 0, .cloud: 5]) + [cirrus]
+                    + bits([.shadow: 3, .snow: 4, .water: 2]))
         case .fmask:
             return MaskCoding(
-                [top] + bits([.cloud: 1, .cirrus: 0, .shadow: 3, .nearCloud: 2, .snow: 4, .water: 5]))
+                [nodataAt255] + bits([.cloud: 1, .cirrus: 0, .shadow: 3, .nearCloud: 2, .snow: 4, .water: 5]))
         case .fmaskClasses:
             return MaskCoding(listed([.nodata, .clear, .cloud, .shadow, .snow, .water]), otherwise: .unknown)
         case .fmaskCodes:
-            return MaskCoding([top] + listed([.clear, .water, .shadow, .snow, .cloud]), otherwise: .unknown)
+            return MaskCoding(
+                [nodataAt255] + listed([.clear, .water, .shadow, .snow, .cloud]), otherwise: .unknown)
         }
     }
 }

@@ -1,4 +1,4 @@
-/// Why a mosaic pixel has the value it has. The raw values are written in blobs.
+/// The status of a mosaic pixel: valid, or the reason why it is nodata. Task results store the raw values.
 public enum Reason: UInt8, Codable, CaseIterable, Sendable {
     /// A scene gave a value.
     case valid = 0
@@ -9,7 +9,7 @@ public enum Reason: UInt8, Codable, CaseIterable, Sendable {
     /// The scene classification excludes the pixel (clouds, shadows).
     case masked = 3
     /// The index has no value there: a denominator of zero, a result that is not finite, or a band that is 0
-    /// beside one that has a value (`ZeroMeaning.dark`).
+    /// because the archive clamped a dark pixel, while another band is valid.
     case undefined = 4
     /// The source could not be read there. Never mixed with nodata.
     case readFailed = 5

@@ -1,4 +1,6 @@
-/// How the samples of a band are stored in its file.
+import Basics
+
+/// The numeric data type in which a file stores the samples of a band.
 public enum SampleType: String, Codable, Sendable {
     case uint8, int8, uint16, int16, uint32, int32, uint64, int64, float32, float64
 
@@ -12,12 +14,10 @@ public enum SampleType: String, Codable, Sendable {
         }
     }
 
-    /// Whether samples are whole numbers.
+    /// Whether samples are integers.
     public var isInteger: Bool { self != .float32 && self != .float64 }
-}
 
-extension SampleType {
-    /// From its lowest to its highest number.
+    /// The range of representable values.
     public var range: ValueRange {
         let half = Double(sign: .plus, exponent: 8 * bytes - 1, significand: 1)
         return switch self {
@@ -32,20 +32,20 @@ extension SampleType {
         !isInteger || value == value.rounded() && (range.low...range.high).contains(value)
     }
 
-    /// What people fill a band with that declares no value without data; nil for bytes, which use all their
-    /// numbers.
-    public var usualFill: SampleGaps? {
-        // Climate models fill with 1e20 itself.
+    /// The conventional fill values, for bands that declare no nodata. It is nil for 8-bit types, which use
+    /// all their values.
+    public var usualFill: NodataSet? {
+        // The range excludes 1e20, the fill value of climate models.
         guard isInteger else {
-            return SampleGaps(values: [-9999], valid: ValueRange(low: -0.999_999e20, high: 0.999_999e20))
+            return NodataSet(values: [-9999], valid: ValueRange(low: -0.999_999e20, high: 0.999_999e20))
         }
         let values = range.low < 0 ? [range.low, -9999, range.high] : [range.high]
-        return bytes > 1 ? SampleGaps(values: values, valid: nil) : nil
+        return bytes > 1 ? NodataSet(values: values, valid: nil) : nil
     }
 
-    /// `usualFill` for people.
+    /// The conventional fill values as display text.
     public var usualFillText: String {
-        (usualFill?.values ?? []).map(RequestError.shown).joined(separator: ", ")
+        (usualFill?.values ?? []).map(RequestError.formatted).joined(separator: ", ")
             + (isInteger ? "" : " and beyond ±1e20")
     }
 }

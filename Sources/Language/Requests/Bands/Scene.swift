@@ -1,11 +1,13 @@
-/// From digital number to reflectance: ρ = scale · (DN + offset), the offset in DN (Radiometry.md).
+public import Basics
+
+/// Converts a digital number (DN) to reflectance: ρ = scale · (DN + offset). See Radiometry.md.
 public struct Radiometry: Codable, Hashable, Sendable {
-    /// Which rule of Radiometry.md gave the numbers; `plan` shows it.
+    /// The source of the scale and offset, which `arbutus plan` shows.
     public enum Origin: String, Codable, Sendable {
         case productMetadata, offsetAlreadyApplied, rasterBands, processingBaseline, earthDaily
         case fileScaleAndOffset, option, assumed, profile, scaleOption, plain
 
-        /// Why a band has its offset, for people.
+        /// The explanation that is shown to the user.
         public var reason: String {
             switch self {
             case .productMetadata: "specified by the product's XML"
@@ -27,11 +29,13 @@ public struct Radiometry: Codable, Hashable, Sendable {
     /// Added to the DN before scaling; −1000 for Sentinel-2 products of baseline 04.00 and later.
     public var offset: Double
     public var origin: Origin
-    /// True for numbers that are no reflectance: `clamp` leaves them alone.
+    /// Is true for quantities other than reflectance, whose negative values are never clamped.
     public var keepsSign: Bool?
 
-    /// The lowest value that it gives under a rule.
-    public func least(_ clamp: ClampRule) -> Float { clamp == .zero && keepsSign != true ? 0 : -.infinity }
+    /// Returns the lower bound of converted values.
+    public func lowerBound(_ clamp: ClampRule) -> Float {
+        clamp == .zero && keepsSign != true ? 0 : -.infinity
+    }
 
     public init(scale: Double, offset: Double, origin: Origin) {
         self.scale = scale
@@ -40,80 +44,75 @@ public struct Radiometry: Codable, Hashable, Sendable {
     }
 }
 
-/// What a file holds of a band beside all of its samples.
+/// The kind of reduced-resolution levels that a file contains.
 public enum CoarserLevels: Codable, Sendable {
-    /// Those of a JPEG 2000, without the last steps.
+    /// The wavelet levels of a JPEG 2000 file.
     case wavelet
-    /// Of a GeoTIFF, as whoever wrote it made them.
+    /// The overviews of a GeoTIFF, resampled however its producer chose.
     case overview
 }
 
 /// One band of a scene: where its samples are and what they mean.
-public struct Band: Codable, Hashable, Sendable {
+public struct Band: Hashable, Sendable {
+    /// How the samples of a cloud mask become SCL classes.
+    public enum Decoding: Hashable, Sendable {
+        /// By the bits and codes that a product's profile lists.
+        case flags(MaskCoding)
+        /// By the values or the threshold of a mask that the user supplied.
+        case numbers(MaskNumbers)
+
+        /// The flags, if it decodes by flags.
+        public var coding: MaskCoding? { if case .flags(let coding) = self { coding } else { nil } }
+    }
+
     public var file: SourceFile
     /// The band's number in its file, from 1.
     public var number: Int
     /// The band's own grid, read from the file and never from an item.
     public var grid: Grid
     public var sample: SampleType
-    /// The first of its values without data.
-    public var nodata: Double?
-    /// The others, and its valid range.
-    public var gaps: SampleGaps?
-    /// true: it declares no value without data, and the `usualFill` of its type is none.
-    public var assumesFill: Bool?
-    /// true: its numbers are codes, which are never blended.
-    /// It is false for a layer of integers that are known to be measurements.
+    public var nodata: Nodata
+    /// Is true for class codes, which are never interpolated, and false for an integer layer of known
+    /// measurements.
     public var isClasses: Bool?
-    /// true for a mask that a formula reads as it is stored.
+    /// Is true for a quality band whose raw values a formula reads.
     public var isMask: Bool?
     public var unit: String?
-    /// What 0 says; nil: DN 0 and 65535 of integer bands are nodata, too (Radiometry.md).
-    public var zero: ZeroMeaning?
-    /// Where `zero` is `.fill` and each band has a file of its own: the files of the others.
-    public var companions: [SourceFile]?
-    /// Of a classification: what its bits say; nil: its samples are SCL classes.
-    public var flags: QualityFlags?
-    /// Of a mask that the user brought: what its numbers say.
-    public var maskNumbers: MaskNumbers?
-    /// Of a classification that a product's profile describes.
-    public var coding: MaskCoding?
-    /// Of a classification: those in further files, in the same system. The class that hides most counts.
+    /// Is set for a cloud mask, unless its samples are SCL classes already.
+    public var decoding: Decoding?
+    /// Further files of a cloud mask, in the same CRS. The most severe class wins.
     public var parts: [Band]?
-    /// Of a band of a cube.
+    /// The chunk layout, if the band is in a data cube.
     public var chunks: BandChunks?
     /// The extent of all adjoining tiles of its date, if the job averages them into coarser pixels.
     public var tiling: Grid?
     public var radiometry: Radiometry
-    /// How often columns and rows were halved. Set while a task is rendered, and nil in plans (`halved`).
+    /// How many times the resolution was halved (`halved`). It is set for rendering, and nil in plans.
     public var halvings: Int?
     /// Where the samples of a `halved` band come from.
     public var coarser: CoarserLevels?
 
     public init(
         file: SourceFile, number: Int, grid: Grid, sample: SampleType, nodata: Double?,
-        zero: ZeroMeaning? = nil, flags: QualityFlags? = nil, radiometry: Radiometry
+        zero: ZeroMeaning? = nil, radiometry: Radiometry
     ) {
         self.file = file
         self.number = number
         self.grid = grid
         self.sample = sample
-        self.nodata = nodata
-        self.zero = zero
-        self.flags = flags
+        self.nodata = Nodata(nodata, zero: zero)
         self.radiometry = radiometry
     }
 
     /// The files that are read for the band.
-    public var files: [SourceFile] { [file] + (companions ?? []) + (parts ?? []).map(\.file) }
+    public var files: [SourceFile] { [file] + nodata.companions + (parts ?? []).map(\.file) }
 
-    /// How it is resampled in a job with this rule.
+    /// Returns the resampling method for this band. Class codes always use nearest neighbour.
     public func resampling(_ rule: Resampling) -> Resampling { isClasses == true ? .nearest : rule }
 
-    /// The same band as its file holds it with half the columns and rows `times` times.
+    /// Returns the band at the level of its file whose resolution is halved `times` times.
     ///
-    /// A sample of a wavelet stands for the surroundings of the first one of each cell, not for the cell:
-    /// hence the grid.
+    /// The grid of a wavelet level is shifted, because each sample is centred on the first pixel of its cell.
     public func halved(_ times: Int, by levels: CoarserLevels) -> Band {
         var band = self
         let cell = 1 << times
@@ -128,81 +127,84 @@ public struct Band: Codable, Hashable, Sendable {
         return band
     }
 
-    /// How many of `whole` columns or rows of its file it has.
+    /// Converts a number of full-resolution columns or rows to this band's level.
     public func count(of whole: Int) -> Int {
         let times = halvings ?? 0
         return (whole + 1 << times - 1) >> times
     }
 
-    /// How many pixels of the whole band a sample of the halved one reaches in each direction from its
-    /// middle; 0 for the whole one. Each step of the wavelet 5/3 adds two samples of its own; 9/7 has little
-    /// beyond.
+    /// The filter radius of this level in full-resolution pixels, or 0 at full resolution. Each 5/3 wavelet
+    /// step adds two of its samples, and 9/7 has little weight beyond that.
     public var reach: Int {
         guard let halvings else { return 0 }
         return coarser == .overview ? 1 << (halvings - 1) : 2 * ((1 << halvings) - 1)
     }
 
-    /// The samples that are no data wherever they stand, in ascending order; NaN is besides.
+    /// The conventional fill values of the sample type, such as −9999, if they count as nodata.
+    public var assumedFill: NodataSet? { nodata.assumesFill ? sample.usualFill : nil }
+
+    /// The values that are always nodata, besides NaN, in ascending order.
     public var missing: [Double] {
-        let fill = assumesFill == true ? sample.usualFill : nil
-        let own = [nodata].compactMap(\.self) + [gaps, fill].flatMap { $0?.values ?? [] }
-        let usual: [Double] = sample.isInteger && (zero == nil || zero == .dark) ? [0, 65_535] : []
-        return Set(usual + own).sorted()
+        let declared =
+            [nodata.value].compactMap(\.self) + [nodata.gaps, assumedFill].flatMap { $0?.values ?? [] }
+        let usual: [Double] = sample.isInteger && nodata.includesZero ? [0, 65_535] : []
+        return Set(usual + declared).sorted()
     }
 
-    /// Whether numbers below zero came out at the top of the range, as 65036 for −500: so they do where an
-    /// archive took the added 1000 out of numbers without a sign.
+    /// Whether negative values have wrapped around, as 65036 for −500. This happens if an archive subtracted
+    /// the offset of 1000 from unsigned samples.
     public var wrapsBelowZero: Bool {
-        zero == .dark && sample == .uint16 && (nodata ?? 0) == 0 && radiometry.origin == .offsetAlreadyApplied
+        nodata.zero == .dark && sample == .uint16 && (nodata.value ?? 0) == 0
+            && radiometry.origin == .offsetAlreadyApplied
     }
 
     /// The reflectance of a stored sample; nil for one that is no data.
     public func reflectance(of stored: Double) -> Double? {
-        let isNumbered = sample.isInteger && (zero == nil || zero == .dark)
-        guard stored.isFinite, stored != nodata, !isNumbered || stored != 0 && stored != 65_535 else {
+        let excludesExtremes = sample.isInteger && nodata.includesZero
+        guard stored.isFinite, stored != nodata.value, !excludesExtremes || stored != 0 && stored != 65_535
+        else {
             return nil
         }
         let number = wrapsBelowZero && stored > 32_767 ? stored - 65_536 : stored
-        guard gaps?.contains(number) != true,
-            assumesFill != true || sample.usualFill?.contains(number) != true
-        else { return nil }
+        guard nodata.gaps?.contains(number) != true, assumedFill?.contains(number) != true else { return nil }
         return radiometry.scale * (number + radiometry.offset)
     }
 }
 
-/// What one acquisition offers a mosaic: spectral bands by their common names and, perhaps, a classification.
+/// One acquisition: its spectral bands by common name, and an optional cloud mask.
 public struct Scene: Codable, Hashable, Sendable {
-    /// Whose ways of storing reflectance apply, where no profile states the numbers.
+    /// The sensor family, whose radiometric conventions apply unless a profile overrides them.
     public enum Sensor: String, Codable, Sendable { case sentinel2, landsat, earthDaily, plain }
 
     /// A name to show: the product's, the item's or the folder's.
     public var id: String
     public var sensor: Sensor
-    /// `L1C`, `L2A`, …; nil where nothing tells.
+    /// The processing level, such as `L1C` or `L2A`, if known.
     public var level: String?
     /// Acquisition time in seconds since 1970, UTC.
     public var acquired: Double?
-    /// The last second of the period that it stands for; nil for an instant or a day.
+    /// The last second of the period that the scene covers, or nil for an instant or a single day.
     public var until: Double?
-    /// Percent, 0 to 100.
+    /// The cloud cover in percent.
     public var cloudCover: Double?
-    /// Sentinel-2 tile (`33TWM`) and datatake; equal pairs are one acquisition processed or cut differently.
+    /// The Sentinel-2 tile (`33TWM`) and datatake. Scenes that share both are the same acquisition, processed
+    /// or split differently.
     public var tile: String?
     public var datatake: String?
     /// Processing baseline as a number: 5.09.
     public var baseline: Double?
-    /// Bands by common name (`red`, `nir`, …; see `BandName`), or by the word that the request has for them.
+    /// The bands by common name (`red`, `nir`, …; see `BandName`), or by the name that the request uses.
     @Deferred public var bands: [String: Band]
     /// The Sentinel-2 scene classification (SCL), uint8 classes 0 to 11, or the quality flags that other
     /// sensors have in its place.
     @Deferred public var classification: Band?
-    /// What the reader of this scene should know; shown by `plan`.
+    /// Warnings about the scene, which `arbutus plan` shows.
     public var warnings: [String]
-    /// Why the radiometry is another than names and metadata say; nil where it is theirs.
+    /// Explains why the radiometry differs from the metadata, if it does.
     public var radiometryNote: String?
-    /// As what it was read; nil in plans of earlier releases.
-    public var reading: SceneReading?
-    /// Which scenes are one pass with it; nil: its sensor and its name tell.
+    /// The recognised product and mask. Plans of earlier releases lack it.
+    public var reading: SceneRecognition?
+    /// The rule that groups scenes into satellite passes. By default, the sensor and the name decide.
     public var pass: PassRule?
 
     public init(
@@ -230,7 +232,7 @@ extension Scene {
         _classification.postpone { decode()._classification }
     }
 
-    /// Whether using its bands costs no decoding.
+    /// Whether the lazily decoded bands are already available.
     public var isDecoded: Bool { _bands.isDecoded || _classification.isDecoded }
 
     /// The scene as far as it is known without decoding. The bands of a deferred scene have their types,
@@ -241,13 +243,13 @@ extension Scene {
         return scene
     }
 
-    /// Its bands and its mask, in no order.
+    /// The bands and the mask, in no particular order.
     public var allBands: [Band] { Array(bands.values) + [classification].compactMap(\.self) }
 
-    /// The offset and scale of its bands, each pair once, with the reason for it; in the order of the
-    /// offsets.
+    /// Returns the distinct scales and offsets of some bands, sorted by offset, each with an explanation of
+    /// its source.
     ///
-    /// - Parameter used: the bands that count.
+    /// - Parameter used: the names of the bands to include.
     public func radiometries(of used: [String]) -> [(radiometry: Radiometry, reason: String)] {
         Set(used.compactMap { bands[$0]?.radiometry }).map { ($0, radiometryNote ?? $0.origin.reason) }
             .sorted {

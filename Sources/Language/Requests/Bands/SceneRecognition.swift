@@ -1,35 +1,35 @@
-/// As what a scene and its mask were read, and why (Recognition.md, Evidence).
-public struct SceneReading: Codable, Hashable, Sendable {
-    /// What told.
+/// Records which product and cloud mask a scene was recognised as, and why (Recognition.md, Evidence).
+public struct SceneRecognition: Codable, Hashable, Sendable {
+    /// The information on which the recognition is based.
     public enum Evidence: String, Codable, Sendable {
         case request, metadata, name
         case bandCodes = "band_codes"
         case numbers, product, none
 
-        /// For people.
-        public var words: String {
+        /// The phrase that is shown to the user.
+        public var displayText: String {
             switch self {
             case .request: "as requested"
             case .metadata: "by metadata"
             case .name: "by name"
-            case .bandCodes: "by band codes alone"
-            case .numbers: "by numbers alone"
-            case .product: "as the product has it"
+            case .bandCodes: "guessed from band codes"
+            case .numbers: "guessed from pixel values"
+            case .product: "the product's default"
             case .none: "no product is recognised"
             }
         }
     }
 
-    /// The name of the profile.
+    /// The name of the product profile.
     public var product: String
     public var title: String
     public var evidence: Evidence
-    /// How the mask is decoded; nil: there is none.
+    /// Describes how the cloud mask is decoded. It is nil if the scene has no mask.
     public var mask: String?
     public var maskEvidence: Evidence?
-    /// `name` where only a name without a product's pattern tells its date; else nil.
+    /// Is `name` if the date was guessed from a file name that matches no product's pattern.
     public var dates: FactOrigin?
-    /// What was read into the numbers of its bands, a line for each that has more than reflectance has.
+    /// One line about the interpretation of each band that is not plain reflectance.
     public var bands: [String]?
 
     private enum CodingKeys: String, CodingKey {

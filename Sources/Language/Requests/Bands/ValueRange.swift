@@ -1,4 +1,6 @@
-/// Values from `low` to `high`, `low` < `high`.
+import Basics
+
+/// A closed interval of pixel values, such as a colour range or the valid range of a band.
 public struct ValueRange: Codable, Hashable, Sendable {
     public var low: Double
     public var high: Double
@@ -7,13 +9,11 @@ public struct ValueRange: Codable, Hashable, Sendable {
         self.low = low
         self.high = high
     }
-}
 
-extension ValueRange {
-    /// Stands for an open end, too: JSON has no infinity.
+    /// The unbounded range. Its ends are finite because JSON has no infinity.
     public static let all = ValueRange(low: -.greatestFiniteMagnitude, high: .greatestFiniteMagnitude)
 
-    /// For people: `0 to 100`, `from 0`.
+    /// The range as display text: `0 to 100`, `from 0`.
     public var sentence: String {
         let (first, last) = (low.brief, high.brief)
         return low == Self.all.low
@@ -22,7 +22,7 @@ extension ValueRange {
 }
 
 extension Double {
-    /// For people: a whole number as it is, another with the digits that float32 has.
+    /// The number as display text: an integer in full, and any other with float32 precision.
     public var brief: String {
         self == rounded() && magnitude < 1e15
             ? "\(Int(self))"

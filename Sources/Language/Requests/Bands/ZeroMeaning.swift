@@ -1,22 +1,23 @@
-/// What a sample of 0 says (Radiometry.md). Where a band of whole numbers names none of these, 0 and 65535
-/// are no data.
+/// Says whether a sample of 0 is data or nodata (Radiometry.md). In an integer band without a `ZeroMeaning`,
+/// 0 and 65535 are nodata.
 public enum ZeroMeaning: String, Codable, Sendable {
-    /// A value like any other: the file names another one for no data.
+    /// Zero is valid, because the file declares another nodata value.
     case value
-    /// A value where the file's mask or its alpha band says that there is data.
+    /// Zero is valid where the file's mask or alpha band says so.
     case masked
-    /// No data where all bands of the file, or of its `companions`, are 0: the fill of 8-bit images and of
-    /// floating-point ones that name none.
+    /// Zero is nodata where all bands are 0. This suits 8-bit and floating-point images that declare no
+    /// nodata.
     case fill
-    /// No data. Beside a band that has a value it is a dark pixel that the archive stored as 0 when it took
-    /// the added 1000 out again; it counts as undefined.
+    /// Zero is nodata. If another band is valid, it is a dark pixel that the archive clamped when it
+    /// subtracted Sentinel-2's offset of 1000. Reports count such a pixel as observed, but with an index that
+    /// cannot be computed.
     case dark
 
     /// - Parameters:
-    ///   - nodata: the value that the file names for no data.
+    ///   - nodata: the file's declared nodata value.
     ///   - isOffsetTaken: whether an archive may have taken out the 1000 that Sentinel-2 adds.
     ///   - hasMask: whether a mask or an alpha band says where the file has data.
-    ///   - bandCount: how many the file has, with those that lie beside it in files of their own.
+    ///   - bandCount: the number of bands, including those in separate files.
     public init?(
         sensor: Scene.Sensor, sample: SampleType, nodata: Double?, isOffsetTaken: Bool, hasMask: Bool,
         bandCount: Int
@@ -26,19 +27,20 @@ public enum ZeroMeaning: String, Codable, Sendable {
             self = .fill
             return
         }
-        // A value that no sample can have names nothing.
-        let named = nodata.flatMap { sample.canHold($0) ? $0 : nil }
+        // Ignore a nodata value that the sample type cannot hold.
+        let declaredNodata = nodata.flatMap { sample.canHold($0) ? $0 : nil }
         switch sensor {
-        // ESA's samples have no sign. Who fills with −9999 tells fill from 0, as HLS does.
-        case .sentinel2 where named.map({ $0 >= 0 }) ?? true:
+        // ESA's samples are unsigned. Products with a negative fill value, such as −9999 in HLS, have valid
+        // zeros.
+        case .sentinel2 where declaredNodata.map({ $0 >= 0 }) ?? true:
             guard isOffsetTaken else { return nil }
             self = .dark
         case .earthDaily: return nil
         default:
-            guard named != 0 else { return nil }
+            guard declaredNodata != 0 else { return nil }
             if hasMask {
                 self = .masked
-            } else if named != nil {
+            } else if declaredNodata != nil {
                 self = .value
             } else {
                 guard sample.bytes == 1, bandCount > 1 else { return nil }

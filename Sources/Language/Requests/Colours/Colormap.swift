@@ -1,4 +1,5 @@
-/// The colours of the 8-bit picture: palette entries 1…255; entry 0 is transparent (Outputs.md, Picture).
+/// A named colour ramp for 8-bit images. It fills palette entries 1…255, and entry 0 is transparent
+/// (Outputs.md, Picture).
 public enum Colormap: String, Codable, CaseIterable, Sendable {
     case rdylgn, grey, viridis, blues, water, diverging
 }

@@ -16,17 +16,16 @@ public struct RGB: Codable, Hashable, Sendable {
 public struct Palette: Hashable, Sendable {
     /// A colour at one palette entry.
     public struct Anchor: Hashable, Sendable {
-        /// 1…255.
+        /// The palette index, 1…255.
         public let entry: Int
         public let colour: RGB
     }
 
-    /// In rising order, from entry 1 to entry 255.
+    /// The anchors in ascending order, from entry 1 to entry 255.
     public let anchors: [Anchor]
     /// 256 colours.
     public let entries: [RGB]
 
-    /// `anchors` rise from entry 1 to entry 255.
     init(anchors: [Anchor]) {
         precondition(
             anchors.first?.entry == 1 && anchors.last?.entry == 255
@@ -49,7 +48,7 @@ public struct Palette: Hashable, Sendable {
     /// Where an anchor lies in the value range: 0 at entry 1, 1 at entry 255.
     public static func position(ofEntry entry: Int) -> Double { Double(entry - 1) / 254 }
 
-    /// a + (b − a) · step / span in whole numbers, halves rounded up.
+    /// Computes a + (b − a) · step / span in integers, rounding halves up.
     private static func between(_ a: UInt8, _ b: UInt8, _ step: Int, _ span: Int) -> UInt8 {
         UInt8((2 * (Int(a) * (span - step) + Int(b) * step) + span) / (2 * span))
     }
@@ -90,15 +89,15 @@ extension Colormap {
         (217, 66, 146, 198), (255, 8, 48, 107),
     ])
 
-    /// For indices of water: below 0 browns, the darker the drier; above it blues, the deeper the wetter.
-    /// People who confuse red and green, or blue and yellow, tell the two apart.
+    /// For water indices: browns below 0, darker where drier, and blues above 0, deeper where wetter. People
+    /// with red-green or blue-yellow colour blindness can tell the two apart.
     private static let waterPalette = make([
         (1, 92, 56, 24), (64, 166, 120, 72), (120, 232, 216, 188), (128, 240, 236, 226), (141, 176, 208, 234),
         (178, 66, 146, 198), (255, 8, 48, 107),
     ])
 
-    /// For changes: purples below 0, white at it, oranges above. Neither says good or bad, and people who
-    /// confuse colours tell the two apart.
+    /// For changes: purples below 0, white at 0 and oranges above. Neither colour suggests good or bad, and
+    /// colour-blind people can tell them apart.
     private static let divergingPalette = make([
         (1, 58, 24, 110), (64, 146, 132, 188), (128, 246, 246, 246), (191, 240, 158, 62), (255, 140, 62, 8),
     ])

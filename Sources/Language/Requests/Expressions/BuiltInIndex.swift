@@ -1,17 +1,17 @@
-/// An index that is known by its name (Indices.md, Formulas).
-struct BuiltInIndex {
-    let name: String
+/// A predefined spectral index, such as NDVI, that requests can use by name (Indices.md, Formulas).
+package struct BuiltInIndex {
+    package let name: String
     let title: String
-    let formula: String
-    /// As `SpectralIndex` has them.
+    package let formula: String
+    /// A colour map that all releases know. `specificColormap` overrides it.
     var basicColormap = Colormap.rdylgn
-    var ownColormap: Colormap?
+    var specificColormap: Colormap?
 
-    /// It looks for snow, which must then not be hidden.
+    /// Whether the index detects snow, which must then not be masked.
     var showsSnow: Bool { name == "ndsi" }
 
     /// EVI: Huete et al. 2002, Remote Sens. Environ. 83, 195-213. SAVI: Huete 1988, vol. 25, 295-309.
-    static let all = [
+    package static let all = [
         BuiltInIndex(
             name: "ndvi", title: "Normalised difference vegetation index",
             formula: "(nir - red) / (nir + red)"),
@@ -20,10 +20,10 @@ struct BuiltInIndex {
             formula: "(green - swir16) / (green + swir16)", basicColormap: .blues),
         BuiltInIndex(
             name: "ndwi", title: "Normalised difference water index",
-            formula: "(green - nir) / (green + nir)", ownColormap: .water),
+            formula: "(green - nir) / (green + nir)", specificColormap: .water),
         BuiltInIndex(
             name: "ndmi", title: "Normalised difference moisture index",
-            formula: "(nir - swir16) / (nir + swir16)", ownColormap: .water),
+            formula: "(nir - swir16) / (nir + swir16)", specificColormap: .water),
         BuiltInIndex(
             name: "nbr", title: "Normalised burn ratio",
             formula: "(nir - swir22) / (nir + swir22)"),

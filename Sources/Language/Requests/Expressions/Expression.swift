@@ -1,21 +1,22 @@
+import Basics
+
 /// The small language of formulas: bands, indices, numbers, arithmetic, conditions and statistics over time
 /// (Time.md).
 ///
 /// Nothing else can be said in it, so a formula from a stranger is safe to run; length and depth are bounded.
 /// Band names are common (`nir`) or a sensor's own (`B08`, `SR_B5`), in any case.
 public enum Expression {
-    /// UTF-8 bytes.
+    /// The maximum length of a formula in UTF-8 bytes.
     public static let maximumLength = ExpressionScanner.maxLength
-    /// Of nested parentheses, signs and calls, and of the values on the stack.
-    public static let maximumDepth = ExpressionScanner.maxDepth
 
-    /// Reads a formula of one scene that names no layer and no other expression.
+    /// Parses a per-scene formula that refers to no layer and no other expression.
     ///
-    /// - Throws: `RequestError` with the position (in characters, from 1) of what cannot be understood.
+    /// - Throws: `RequestError` with the position of the error, in characters from 1.
     public static func parse(_ text: String) throws -> IndexFormula {
         let terms = try ExpressionParser.parse(text, in: ExpressionScope()).terms
         guard !terms.hasStatistic else {
-            throw RequestError("expression \(RequestError.quoted(text)) is not one of a single scene")
+            throw RequestError(
+                "expression \(RequestError.quoted(text)) cannot be computed from a single scene")
         }
         return terms.sceneFormula(presence: nil)
     }

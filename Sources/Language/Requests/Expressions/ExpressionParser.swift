@@ -1,21 +1,23 @@
-/// An expression with the earlier ones that it names written out.
+import Basics
+
+/// A parsed formula in postfix order, with the named expressions that it refers to inlined.
 struct ParsedExpression {
     var terms: [ExpressionTerm] = []
-    /// It uses NDSI.
+    /// Whether it uses NDSI, so that snow must not be masked.
     var showsSnow = false
-    /// The expressions that it names, also through others: `x = nir - red`.
+    /// The definitions that it refers to, directly or indirectly: `x = nir - red`.
     var definitions: [String] = []
-    /// The codes, built-in indices and unknown words that it names: scenes may have bands of these names.
-    var words: Set<String> = []
-    /// The earlier expressions whose names it reads as bands.
+    /// The band codes, index names and unknown identifiers in it, which scenes may store as bands.
+    var bandIdentifiers: Set<String> = []
+    /// The earlier expressions that are shadowed by a band of the same name.
     var shadowed: Set<String> = []
-    /// It calls a model whose file names the arguments, and was not read yet.
-    var isOpen = false
+    /// Whether it calls a model whose argument list has yet to be read from its file.
+    var hasUnresolvedArguments = false
     /// Warnings about its calls of models.
-    var doubts: Set<String> = []
-    /// The models that get the columns of their training table, computed anew.
+    var warnings: Set<String> = []
+    /// The models whose arguments are recomputed as the columns of their training table were.
     var columnModels: Set<String> = []
-    /// The features that it computes, although the request does not define them.
+    /// The model features that it computes, although the request does not define them.
     var derivedFeatures: Set<String> = []
 }
 
@@ -23,47 +25,48 @@ struct ParsedExpression {
 struct ExpressionScope {
     var layers: [String] = []
     var models: [String] = []
-    /// nil: there are no bands but those with common names.
-    var words: BandWords?
+    /// The known bands and models. If it is nil, only common band names are accepted.
+    var formulaNames: FormulaNames?
     var expressions: [String: (text: String, parsed: ParsedExpression)] = [:]
-    /// The request's own indices; the terms of each are a single input.
+    /// The request's custom indices. Each is computed per scene, and is a single operand in other formulas.
     var indices: [String: (text: String, parsed: ParsedExpression)] = [:]
     var months: MonthSet?
-    /// The model whose formulas go first, where several define a name.
+    /// The model whose formulas take precedence if several define a name.
     var model: String?
-    /// The formulas from the files of models that are being read, which must not name themselves.
+    /// The model formulas that are being expanded, to detect recursion.
     var expanding: [String] = []
 }
 
 /// Turns the text of a formula into terms, by recursive descent:
 ///
-///     kept       = either { "where" either }
-///     either     = both { "or" both }
-///     both       = negated { "and" negated }
-///     negated    = "not" negated | comparison
-///     comparison = sum [ ("<" | "<=" | ">" | ">=" | "==" | "!=") sum ]
-///     sum        = product { ("+" | "-") product }
-///     product    = signed { ("*" | "/") signed }
-///     signed     = "-" signed | "+" signed | power
-///     power      = primary { "[" period "]" } [ ("^" | "**") signed | "²" | "³" ]
-///     primary    = number | name | quoted name | function "(" kept { "," kept } ")" | "(" kept ")"
+///     expression  = disjunction { "where" disjunction }
+///     disjunction = conjunction { "or" conjunction }
+///     conjunction = negated { "and" negated }
+///     negated     = "not" negated | comparison
+///     comparison  = sum [ ("<" | "<=" | ">" | ">=" | "==" | "!=") sum ]
+///     sum         = product { ("+" | "-") product }
+///     product     = signed { ("*" | "/") signed }
+///     signed      = "-" signed | "+" signed | power
+///     power       = primary { "[" period "]" } [ ("^" | "**") signed | "²" | "³" ]
+///     primary     = number | name | quoted name
+///                   | function "(" expression { "," expression } ")" | "(" expression ")"
 ///
 /// So −x² is −(x²), and a^b^c is a^(b^c), as in mathematics and most languages.
 /// Terms are emitted in the order in which a stack machine needs them, so there is no tree in between.
 struct ExpressionParser {
-    /// Terms of an expression with those that it names, at most.
+    /// The maximum number of terms after inlining.
     static let maxTerms = 8192
-    /// Words that no layer can be named.
-    static let words = ["doy", "year", "where", "and", "or", "not"]
+    /// The reserved words, which cannot name a layer.
+    static let reservedWords = ["doy", "year", "where", "and", "or", "not"]
 
-    /// What a value on the stack is; each with the place where it is written.
-    private struct Shape {
-        /// It has a value for each date.
-        var series: Int?
-        /// It has a bracket that no statistic encloses yet.
-        var bracket: Int?
-        /// The same for `lag` and `moving`.
-        var window: Int?
+    /// The type of a value on the stack. Each property is a position in the text, for error messages.
+    private struct OperandType {
+        /// Is set if the value is a time series.
+        var seriesPosition: Int?
+        /// Is set if it has a date selector such as `[2024]` that no statistic encloses yet.
+        var bracketPosition: Int?
+        /// Is set if it has a `lag` or `moving` that no statistic encloses yet.
+        var windowPosition: Int?
     }
 
     private static let functions: [String: IndexOperation] = [
@@ -76,20 +79,20 @@ struct ExpressionParser {
     private static let comparisons: [(marks: [UInt8], step: IndexOperation)] = [
         (Array("<=".utf8), .lessOrEqual), (Array(">=".utf8), .greaterOrEqual), (Array("==".utf8), .equal),
         (Array("!=".utf8), .notEqual), (Array("<".utf8), .less), (Array(">".utf8), .greater),
-        ([FormulaMark.atMost], .lessOrEqual), ([FormulaMark.atLeast], .greaterOrEqual),
-        ([FormulaMark.unequal], .notEqual),
+        ([FormulaSymbol.atMost], .lessOrEqual), ([FormulaSymbol.atLeast], .greaterOrEqual),
+        ([FormulaSymbol.unequal], .notEqual),
     ]
 
     var scanner: ExpressionScanner
     let scope: ExpressionScope
     private var nesting = 0
-    /// Steps of own indices beyond the one term that each is.
-    private var indexSteps = 0
-    /// How many statistics enclose what is being read.
-    private(set) var statistics = 0
+    /// The operations of custom indices, beyond the one term that each counts as.
+    private var inlinedOperations = 0
+    /// The number of statistic calls that enclose the current position.
+    private(set) var statisticDepth = 0
     var parsed = ParsedExpression()
     private var defined: Set<String> = []
-    private var shapes: [Shape] = []
+    private var operandTypes: [OperandType] = []
 
     private init(_ text: String, in scope: ExpressionScope) throws {
         (scanner, self.scope) = (try ExpressionScanner(text), scope)
@@ -101,36 +104,35 @@ struct ExpressionParser {
         -> ParsedExpression
     {
         var parser = try ExpressionParser(text, in: scope)
-        try parser.whole()
+        try parser.expression()
+        guard parser.scanner.peek() == nil else {
+            throw parser.scanner.unexpected("an operator (+ - * / ^) or the end")
+        }
         if isOutput { try parser.checkOutput() }
         return parser.parsed
     }
 
-    private mutating func whole() throws {
-        try kept()
-        guard scanner.peek() == nil else { throw scanner.unexpected("an operator (+ - * / ^) or the end") }
-    }
-
     private func checkOutput() throws {
-        if let place = shapes[0].bracket {
+        if let place = operandTypes[0].bracketPosition {
             throw scanner.failure(
-                "a period chooses dates for a statistic; write one around it, such as median(ndvi[2024])",
+                "a period in brackets is only valid inside a statistic, such as median(ndvi[2024])",
                 at: place)
         }
-        if let place = shapes[0].window {
+        if let place = operandTypes[0].windowPosition {
             throw scanner.failure(
-                "lag and moving give a series; write a statistic around it, such as max(moving(ndvi, 3))",
+                "lag and moving return a time series; wrap it in a statistic, such as max(moving(ndvi, 3))",
                 at: place)
         }
-        if let place = shapes[0].series, parsed.terms.hasStatistic {
+        if let place = operandTypes[0].seriesPosition, parsed.terms.hasStatistic {
             throw scanner.failure(
-                "this has a value for each date, and a statistic beside it has one for all; put it into a "
-                    + "statistic, too, such as latest(ndvi) - mean(ndvi)", at: place)
+                "this term has one value per date, but is combined with a statistic over all dates; wrap it "
+                    + "in a statistic too, such as latest(ndvi) - mean(ndvi)",
+                at: place)
         }
-        let isNamed = parsed.terms.contains { term in
+        let hasInput = parsed.terms.contains { term in
             if case .operation(.constant) = term { false } else { term.operands == 0 }
         }
-        guard isNamed else {
+        guard hasInput else {
             throw RequestError(
                 "expression \(RequestError.quoted(scanner.text)) uses no band; name at least one")
         }
@@ -138,23 +140,23 @@ struct ExpressionParser {
 
     // MARK: Operators
 
-    mutating func kept() throws {
-        try either()
+    mutating func expression() throws {
+        try disjunction()
         while scanner.take(word: "where") {
-            try either()
+            try disjunction()
             try emit(.keep)
         }
     }
 
-    private mutating func either() throws {
-        try both()
+    private mutating func disjunction() throws {
+        try conjunction()
         while scanner.take(word: "or") {
-            try both()
+            try conjunction()
             try emit(.or)
         }
     }
 
-    private mutating func both() throws {
+    private mutating func conjunction() throws {
         try negated()
         while scanner.take(word: "and") {
             try negated()
@@ -211,16 +213,18 @@ struct ExpressionParser {
         try primary()
         while scanner.take("[") {
             let place = scanner.position - 1
-            guard shapes.last?.series != nil else {
+            guard operandTypes.last?.seriesPosition != nil else {
                 throw scanner.failure(
-                    "this has no dates to choose from; write the period inside the statistic, such as "
-                        + "median(ndvi[2024])", at: place)
+                    "a period in brackets must follow a time series; write the period inside the "
+                        + "statistic, such as "
+                        + "median(ndvi[2024])",
+                    at: place)
             }
             try emit(.during(scanner.period()), at: place)
         }
-        if scanner.take([FormulaMark.squared]) {
+        if scanner.take([FormulaSymbol.squared]) {
             try emit(.constant(2))
-        } else if scanner.take([FormulaMark.cubed]) {
+        } else if scanner.take([FormulaSymbol.cubed]) {
             try emit(.constant(3))
         } else if scanner.take("^") || scanner.take("**") {
             try nested { try $0.signed() }
@@ -234,7 +238,7 @@ struct ExpressionParser {
 
     private mutating func primary() throws {
         if scanner.take("(") {
-            try nested { try $0.kept() }
+            try nested { try $0.expression() }
             return try scanner.expect(")")
         }
         let start = scanner.position
@@ -265,23 +269,23 @@ struct ExpressionParser {
             let known = Self.functionNames.union(scope.models).sorted()
             throw scanner.failure(
                 "unknown function \(RequestError.quoted(word)); "
-                    + (ForeignWords.remedy(forFunction: name) ?? Self.proposal(
+                    + (SyntaxHints.remedy(forFunction: name) ?? Self.suggestion(
                         for: name, among: known, isStrict: true) ?? "use " + known.joined(separator: ", ")),
                 at: start)
         }
         let rule = function != nil && scanner.hasSeveralArguments ? nil : statistic
         let count = rule?.statistic.arguments ?? function?.operands ?? 1
-        statistics += rule == nil ? 0 : 1
+        statisticDepth += rule == nil ? 0 : 1
         for place in 0..<count {
             if place == 1, name == "where", scanner.peek() == UInt8(ascii: ")") {
                 throw scanner.failure("write where(condition, a, b), or X where CONDITION", at: start)
             }
             if place > 0 { try scanner.expect(",") }
-            try nested { try $0.kept() }
+            try nested { try $0.expression() }
         }
         try scanner.expect(")")
         if let rule {
-            statistics -= 1
+            statisticDepth -= 1
             try requireSeries(count, for: name, at: start)
             try emit(.statistic(rule, text: scanner.text(from: start)), at: start)
         } else if let function {
@@ -290,13 +294,14 @@ struct ExpressionParser {
     }
 
     private mutating func window(_ name: String, at start: Int) throws {
-        try nested { try $0.kept() }
+        try nested { try $0.expression() }
         try requireSeries(1, for: name, at: start)
-        let allowed = (name == "lag" ? -SeriesWindow.maxPlaces : 1)...SeriesWindow.maxPlaces
+        let allowed = (name == "lag" ? -SeriesWindow.maxEntries : 1)...SeriesWindow.maxEntries
         guard scanner.take(","), let places = scanner.integer(), allowed.contains(places) else {
             throw scanner.failure(
-                "\(name) needs a written whole number of places from \(allowed.lowerBound) to "
-                    + "\(allowed.upperBound), such as \(name)(ndvi, 3)", at: start)
+                "\(name) needs a number of dates, written as an integer from \(allowed.lowerBound) to "
+                    + "\(allowed.upperBound), such as \(name)(ndvi, 3)",
+                at: start)
         }
         try scanner.expect(")")
         try emit(
@@ -306,9 +311,9 @@ struct ExpressionParser {
     }
 
     private func requireSeries(_ count: Int, for name: String, at start: Int) throws {
-        guard shapes.suffix(count).allSatisfy({ $0.series != nil }) else {
+        guard operandTypes.suffix(count).allSatisfy({ $0.seriesPosition != nil }) else {
             throw scanner.failure(
-                "\(name) needs something that changes with time, such as a band or an index", at: start)
+                "\(name) needs a time series, such as a band or an index", at: start)
         }
     }
 
@@ -321,12 +326,12 @@ struct ExpressionParser {
                     + "sensor; use the common name", at: start)
         }
         let index = BuiltInIndex.named(name)
-        if index != nil || !meanings.isEmpty && meanings != [name] { parsed.words.insert(name) }
-        let isOwnBand = meanings.count > 1 || scope.words?.own.contains(name) == true
-        if isOwnBand || !meanings.isEmpty, scope.expressions[name] != nil { parsed.shadowed.insert(name) }
-        if let (text, own) = scope.indices[name] {
-            try emit(own, defined: "index \(name) = \(text)", at: start)
-        } else if isOwnBand {
+        if index != nil || !meanings.isEmpty && meanings != [name] { parsed.bandIdentifiers.insert(name) }
+        let isStoredBand = meanings.count > 1 || scope.formulaNames?.storedBands.contains(name) == true
+        if isStoredBand || !meanings.isEmpty, scope.expressions[name] != nil { parsed.shadowed.insert(name) }
+        if let (text, customIndex) = scope.indices[name] {
+            try emit(customIndex, defined: "index \(name) = \(text)", at: start)
+        } else if isStoredBand {
             parsed.showsSnow = parsed.showsSnow || index?.showsSnow == true
             try emit(.band(name), at: start)
         } else if let band = meanings.first {
@@ -339,15 +344,15 @@ struct ExpressionParser {
             try emit(.operation(name == "doy" ? .day : .year), at: start)
         } else if scope.layers.contains(name) {
             try emit(.layer(name))
-        } else if let (text, earlier) = scope.expressions[name], !Self.words.contains(name) {
+        } else if let (text, earlier) = scope.expressions[name], !Self.reservedWords.contains(name) {
             try emit(earlier, defined: "\(name) = \(text)", at: start)
         } else if let (text, trained) = try scope.trainedFormula(name) {
             try emit(trained, defined: "\(name) = \(text)", at: start)
-        } else if BandWords.dates.contains(name) {
-            parsed.words.insert(name)
+        } else if FormulaNames.dates.contains(name) {
+            parsed.bandIdentifiers.insert(name)
             try emit(.operation(name == "month" ? .month : .seasonDay), at: start)
         } else if isBand(name) {
-            parsed.words.insert(name)
+            parsed.bandIdentifiers.insert(name)
             try emit(.band(name), at: start)
         } else {
             throw scanner.failure(unknown(word), at: start)
@@ -355,24 +360,26 @@ struct ExpressionParser {
     }
 
     private mutating func quoted(_ written: String, at start: Int) throws {
-        let band = BandWords.identifier(written)
-        guard !BandWords.isName(band) else { return try name(band, at: start) }
-        guard let words = scope.words, BandWords.isBand(band), words.known?.contains(band) ?? true else {
+        let band = FormulaNames.identifier(written)
+        guard !FormulaNames.isName(band) else { return try name(band, at: start) }
+        guard let names = scope.formulaNames, FormulaNames.isBand(band),
+            names.sceneBands?.contains(band) ?? true
+        else {
             throw scanner.failure(unknown(written), at: start)
         }
-        parsed.words.insert(band)
+        parsed.bandIdentifiers.insert(band)
         try emit(.band(band), at: start)
     }
 
-    /// Writes out an expression or an index that is named.
+    /// Inlines a named expression or index.
     mutating func emit(_ earlier: ParsedExpression, defined definition: String, at start: Int) throws {
         for term in earlier.terms { try emit(term, at: start) }
         parsed.showsSnow = parsed.showsSnow || earlier.showsSnow
-        parsed.words.formUnion(earlier.words)
-        parsed.doubts.formUnion(earlier.doubts)
+        parsed.bandIdentifiers.formUnion(earlier.bandIdentifiers)
+        parsed.warnings.formUnion(earlier.warnings)
         parsed.columnModels.formUnion(earlier.columnModels)
         parsed.derivedFeatures.formUnion(earlier.derivedFeatures)
-        parsed.isOpen = parsed.isOpen || earlier.isOpen
+        parsed.hasUnresolvedArguments = parsed.hasUnresolvedArguments || earlier.hasUnresolvedArguments
         for line in earlier.definitions + [definition] where defined.insert(line).inserted {
             parsed.definitions.append(line)
         }
@@ -380,32 +387,37 @@ struct ExpressionParser {
 
     /// Whether the scenes have a band of this name, or may have.
     private func isBand(_ name: String) -> Bool {
-        guard let words = scope.words, BandWords.isName(name) else { return false }
-        return words.known?.contains(name) ?? true
+        guard let names = scope.formulaNames, FormulaNames.isName(name) else { return false }
+        return names.sceneBands?.contains(name) ?? true
     }
 
     private func unknown(_ word: String) -> String {
         if scope.models.contains(word) { return "\(word) is a model; call it: \(word)()" }
-        let own =
+        let otherNames =
             [
                 BuiltInIndex.all.map(\.name), scope.indices.keys.sorted(), ["doy", "year"], scope.layers,
                 scope.expressions.keys.sorted(),
-                (scope.words?.known ?? []).subtracting(BandName.common).sorted().map(BandWords.written),
+                (scope.formulaNames?.sceneBands ?? []).subtracting(BandName.common).sorted().map(
+                    FormulaNames.quotedIfNeeded),
             ].flatMap(\.self)
-        let proposal =
-            ForeignWords.remedy(forName: word).map { $0 + ", or " } ?? Self.proposal(
-                for: word, among: BandName.common + own
+        let suggestion =
+            SyntaxHints.remedy(forName: word).map { $0 + ", or " } ?? Self.suggestion(
+                for: word, among: BandName.common + otherNames
             ).map { $0 + " Or " } ?? ""
-        return "unknown band \(RequestError.quoted(word)); \(proposal)use "
+        return "unknown band \(RequestError.quoted(word)); \(suggestion)use "
             + BandName.common.joined(separator: ", ") + ", or sensor names such as B04 or SR_B4, or "
-            + own.joined(separator: ", ") + (scope.words?.known == nil ? "" : BandWords.pointer)
+            + otherNames.joined(separator: ", ")
+            + (scope.formulaNames?.sceneBands == nil ? "" : FormulaNames.inspectHint)
     }
 
-    /// - Parameter isStrict: only a slip of one letter counts.
-    private static func proposal(for word: String, among known: [String], isStrict: Bool = false) -> String? {
-        let near = NearNames.of(word, among: known).filter { !isStrict || NearNames.distance($0, word) == 1 }
+    /// - Parameter isStrict: accepts only an edit distance of 1.
+    private static func suggestion(for word: String, among known: [String], isStrict: Bool = false) -> String?
+    {
+        let near = NameSuggestions.of(word, among: known).filter {
+            !isStrict || NameSuggestions.distance($0, word) == 1
+        }
         let best = near.min {
-            NearNames.distance($0, word.lowercased()) < NearNames.distance($1, word.lowercased())
+            NameSuggestions.distance($0, word.lowercased()) < NameSuggestions.distance($1, word.lowercased())
         }
         return best.map { "did you mean \($0)?" }
     }
@@ -414,41 +426,43 @@ struct ExpressionParser {
 
     private mutating func emit(_ step: IndexOperation) throws { try emit(.operation(step), at: 0) }
 
-    /// Takes back a number that was no argument.
+    /// Removes the last number, which selected a model's result and is not an argument.
     mutating func dropNumber() {
         parsed.terms.removeLast()
-        shapes.removeLast()
+        operandTypes.removeLast()
     }
 
     mutating func emit(_ term: ExpressionTerm, at place: Int) throws {
-        let operands = Array(shapes.suffix(term.operands))
-        var shape = Shape(
-            series: operands.compactMap(\.series).first, bracket: operands.compactMap(\.bracket).first,
-            window: operands.compactMap(\.window).first)
+        let operands = Array(operandTypes.suffix(term.operands))
+        var resultType = OperandType(
+            seriesPosition: operands.compactMap(\.seriesPosition).first,
+            bracketPosition: operands.compactMap(\.bracketPosition).first,
+            windowPosition: operands.compactMap(\.windowPosition).first)
         switch term {
-        case .input: shape.series = place
-        case .along: shape.window = place
-        case .during: shape.bracket = place
-        case .statistic, .output: shape = Shape()
-        case .operation(let step): shape.series = step.isDate ? place : shape.series
+        case .input: resultType.seriesPosition = place
+        case .along: resultType.windowPosition = place
+        case .during: resultType.bracketPosition = place
+        case .statistic, .output: resultType = OperandType()
+        case .operation(let step): resultType.seriesPosition = step.isDate ? place : resultType.seriesPosition
         }
-        shapes.removeLast(term.operands)
-        shapes.append(shape)
+        operandTypes.removeLast(term.operands)
+        operandTypes.append(resultType)
         parsed.terms.append(term)
         // The arguments of a model are all on the stack at once.
-        let room = scope.models.isEmpty ? 0 : ModelSignature.maxArguments
-        if case .output(let terms, _) = term { indexSteps += terms.count }
-        guard shapes.count <= ExpressionScanner.maxDepth + room else { throw scanner.tooDeep }
+        let argumentSlots = scope.models.isEmpty ? 0 : ModelSignature.maxArguments
+        if case .output(let terms, _) = term { inlinedOperations += terms.count }
+        guard operandTypes.count <= ExpressionScanner.maxDepth + argumentSlots else { throw scanner.tooDeep }
         if case .input(.program(let program)) = term,
             scope.indices.values.contains(where: { $0.parsed.terms == [term] })
         {
-            indexSteps += program.operations.count - 1
+            inlinedOperations += program.operations.count - 1
         }
-        guard parsed.terms.count + indexSteps <= Self.maxTerms + 24 * room else {
+        guard parsed.terms.count + inlinedOperations <= Self.maxTerms + 24 * argumentSlots else {
             throw RequestError(
                 "expression \(RequestError.quoted(scanner.text)) has more than "
-                    + "\(Self.maxTerms + 24 * room) steps "
-                    + "with those that it names; simplify it")
+                    + "\(Self.maxTerms + 24 * argumentSlots) operations, including those of the expressions "
+                    + "that it refers to; simplify it"
+            )
         }
     }
 

@@ -1,10 +1,12 @@
-/// The characters of a formula, read from left to right, and errors that point at one of them.
+import Basics
+
+/// The lexer of formulas. It reads tokens from left to right, and reports errors with their position.
 struct ExpressionScanner {
     static let maxLength = 4096
     static let maxDepth = 64
 
     let text: String
-    /// One for each character: as programs write it, where it is a word processor's form of that.
+    /// One byte per character, with typographic symbols normalised.
     private let bytes: [UInt8]
     private(set) var position = 0
 
@@ -12,9 +14,9 @@ struct ExpressionScanner {
     init(_ text: String) throws {
         guard text.utf8.count <= Self.maxLength else {
             throw RequestError(
-                "expression of \(text.utf8.count) bytes is too long; use at most \(Self.maxLength)")
+                "expression of \(text.utf8.count) bytes is too long; use at most \(Self.maxLength) bytes")
         }
-        (self.text, bytes) = (text, text.map(FormulaMark.byte))
+        (self.text, bytes) = (text, text.map(FormulaSymbol.byte))
     }
 
     /// The next byte that is not white space.
@@ -23,7 +25,7 @@ struct ExpressionScanner {
         return current
     }
 
-    /// Passes these marks if they come next.
+    /// Consumes these bytes if they come next.
     mutating func take(_ marks: some Collection<UInt8>) -> Bool {
         guard peek() != nil, bytes[position...].starts(with: marks) else { return false }
         position += marks.count
@@ -32,7 +34,7 @@ struct ExpressionScanner {
 
     mutating func take(_ marks: String) -> Bool { take(marks.utf8) }
 
-    /// Passes a word of the language, in any case, if it comes next.
+    /// Consumes a keyword, ignoring case, if it comes next.
     mutating func take(word wanted: String) -> Bool {
         var ahead = self
         guard ahead.word()?.lowercased() == wanted else { return false }
@@ -63,7 +65,6 @@ struct ExpressionScanner {
         return written
     }
 
-    /// The number that comes next, if one does.
     mutating func number() throws -> Float? {
         guard let first = peek(), Self.isDigit(first) || first == UInt8(ascii: ".") else { return nil }
         let start = position
@@ -72,9 +73,9 @@ struct ExpressionScanner {
             position += 1
             skip(Self.isDigit)
         }
-        if let mark = current, mark == UInt8(ascii: "e") || mark == UInt8(ascii: "E") {
+        if current == UInt8(ascii: "e") || current == UInt8(ascii: "E") {
             position += 1
-            if let sign = current, sign == UInt8(ascii: "+") || sign == UInt8(ascii: "-") { position += 1 }
+            if current == UInt8(ascii: "+") || current == UInt8(ascii: "-") { position += 1 }
             skip(Self.isDigit)
         }
         let digits = String(decoding: bytes[start..<position], as: UTF8.self)
@@ -84,7 +85,7 @@ struct ExpressionScanner {
         return value
     }
 
-    /// The whole number that comes next, with its sign.
+    /// Reads a signed integer, if one comes next.
     mutating func integer() -> Int? {
         var ahead = self
         let sign = ahead.take("-") ? -1 : 1
@@ -103,19 +104,20 @@ struct ExpressionScanner {
         return false
     }
 
-    /// The period up to `]`, after `[`.
+    /// Reads the date range between `[`, which is already consumed, and `]`.
     mutating func period() throws -> DateRange {
         let start = position
         skip { $0 != UInt8(ascii: "]") }
         let written = text(from: start)
         try expect("]")
         guard !written.contains(where: "<>=".contains) else {
-            throw failure("brackets take a period; for a condition write X where \(written)", at: start)
+            throw failure(
+                "square brackets must contain a period; for a condition write X where \(written)", at: start)
         }
         do { return try DateRange(written) } catch { throw failure("\(error)", at: start) }
     }
 
-    /// What was passed since a position.
+    /// Returns the text consumed since a position.
     func text(from start: Int) -> String { String(text.dropFirst(start).prefix(position - start)) }
 
     private var current: UInt8? { position < bytes.count ? bytes[position] : nil }
@@ -139,13 +141,14 @@ struct ExpressionScanner {
             return failure("expected \(wanted), but the text ends", at: position)
         }
         let found = text.dropFirst(position).prefix(1)
-        let remedy = ForeignWords.remedy(forRest: text.dropFirst(position)).map { "; " + $0 } ?? ""
+        let remedy = SyntaxHints.remedy(forRest: text.dropFirst(position)).map { "; " + $0 } ?? ""
         return failure("expected \(wanted), found \(RequestError.quoted(found))\(remedy)", at: position)
     }
 
     var tooDeep: RequestError {
         RequestError(
-            "expression \(RequestError.quoted(text)) is nested more than \(Self.maxDepth) deep; simplify it")
+            "expression \(RequestError.quoted(text)) is nested more than \(Self.maxDepth) levels deep; "
+                + "simplify it")
     }
 
     func failure(_ reason: String, at place: Int) -> RequestError {

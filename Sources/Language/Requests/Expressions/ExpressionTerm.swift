@@ -1,15 +1,19 @@
-/// A word of an expression in postfix order: it takes its operands from a stack, and leaves one value.
+import Basics
+
+/// One element of a formula in postfix order. It pops its operands from a stack and pushes one value.
 enum ExpressionTerm: Hashable, Sendable {
     /// A number, a layer, a date, an operator or a function.
     case operation(IndexOperation)
     /// A band or an index.
     case input(IndexFormula)
-    /// With the whole call as it is written.
+    /// A statistic over time, with the source text of the call.
     case statistic(SelectionRule, text: String)
-    /// A bracket.
+    /// A date selector in square brackets, as in `ndvi[2024]`, called a bracket for short.
     case during(DateRange)
+    /// A sliding window over a time series: `lag` or `moving`.
     case along(SeriesWindow)
-    /// The value that terms without a statistic have as an output: `select` makes it.
+    /// A subexpression that is evaluated like an output: without a statistic, the `select` method composites
+    /// it.
     case output([ExpressionTerm], TrainingColumn = TrainingColumn())
 
     static func band(_ name: String) -> ExpressionTerm { .input(.reflectance([name])) }
@@ -31,18 +35,18 @@ extension [ExpressionTerm] {
 
     var brackets: [DateRange] { compactMap { if case .during(let dates) = $0 { dates } else { nil } } }
 
-    /// Whether a band or an index reaches its statistic without a bracket.
+    /// Whether some band or index is used without a date selector such as `[2024]`.
     var hasUnbracketedSeries: Bool {
         var stack: [Bool] = []
         for term in self {
-            let isOpen = stack.suffix(term.operands).contains(true)
+            let isUnbracketed = stack.suffix(term.operands).contains(true)
             stack.removeLast(term.operands)
             switch term {
             case .output: return true
-            case .statistic where isOpen: return true
+            case .statistic where isUnbracketed: return true
             case .statistic, .during: stack.append(false)
             case .input: stack.append(true)
-            case .operation, .along: stack.append(isOpen)
+            case .operation, .along: stack.append(isUnbracketed)
             }
         }
         return stack.contains(true)
@@ -58,7 +62,7 @@ extension [ExpressionTerm] {
         }.filter { seen.insert($0).inserted }
     }
 
-    /// Whether arithmetic joins several bands or indices before a statistic has made one value of each.
+    /// Whether arithmetic combines several bands or indices before a statistic has reduced them.
     var joinsSeries: Bool {
         var stack: [Set<IndexFormula>] = []
         for term in self {
@@ -72,11 +76,13 @@ extension [ExpressionTerm] {
         return false
     }
 
-    /// The same with (a − b) / (a + b) and (a − b) / (b + a) of two bands as indices.
+    /// The terms with (a − b) / (a + b) and (a − b) / (b + a) of two bands replaced by normalised
+    /// differences.
     var withDifferences: [ExpressionTerm] {
         var terms: [ExpressionTerm] = []
         for term in self {
             terms.append(term)
+            // In postfix order, the pattern has seven terms: a b − a b + /.
             guard term == .operation(.divide), terms.count >= 7,
                 case .input(.reflectance(let a)) = terms[terms.count - 7],
                 case .input(.reflectance(let b)) = terms[terms.count - 6]
@@ -92,16 +98,16 @@ extension [ExpressionTerm] {
         return terms
     }
 
-    /// The formula for one scene, of terms without statistics and brackets.
+    /// Compiles terms without statistics and date selectors to a per-scene formula.
     ///
-    /// - Parameter presence: the bands that say where a scene has data, for a formula that names none.
+    /// - Parameter presence: the bands that define where a scene has data, if the formula uses no band.
     func sceneFormula(presence: [String]?) -> IndexFormula {
-        let short = withDifferences
-        if short.count == 1, case .input(.normalisedDifference(let a, let b)) = short[0] {
+        let simplified = withDifferences
+        if simplified.count == 1, case .input(.normalisedDifference(let a, let b)) = simplified[0] {
             return .normalisedDifference(a, b)
         }
-        let named = Set(inputs.flatMap(\.bands)).sorted()
-        let bands = named.isEmpty ? presence ?? [] : named
+        let usedBands = Set(inputs.flatMap(\.bands)).sorted()
+        let bands = usedBands.isEmpty ? presence ?? [] : usedBands
         func place(_ name: String) -> Int { bands.firstIndex(of: name) ?? 0 }
         let operations = flatMap { term -> [IndexOperation] in
             switch term {
@@ -128,7 +134,7 @@ extension [ExpressionTerm] {
 }
 
 extension IndexFormula {
-    /// A formula of one scene and one plane, written out in its bands.
+    /// A single-valued per-scene formula, expanded to arithmetic on its bands.
     var termsOfBands: [ExpressionTerm] {
         func difference(_ a: String, _ b: String) -> [ExpressionTerm] {
             let sum: [ExpressionTerm] = [.band(a), .band(b), .operation(.add)]

@@ -1,11 +1,13 @@
-/// How the gaps of a series are closed (Time.md, Filling).
+import Basics
+
+/// The method that fills gaps in a time series (Time.md, Filling).
 public enum FillRule: Codable, Hashable, Sendable, CustomStringConvertible {
-    /// Along a straight line between two values that are at most so many days apart.
+    /// Interpolates linearly between values that are at most this many days apart.
     case linear(Double)
-    /// A weighted mean whose weights fall off with this deviation in days.
+    /// Smooths with a Gaussian kernel of this standard deviation in days.
     case gauss(Double)
 
-    /// The most days of a rule: ten years.
+    /// The upper limit of either parameter, which is ten years.
     public static let maxDays = 3660.0
 
     /// Reads `linear:60` or `gauss:16`.
@@ -17,8 +19,9 @@ public enum FillRule: Codable, Hashable, Sendable, CustomStringConvertible {
             days <= Self.maxDays
         else {
             throw RequestError(
-                "`fill` \(RequestError.quoted(text)) is invalid; use linear:DAYS for gaps up to that length, "
-                    + "or gauss:DAYS to smooth, such as linear:60, with up to \(Int(Self.maxDays)) days")
+                "`fill` \(RequestError.quoted(text)) is invalid; use linear:DAYS to interpolate gaps of up "
+                    + "to DAYS days (such as linear:60) or gauss:DAYS to smooth; the limit is "
+                    + "\(Int(Self.maxDays)) days")
         }
         self = parts[0] == "linear" ? .linear(days) : .gauss(days)
     }
@@ -27,7 +30,7 @@ public enum FillRule: Codable, Hashable, Sendable, CustomStringConvertible {
 
     public func encode(to encoder: any Encoder) throws { try description.encode(to: encoder) }
 
-    /// As people write it.
+    /// The method as requests write it.
     public var description: String {
         switch self {
         case .linear(let days): "linear:\(Int(exactly: days).map(String.init) ?? String(days))"
@@ -35,8 +38,8 @@ public enum FillRule: Codable, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Days within which a value has a say.
-    var reach: Double {
+    /// The distance in days over which a value affects others.
+    package var reach: Double {
         switch self {
         case .linear(let days): days
         case .gauss(let days): 4 * days
