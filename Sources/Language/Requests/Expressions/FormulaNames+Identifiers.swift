@@ -1,34 +1,37 @@
-extension BandWords {
+import Basics
+
+/// Validates, normalises and quotes the band names in formulas.
+extension FormulaNames {
     /// Whether a word can be the name of a band in a formula.
     public static func isName(_ word: String) -> Bool {
         word.wholeMatch(of: compiled(/[a-z_][a-z0-9_]{0,39}/)) != nil
-            && !ExpressionParser.words.contains(word)
+            && !ExpressionParser.reservedWords.contains(word)
     }
 
-    /// The words of a formula, whatever they mean.
-    static func all(in formula: String) -> [String] {
+    /// Splits a formula into lowercase words.
+    package static func all(in formula: String) -> [String] {
         formula.lowercased().split { !$0.isLetter && !$0.isNumber && $0 != "_" }.map(String.init)
     }
 
-    /// Ends a refusal about bands or dates.
-    public static let pointer = "; arbutus inspect shows the bands and dates"
+    /// The hint that ends error messages about bands or dates.
+    public static let inspectHint = "; arbutus inspect shows the bands and dates"
 
-    /// A name in small letters with `_` between its words: `500 m NDVI` is `500_m_ndvi`.
+    /// Converts a name to snake case: `500 m NDVI` becomes `500_m_ndvi`.
     public static func identifier(_ name: String) -> String {
         name.lowercased().split { $0.isASCII && !$0.isLetter && !$0.isNumber }.joined(separator: "_")
     }
 
-    /// Whether an `identifier` can be the name of a band, if only in quotes.
+    /// Returns whether a name is valid for a band, although formulas may have to quote it.
     public static func isBand(_ name: String) -> Bool {
         (1...200).contains(name.utf8.count) && name.allSatisfy(\.isPrintable)
     }
 
-    /// As a formula writes it.
-    public static func written(_ name: String) -> String { isName(name) ? name : "\"\(name)\"" }
+    /// Quotes a name if a formula requires that.
+    public static func quotedIfNeeded(_ name: String) -> String { isName(name) ? name : "\"\(name)\"" }
 
-    /// The bands that a word stands for where no scene says otherwise: those of a built-in index, or the one
-    /// that Sentinel-2 or Landsat 8 has under this code. Empty for other words.
-    public static func usualBands(of word: String) -> [String] {
+    /// Returns the bands that an identifier means by default: the inputs of a built-in index, or the
+    /// Sentinel-2 or Landsat 8 band with this code. Other identifiers give none.
+    public static func defaultBands(of word: String) -> [String] {
         if let index = BuiltInIndex.named(word) { return (try? Expression.parse(index.formula).bands) ?? [] }
         let meanings = BandName.meanings(of: word)
         return meanings.count == 1 ? meanings : []

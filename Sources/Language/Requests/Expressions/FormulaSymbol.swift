@@ -1,14 +1,14 @@
-/// The marks of a formula as programs write them. Papers, web pages and word processors have others for the
-/// same: a minus sign or a dash for -, a cross or a dot for *.
-enum FormulaMark {
-    /// Stand for ² and ³, which no program writes in another way in one character.
+/// Normalises each character of a formula to one byte. Formulas pasted from papers or word processors have
+/// typographic symbols, such as a dash for - or a cross for *.
+enum FormulaSymbol {
+    /// The codes for ² and ³, which have no ASCII equivalent.
     static let squared: UInt8 = 0x82
     static let cubed: UInt8 = 0x83
-    /// Stand for ≤, ≥ and ≠.
+    /// The codes for ≤, ≥ and ≠.
     static let atMost: UInt8 = 0x84
     static let atLeast: UInt8 = 0x85
     static let unequal: UInt8 = 0x86
-    /// Stands for all that no formula has.
+    /// The code for any other non-ASCII character.
     private static let other: UInt8 = 0xFF
 
     private static let signs: [Character: UInt8] = {
@@ -24,7 +24,6 @@ enum FormulaMark {
         return Dictionary(uniqueKeysWithValues: forms.flatMap { byte, marks in marks.map { ($0, byte) } })
     }()
 
-    /// The byte that stands for a character.
     static func byte(_ character: Character) -> UInt8 {
         if let ascii = character.asciiValue { return ascii }
         return signs[character] ?? (character.isWhitespace ? UInt8(ascii: " ") : other)

@@ -1,15 +1,17 @@
+public import Basics
+
 /// A formula over reflectances as steps for a stack machine, all in float32 (IEEE 754, no contraction).
 ///
-/// The result is undefined exactly where it is not finite (Indices.md, Undefined values).
+/// A result that is not finite is called undefined, and becomes nodata (Indices.md, Undefined values).
 public struct IndexProgram: Codable, Hashable, Sendable {
     /// Common names of the bands that the formula uses, sorted.
     public let bands: [String]
     /// The steps in postfix order; valid by construction: never an underflow, one value at the end.
     public let operations: [IndexOperation]
-    /// The most values that stand on the stack at once.
+    /// The maximum number of values on the stack.
     public let stackDepth: Int
 
-    /// Whether it names the day or the year of an observation.
+    /// Whether the formula uses the date of an observation.
     public var usesDates: Bool { operations.contains(where: \.isDate) }
 
     /// The layers that it names.
@@ -47,22 +49,22 @@ public enum IndexFormula: Codable, Hashable, Sendable {
     /// (a − b) / (a + b) of two bands, in float32 on the integers DN + offset; undefined where the
     /// denominator is ≤ 0 (Indices.md, Undefined values).
     case normalisedDifference(String, String)
-    /// Anything else of one scene, on float32 reflectances.
+    /// Any other per-scene formula, on float32 reflectances.
     case program(IndexProgram)
     /// The reflectances of bands as they are, side by side in this order.
     case reflectance([String])
-    /// Of all dates of a pixel together (Time.md).
+    /// A formula over the whole time series of a pixel (Time.md).
     case overTime(TimeFormula)
 
-    /// nil for a formula of one scene.
+    /// The formula over time, or nil for a per-scene formula.
     public var overTime: TimeFormula? { if case .overTime(let formula) = self { formula } else { nil } }
 
-    /// Whether it only says where a scene shows a pixel.
+    /// Whether it only tests that a scene covers the pixel.
     public var isCover: Bool {
         if case .program(let program) = self { program.operations == [.cover] } else { false }
     }
 
-    /// All its steps, in no order.
+    /// All operations of the formula, in no particular order.
     public var operations: [IndexOperation] {
         if case .program(let program) = self { return program.operations }
         return overTime?.nodes.flatMap { node -> [IndexOperation] in
@@ -72,7 +74,7 @@ public enum IndexFormula: Codable, Hashable, Sendable {
         } ?? []
     }
 
-    /// Whether it gives bands as they are.
+    /// Whether the formula outputs band values unchanged.
     public var isReflectance: Bool { if case .reflectance = self { true } else { false } }
 
     /// Common names of the bands that the formula uses, sorted, each once.
@@ -95,93 +97,44 @@ public enum IndexFormula: Codable, Hashable, Sendable {
     }
 }
 
-/// `lag` and `moving`: the mean of `length` places that end `lag` places earlier.
+/// The window of `lag` or `moving`: the mean of `length` entries of a series that end `lag` entries earlier.
 public struct SeriesWindow: Codable, Hashable, Sendable {
-    static let maxPlaces = 366
+    static let maxEntries = 366
 
-    let lag, length: Int
+    package let lag, length: Int
 }
 
-/// What a formula over time takes of each scene: an index or a band.
+/// An index or band that a formula over time reads from each scene.
 public struct TimeInput: Codable, Hashable, Sendable {
     public let formula: IndexFormula
-    /// Whether snow may be hidden in it.
+    /// Whether snow may be masked.
     public let canMaskSnow: Bool
-}
 
-/// One step of a formula over time. It has a value for each observation, for each step, or one.
-public struct TimeNode: Codable, Hashable, Sendable {
-    /// Which values a rule makes one of.
-    public enum Grouping: Codable, Hashable, Sendable {
-        /// The observations of each step.
-        case steps
-        /// Those in the mosaic's period of `each`.
-        case period
-        /// All: a bracket has chosen.
-        case all
-        /// Those that a bracket has chosen within a period that recurs each year, such as all Marches.
-        case recurring
-    }
-
-    /// What a node computes.
-    public enum Operation: Codable, Hashable, Sendable {
-        case input(TimeInput)
-        /// As for one scene. `day` and `year` have a value where one of their operands has one.
-        case apply(IndexOperation)
-        /// The operand within these dates; nil: within the mosaic's period.
-        case during(DateRange?)
-        /// The operand within the period of a column on which a model was trained.
-        case within(ColumnPeriod)
-        /// The first operand where the second has a value.
-        case ifKnown
-        /// A rule over the first operand. The others are its guide, or the bands of a medoid; all operands of
-        /// a geomedian are bands, and it has a `component` for each.
-        case reduce(SelectionRule, Grouping)
-        case component(Int)
-        /// The values of each group in ascending order, and a percentile of these.
-        case sort(Grouping)
-        case percentile(Int)
-        case fill(FillRule)
-        /// A window over the places of the first operand that lie in all these dates. A second operand says
-        /// which passes cover the pixel.
-        case along(SeriesWindow, [DateRange?])
-    }
-
-    public let operation: Operation
-    /// Earlier nodes.
-    public let operands: [Int]
-
-    fileprivate var usesDates: Bool {
-        switch operation {
-        case .input(let input): input.formula.usesDates
-        case .apply(let step): step.isDate
-        case .during(let dates): dates != nil
-        case .reduce(let rule, let grouping): rule.statistic.usesDates || grouping == .steps
-        case .sort(let grouping): grouping == .steps
-        case .along, .within: true
-        case .ifKnown, .component, .percentile, .fill: false
-        }
+    package init(formula: IndexFormula, canMaskSnow: Bool) {
+        self.formula = formula
+        self.canMaskSnow = canMaskSnow
     }
 }
 
-/// A formula over all dates of a pixel, as nodes that each stand once, so that equal parts are computed once.
+/// A formula over a pixel's time series, as a graph in which equal subexpressions share a node.
 public struct TimeFormula: Codable, Hashable, Sendable {
     /// A statistic that the formula names, as it is written.
     public struct Part: Codable, Hashable, Sendable {
         public let text: String
-        let node: Int
+        package let node: Int
     }
 
-    public internal(set) var nodes: [TimeNode] = []
+    package var nodes: [GraphNode] = []
     /// The nodes that give the output: one, or red, green and blue.
-    public internal(set) var results: [Int] = []
+    public package(set) var results: [Int] = []
     public internal(set) var statistics: [Part] = []
-    /// What decides it beside its text, for people and for the keys of tasks: `p90`, `geomedian of nir, red`.
+    /// The compositing method, for display and for task keys: `p90`, `geomedian of nir, red`.
     public internal(set) var method = ""
-    /// The brackets that select within the mosaic's period, and not from all dates; nil without any.
-    var recurringBrackets: [DateRange]?
+    /// The date selectors (brackets) that select within the mosaic's period instead of from all dates, or nil
+    /// if there are none.
+    package var recurringBrackets: [DateRange]?
 
-    /// How many places its windows look back and ahead beyond the dates of their statistics.
+    /// How many series entries `lag` and `moving` look back and ahead, beyond the dates of their statistics.
     var reach: (back: Int, ahead: Int) {
         var reaches: [(back: Int, ahead: Int)] = []
         for node in nodes {
@@ -200,52 +153,26 @@ public struct TimeFormula: Codable, Hashable, Sendable {
         return (reaches.map(\.back).max() ?? 0, reaches.map(\.ahead).max() ?? 0)
     }
 
-    /// The periods of the training columns that its models take.
-    var columnPeriods: [ColumnPeriod] {
+    /// The periods of the training table's columns that the formula's models take as features.
+    package var columnPeriods: [ColumnPeriod] {
         nodes.compactMap { if case .within(let period) = $0.operation { period } else { nil } }
     }
 
-    /// What it takes of each scene.
+    /// The indices and bands that it reads from each scene.
     public var inputs: [TimeInput] {
         nodes.compactMap { if case .input(let input) = $0.operation { input } else { nil } }
     }
 
-    /// The periods that it names.
+    /// The date ranges in the formula's date selectors, as in `ndvi[2024]`.
     public var brackets: [DateRange] {
         nodes.compactMap { if case .during(let dates) = $0.operation { dates } else { nil } }
     }
 
-    /// Whether something in it has no bracket, and so looks at all dates of the mosaic's period.
+    /// Whether a part of the formula has no date selector, and so uses all dates of the mosaic's period.
     public var seesPeriod: Bool {
-        nodes.contains { node in
-            switch node.operation {
-            case .during(nil), .reduce(_, .period), .sort(.period): true
-            case .during, .reduce, .sort, .input, .apply, .ifKnown, .component, .percentile, .fill, .along,
-                .within:
-                false
-            }
-        }
+        nodes.contains { $0.operation == .during(nil) || $0.reducedRows == .period }
     }
 
-    /// Whether a slope occurs in it.
-    var hasTrend: Bool {
-        nodes.contains {
-            if case .reduce(let rule, _) = $0.operation { rule.statistic.unit == .perYear } else { false }
-        }
-    }
-}
-
-/// Collects nodes, each once.
-struct TimeNodes {
-    private(set) var all: [TimeNode] = []
-    private var numbers: [TimeNode: Int] = [:]
-
-    /// - Returns: the node's number.
-    mutating func add(_ operation: TimeNode.Operation, _ operands: [Int] = []) -> Int {
-        let node = TimeNode(operation: operation, operands: operands)
-        if let known = numbers[node] { return known }
-        numbers[node] = all.count
-        all.append(node)
-        return all.count - 1
-    }
+    /// Whether the formula computes a trend (a slope per year).
+    package var hasTrend: Bool { nodes.contains { $0.statistic?.unit == .perYear } }
 }

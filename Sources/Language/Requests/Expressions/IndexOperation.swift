@@ -1,41 +1,42 @@
 import CKernels
 
-/// One step of an `IndexProgram`: takes its operands from the top of a stack and leaves its result there.
+/// One instruction of a band-math formula (`IndexProgram`): takes its operands from the top of a stack and
+/// leaves its result there.
 public enum IndexOperation: Codable, Hashable, Sendable {
     /// Puts the reflectance of a band on the stack; an index into `IndexProgram.bands`.
     case band(Int)
-    /// Puts the normalised difference of two bands there, as `IndexFormula` defines it.
+    /// Pushes the normalised difference (a − b) / (a + b) of two bands, or NaN unless a + b is positive.
     case difference(Int, Int)
-    /// Puts the value of one of the job's layers there.
+    /// Pushes the value of one of the job's static raster layers.
     case layer(String)
-    /// Put the observation's day of the year there, from 1, and its year.
+    /// Push the observation's day of the year (from 1) or its year.
     case day, year
-    /// The same for its month, and for its day of the job's season.
+    /// Push the observation's month or its day of the job's season.
     case month, seasonDay
-    /// 1 where the scene shows the pixel, clear or hidden. It is a program's only step.
+    /// Pushes 1 where the scene covers the pixel, masked or not. A program with it has no other operation.
     case cover
-    /// One of the results of a trained model, as `ModelSignature` counts them.
+    /// Calls a trained model. A classifier's result 0 is the class, and the others are class probabilities.
     case model(String, arguments: Int, result: Int)
     case constant(Float)
     case add, subtract, multiply
     /// NaN where the divisor is 0.
     case divide
     case negate
-    /// `Power.raise`.
+    /// Exponentiation by `Power.raise`.
     case power
     /// NaN where either operand is NaN.
     case minimum, maximum
     case absolute, squareRoot, log, log10, exp
-    /// Bit N of a whole number, from 0.
+    /// Bit N of an integer, counted from 0.
     case bit
-    /// 1 or 0; NaN where an operand has no value. All but 0 is true.
+    /// Comparisons and logic give 1 or 0, or NaN if an operand is nodata. Any nonzero value is true.
     case less, lessOrEqual, greater, greaterOrEqual, equal, notEqual, and, or, not
     /// `X where C`.
     case keep
     /// `where(C, A, B)`.
     case choose
 
-    /// Values that the step takes from the stack; it always leaves one.
+    /// The number of values that the operation pops from the stack. It always pushes one.
     public var operands: Int {
         switch self {
         case .band, .difference, .layer, .day, .year, .month, .seasonDay, .cover, .constant: 0
@@ -46,19 +47,19 @@ public enum IndexOperation: Codable, Hashable, Sendable {
         }
     }
 
-    /// Whether `DateNumbers` has its value.
+    /// Whether it pushes a part of the observation's date.
     public var isDate: Bool { self == .day || self == .year || self == .month || self == .seasonDay }
 
     /// The name of the model that it calls.
     public var modelName: String? { if case .model(let name, _, _) = self { name } else { nil } }
 
-    /// Computes a step that has operands for `count` pixels; the result takes the place of the first.
+    /// Applies an operation that has operands to `count` pixels. The result overwrites the first operand.
     public func apply(
         to first: UnsafeMutablePointer<Float>, _ second: UnsafePointer<Float>?,
         _ third: UnsafePointer<Float>?, count: Int
     ) {
         if let kernel { return arb_operate(kernel, first, second, third, count) }
-        for pixel in 0..<count { first[pixel] = slowValue(first[pixel], second?[pixel] ?? 0) }
+        for pixel in 0..<count { first[pixel] = scalarValue(first[pixel], second?[pixel] ?? 0) }
     }
 
     private var kernel: arb_operation? {
@@ -87,7 +88,7 @@ public enum IndexOperation: Codable, Hashable, Sendable {
         }
     }
 
-    private func slowValue(_ a: Float, _ b: Float) -> Float {
+    private func scalarValue(_ a: Float, _ b: Float) -> Float {
         switch self {
         case .power: return Power.raise(a, to: b)
         case .log: return Float(Power.log(Double(a)))
@@ -100,7 +101,7 @@ public enum IndexOperation: Codable, Hashable, Sendable {
         }
     }
 
-    /// Its value for one pixel, without the kernels: the reference that they are compared with.
+    /// Evaluates one pixel without the kernels, as the reference that they are tested against.
     public func value(of operands: [Float]) -> Float {
         let (a, b) = (operands[0], operands.count > 1 ? operands[1] : 0)
         func truth(_ holds: Bool) -> Float { a.isFinite && b.isFinite ? (holds ? 1 : 0) : .nan }
@@ -125,7 +126,7 @@ public enum IndexOperation: Codable, Hashable, Sendable {
         case .not: truth(a == 0)
         case .keep: b.isFinite && b != 0 ? a : .nan
         case .choose: a.isFinite ? (a != 0 ? b : operands[2]) : .nan
-        default: slowValue(a, b)
+        default: scalarValue(a, b)
         }
     }
 }

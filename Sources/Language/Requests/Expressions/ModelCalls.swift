@@ -1,21 +1,24 @@
-// Calls of trained models in a formula (Models.md).
+import Basics
+
+// Parses calls of trained models in a formula, such as `crop(red, nir)` (Models.md).
 
 extension ExpressionParser {
     /// Reads the arguments of a model, after `(`.
     mutating func model(_ name: String, at start: Int) throws {
-        let signature = scope.words?.models[name]
+        let signature = scope.formulaNames?.models[name]
         var written: [String] = []
         while !scanner.take(")") {
             if !written.isEmpty, !scanner.take(",") { throw scanner.unexpected(", or )") }
             let place = scanner.position
-            try nested { try $0.kept() }
+            try nested { try $0.expression() }
             written.append(scanner.text(from: place).lowercased().filter { $0 != " " })
         }
+        // The last argument of a regression model with several results is the number of the wanted one.
         var result = 0
-        let isChosen = signature.map {
+        let selectsResult = signature.map {
             $0.classes == nil && ($0.results > 1 || written.count > $0.arguments && written.last == "1")
         }
-        if isChosen ?? (written.count == 1 && Int(written[0]) != nil) {
+        if selectsResult ?? (written.count == 1 && Int(written[0]) != nil) {
             let count = signature?.results ?? .max
             guard let number = written.popLast().flatMap({ Int($0) }), (1...count).contains(number) else {
                 throw scanner.failure(
@@ -30,56 +33,59 @@ extension ExpressionParser {
         if let signature, signature.arguments != written.count {
             throw scanner.failure(
                 "model \(name) takes \(signature.arguments) argument\(signature.arguments == 1 ? "" : "s")"
-                    + (signature.names.map { " (\(ModelSignature.some($0)))" } ?? "")
+                    + (signature.names.map { " (\(ModelSignature.abbreviatedList($0)))" } ?? "")
                     + ", not \(written.count)", at: start)
         }
         if let names = signature?.names, names != written, Set(names) == Set(written) {
-            parsed.doubts.insert(
-                "model \(name) was trained on \(ModelSignature.some(names)), "
-                    + "and gets them in another order; write \(name)()"
+            parsed.warnings.insert(
+                "model \(name) was trained on \(ModelSignature.abbreviatedList(names)), but is called with "
+                    + "these inputs in a different order; write \(name)()"
             )
         }
         try emit(.operation(.model(name, arguments: written.count, result: result)), at: start)
     }
 
-    /// Writes out the arguments of `crop()`. Outside a statistic each is what `pixels.csv` has under its
-    /// name.
+    /// Expands the implicit arguments of a call such as `crop()`. Outside a statistic, each is computed like
+    /// the column of that name in `pixels.csv`.
     private mutating func listedArguments(of model: String, at start: Int) throws -> [String] {
-        guard let signature = scope.words?.models[model] else {
-            // The file was not read yet, and may name any band and date.
-            parsed.isOpen = true
-            try emit(statistics > 0 ? .band("red") : .output([.band("red")]), at: start)
+        guard let signature = scope.formulaNames?.models[model] else {
+            // The model's file has not been read yet, so its arguments may be any bands and dates.
+            parsed.hasUnresolvedArguments = true
+            try emit(statisticDepth > 0 ? .band("red") : .output([.band("red")]), at: start)
             return [""]
         }
         guard let names = signature.names else {
             throw scanner.failure(
                 "the file of model \(model) does not name its \(signature.arguments) arguments; "
-                    + "write them between "
-                    + "the parentheses, or save it with save_model of the Python module", at: start)
+                    + "list them in the call, or save the model with save_model of the Python "
+                    + "module", at: start)
         }
         var scope = scope
         scope.model = model
         for name in names {
-            guard case (let text, var own)? = try scope.feature(name) else {
+            guard case (let text, var feature)? = try scope.feature(name) else {
                 throw scanner.failure(
-                    "model \(model) takes \(RequestError.quoted(name)); define it as in training, "
-                        + "with `lets`, or save the model with save_model(…, samples=TABLE)",
+                    "model \(model) takes \(RequestError.quoted(name)) as an input, which is undefined; "
+                        + "define it with `lets` as it was in training, or save the model with "
+                        + "save_model(…, samples=TABLE)",
                     at: start)
             }
-            // A part of other formulas may be no value by itself.
-            if statistics == 0, scope.expressions[name] != nil { _ = try Self.parse(text, in: scope) }
-            if statistics == 0, scope.words?.own.contains(name) != true || BuiltInIndex.named(name) != nil {
+            // A formula from `lets` may be invalid as an output, so check it.
+            if statisticDepth == 0, scope.expressions[name] != nil { _ = try Self.parse(text, in: scope) }
+            if statisticDepth == 0,
+                scope.formulaNames?.storedBands.contains(name) != true || BuiltInIndex.named(name) != nil
+            {
                 parsed.columnModels.insert(model)
             }
-            if statistics == 0, !own.terms.hasStatistic { own.terms = [.output(own.terms)] }
-            try emit(own, defined: "\(name) = \(text)", at: start)
+            if statisticDepth == 0, !feature.terms.hasStatistic { feature.terms = [.output(feature.terms)] }
+            try emit(feature, defined: "\(name) = \(text)", at: start)
         }
         return names
     }
 
     /// Reads `crop(…), CLASS)`, after `probability(`.
     mutating func probability(at start: Int) throws {
-        try nested { try $0.kept() }
+        try nested { try $0.expression() }
         guard case .operation(.model(let name, let count, 0)) = parsed.terms.last, scanner.take(",") else {
             throw scanner.failure(
                 "probability takes a model and one of its classes, such as probability(crop(), 3)", at: start)
@@ -90,7 +96,7 @@ extension ExpressionParser {
             throw scanner.unexpected("a class: its number, or its name in quotes")
         }
         try scanner.expect(")")
-        guard let signature = scope.words?.models[name] else { return }
+        guard let signature = scope.formulaNames?.models[name] else { return }
         guard let classes = signature.classes, signature.results > 1 else {
             throw scanner.failure("model \(name) gives no probabilities; use \(name)(…) itself", at: start)
         }
@@ -98,7 +104,8 @@ extension ExpressionParser {
             let found = classes.firstIndex(where: { $0.value == number || $0.name ?? "\($0.value)" == text })
         else {
             throw scanner.failure(
-                "model \(name) has no such class; it has \(ModelSignature.some(classes.map(\.title)))",
+                "model \(name) has no such class; its classes are "
+                    + "\(ModelSignature.abbreviatedList(classes.map(\.title)))",
                 at: place)
         }
         parsed.terms[parsed.terms.count - 1] = .operation(.model(name, arguments: count, result: found + 1))

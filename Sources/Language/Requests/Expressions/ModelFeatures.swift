@@ -1,22 +1,27 @@
-// Finds the formula behind the name of a model's feature (Models.md).
+import Basics
+
+// Resolves the name of a trained model's input feature to the formula that computes it (Models.md).
 
 extension ExpressionScope {
     typealias Definition = (text: String, parsed: ParsedExpression)
 
     private static let maxExpansionDepth = 12
 
-    /// Returns the value of the column of `pixels.csv` that has this name; nil if nothing explains it.
+    /// Returns the formula for a column of the training table `pixels.csv`, or nil for an unknown name.
     func feature(_ name: String) throws -> Definition? {
         if let known = expressions[name] { return known }
-        if words?.own.contains(name.lowercased()) == true || layers.contains(name) || indices[name] != nil {
-            return word(name)
+        if formulaNames?.storedBands.contains(name.lowercased()) == true || layers.contains(name)
+            || indices[name] != nil
+        {
+            return plainFeature(name)
         }
-        guard var derived = try trainedFormula(name) ?? withPeriod(name) ?? withRule(name) else {
-            return word(name)
+        guard var derived = try trainedFormula(name) ?? featureWithPeriod(name) ?? featureWithMethod(name)
+        else {
+            return plainFeature(name)
         }
-        // Planning looks for a band of this name, which then goes first.
-        if BandWords.isName(name.lowercased()) {
-            derived.parsed.words.insert(name.lowercased())
+        // Planning looks for a band of this name, which takes precedence.
+        if FormulaNames.isName(name.lowercased()) {
+            derived.parsed.bandIdentifiers.insert(name.lowercased())
             derived.parsed.derivedFeatures.insert(name.lowercased())
         }
         return derived
@@ -24,7 +29,7 @@ extension ExpressionScope {
 
     /// Returns a formula that the file of a model defines.
     func trainedFormula(_ name: String) throws -> Definition? {
-        guard let models = words?.models, !models.isEmpty, !expanding.contains(name),
+        guard let models = formulaNames?.models, !models.isEmpty, !expanding.contains(name),
             expanding.count < Self.maxExpansionDepth
         else { return nil }
         let recipes = (model.map { [$0] } ?? models.keys.sorted()).compactMap { models[$0]?.recipe }
@@ -44,15 +49,16 @@ extension ExpressionScope {
         return nil
     }
 
-    private func word(_ name: String) -> Definition? {
-        guard BandWords.isName(name.lowercased()) else { return nil }
+    private func plainFeature(_ name: String) -> Definition? {
+        guard FormulaNames.isName(name.lowercased()) else { return nil }
         return (try? ExpressionParser.parse(name, in: self)).map { (name, $0) }
     }
 
     /// Reads a name such as `ndvi_2024-05`.
-    private func withPeriod(_ name: String) throws -> Definition? {
-        guard words?.isLegacy == false,
-            let (output, period) = ColumnPeriod.split(name, known: words?.columnPeriods, months: months),
+    private func featureWithPeriod(_ name: String) throws -> Definition? {
+        guard formulaNames?.isLegacy == false,
+            let (output, period) = ColumnPeriod.split(
+                name, known: formulaNames?.columnPeriods, months: months),
             case (let text, var parsed)? = try feature(output)
         else { return nil }
         if expressions[output] != nil { _ = try ExpressionParser.parse(text, in: self) }
@@ -60,8 +66,8 @@ extension ExpressionScope {
         return ("\(text) in \(period.name) of each \(period.rule.rawValue)", parsed)
     }
 
-    /// Reads a name such as `ndvi_p90`, which several rules of `select` give.
-    private func withRule(_ name: String) throws -> Definition? {
+    /// Parses a name such as `ndvi_p90`, which an output gets if `select` lists several methods.
+    private func featureWithMethod(_ name: String) throws -> Definition? {
         guard let end = name.lastIndex(of: "_"),
             let statistic = Statistic.named(String(name[end...].dropFirst())), statistic.arguments == 1
         else { return nil }
@@ -72,8 +78,9 @@ extension ExpressionScope {
             let text = "\(statistic.name)(\(output))"
             return (text, try ExpressionParser.parse(text, in: self))
         }
-        guard words?.isLegacy == false,
-            case (let text, var parsed)? = try expressions[output] ?? trainedFormula(output) ?? word(output),
+        guard formulaNames?.isLegacy == false,
+            case (let text, var parsed)? = try expressions[output] ?? trainedFormula(output)
+                ?? plainFeature(output),
             !parsed.terms.hasStatistic
         else { return nil }
         if expressions[output] != nil { _ = try ExpressionParser.parse(text, in: self) }

@@ -1,34 +1,36 @@
-/// One of the classes of an output.
+import Basics
+
+/// A class that a classifier can assign to a pixel, with its integer code and optional label.
 public struct OutputClass: Codable, Hashable, Sendable {
-    /// A palette has no more colours.
+    /// The number of classes is limited by the 8-bit palette.
     public static let maxCount = 255
-    /// The whole numbers that float32 holds.
+    /// The integers that float32 represents exactly.
     public static let values = -(1 << 24)...1 << 24
 
     public let value: Int
-    /// nil where the model knows it by its value.
+    /// The label, if the model has one.
     public let name: String?
 
     public init(value: Int, name: String?) {
         (self.value, self.name) = (value, name.map { String($0.prefix(200).filter(\.isPrintable)) })
     }
 
-    /// For legends: `2 maize`.
+    /// The text for legends: `2 maize`.
     public var title: String { "\(value)" + (name.map { " " + $0 } ?? "") }
 }
 
-/// What formulas know of a trained model (Models.md).
+/// The inputs, outputs and cost of a trained model (Models.md).
 public struct ModelSignature: Codable, Hashable, Sendable {
-    /// A model takes at most so many values.
+    /// The maximum number of input features.
     public static let maxArguments = 1024
 
     public let arguments: Int
-    /// Those of its arguments, where the file lists them.
+    /// The argument names, if the file lists them.
     public let names: [String]?
-    /// A classifier gives the class, and then the probability of each, if it has these.
+    /// The number of results. A classifier gives the class, optionally followed by each class's probability.
     public var results: Int
     public let classes: [OutputClass]?
-    /// Steps of arithmetic for a pixel, and bytes in memory.
+    /// The arithmetic operations per pixel, and the model's size in memory.
     public let cost, bytes: Int
     /// Is nil unless the file says how its training table was made.
     public var recipe: TrainingRecipe?
@@ -40,22 +42,23 @@ public struct ModelSignature: Codable, Hashable, Sendable {
         (self.classes, self.cost, self.bytes) = (classes, cost, bytes)
     }
 
-    /// Whether a file can have it.
-    var isValid: Bool {
+    /// Whether all counts and values are within their limits.
+    package var isValid: Bool {
         (1...Self.maxArguments).contains(arguments) && names?.count ?? arguments == arguments
             && [results - 1, cost, bytes].allSatisfy((0...1 << 32).contains)
             && (1...OutputClass.maxCount).contains(classes?.count ?? 1)
             && (classes ?? []).allSatisfy { OutputClass.values.contains($0.value) }
     }
 
-    /// What the run says of it.
+    /// A one-line summary for the job's report.
     public var sentence: String {
-        let given = classes.map { "the classes " + Self.some($0.map(\.title)) }
-        return "takes \(names.map(Self.some) ?? "\(arguments) value\(arguments == 1 ? "" : "s")"); "
+        let given = classes.map { "the classes " + Self.abbreviatedList($0.map(\.title)) }
+        return
+            "takes \(names.map(Self.abbreviatedList) ?? "\(arguments) value\(arguments == 1 ? "" : "s")"); "
             + "gives \(given ?? (results == 1 ? "a number" : "\(results) numbers"))"
     }
 
-    static func some(_ words: [String]) -> String {
+    static func abbreviatedList(_ words: [String]) -> String {
         words.prefix(12).map { String($0.prefix(40).filter(\.isPrintable)) }.joined(separator: ", ")
             + (words.count > 12 ? " and \(words.count - 12) more" : "")
     }
@@ -63,10 +66,10 @@ public struct ModelSignature: Codable, Hashable, Sendable {
 
 /// A model of a plan.
 public struct PlannedModel: Codable, Hashable, Sendable {
-    /// Begins a model that a request carries itself.
+    /// The prefix of a model that is embedded in the request.
     public static let inlinePrefix = "data:;base64,"
 
-    /// The address of its file, or its bytes behind `inlinePrefix`.
+    /// The file's path or URL, or `inlinePrefix` followed by its bytes.
     public let source: String
     /// The hash of its bytes.
     public let digest: String
@@ -79,14 +82,14 @@ public struct PlannedModel: Codable, Hashable, Sendable {
         (self.source, self.digest, self.signature) = (source, digest, signature)
     }
 
-    /// Whether a request's word for a model is the address of a file.
+    /// Returns whether a source refers to a file, as opposed to an embedded model.
     public static func isAddress(_ source: String) -> Bool { !source.hasPrefix(inlinePrefix) }
 }
 
 /// A model that is ready to compute.
 public protocol ModelEvaluator: Sendable {
-    /// Writes some results of `count` pixels; NaN where an argument has no value. A result may take the place
-    /// of an argument.
+    /// Writes the wanted results for `count` pixels, with NaN where an argument is nodata. A result may
+    /// overwrite an argument's buffer.
     func evaluate(
         _ arguments: [UnsafePointer<Float>], into wanted: [(result: Int, plane: UnsafeMutablePointer<Float>)],
         count: Int)

@@ -1,9 +1,11 @@
-/// Some months of each year: `6-8`, `jun-aug`, `1,7`, `11-3`.
+import Basics
+
+/// A selection of months that applies to every year, written as `6-8`, `jun-aug`, `1,7` or `11-3`.
 public struct MonthSet: Codable, Hashable, Sendable, CustomStringConvertible {
-    /// From 1, each once, in the order in which they follow each other within their year.
+    /// The distinct months (1 to 12) in seasonal order, such as 11, 12, 1.
     public let months: [Int]
 
-    /// As English has them.
+    /// The English month names.
     public static let names = [
         "January", "February", "March", "April", "May", "June", "July", "August", "September", "October",
         "November", "December",
@@ -11,14 +13,14 @@ public struct MonthSet: Codable, Hashable, Sendable, CustomStringConvertible {
 
     /// - Throws: `RequestError` that shows the right form.
     public init(_ text: String) throws {
-        let wrong = RequestError(
+        let invalid = RequestError(
             "`months` \(RequestError.quoted(text)) is invalid; use numbers from 1 to 12 or names, such as "
                 + "6-8, jun-aug, 1,7 or 11-3")
-        let plain = String(decoding: text.prefix(200).map(FormulaMark.byte), as: UTF8.self).lowercased()
+        let plain = String(decoding: text.prefix(200).map(FormulaSymbol.byte), as: UTF8.self).lowercased()
         var (chosen, start) = (Set<Int>(), 1)
         for part in plain.filter({ $0 != " " }).split(separator: ",", omittingEmptySubsequences: false) {
             let ends = part.split(separator: "-", omittingEmptySubsequences: false).map(Self.month)
-            guard ends.count <= 2, let first = ends[0], let last = ends[ends.count - 1] else { throw wrong }
+            guard ends.count <= 2, let first = ends[0], let last = ends[ends.count - 1] else { throw invalid }
             chosen.formUnion((0...(last - first + 12) % 12).map { (first - 1 + $0) % 12 + 1 })
             if first > last { start = first }
         }
@@ -42,7 +44,7 @@ public struct MonthSet: Codable, Hashable, Sendable, CustomStringConvertible {
 
     public func encode(to encoder: any Encoder) throws { try description.encode(to: encoder) }
 
-    /// `6-8`, `1,7`, `11-3`.
+    /// The months as requests write them: `6-8`, `1,7`, `11-3`.
     public var description: String {
         var runs: [(first: Int, last: Int)] = []
         for month in months {
@@ -53,7 +55,7 @@ public struct MonthSet: Codable, Hashable, Sendable, CustomStringConvertible {
             separator: ",")
     }
 
-    /// The year that a day counts for: months that run over New Year belong to the one in which they end.
+    /// Returns the year of a date. A season across New Year belongs to the year in which it ends.
     func year(of date: CivilDate) -> Int {
         let wraps = months[0] > months[months.count - 1]
         return date.year + (wraps && date.month >= months[0] ? 1 : 0)

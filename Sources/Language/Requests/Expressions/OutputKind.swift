@@ -1,6 +1,7 @@
-/// What the numbers of an output are, where they are not those of an index (Time.md, Colours and units).
+/// The kind of quantity in an output that is not a plain index. It decides the unit and the default colours
+/// (Time.md, Colours and units).
 public enum OutputKind: String, Codable, Sendable {
-    /// 1 or 0.
+    /// A Boolean, stored as 1 or 0.
     case condition
     /// How often a condition holds, from 0 to 1.
     case frequency
@@ -9,7 +10,7 @@ public enum OutputKind: String, Codable, Sendable {
     case day, year
     case month
     case seasonDay = "season_day"
-    /// From one of these to another.
+    /// A duration between two dates.
     case days, years
     case difference
     /// A standard deviation.
@@ -17,10 +18,10 @@ public enum OutputKind: String, Codable, Sendable {
     /// A difference in standard deviations.
     case score
     case slope
-    /// Of a class, or a p-value.
+    /// A class probability or a p-value.
     case probability
 
-    /// For legends and metadata; nil where it is that of the index.
+    /// The unit for legends and metadata, or nil if the input's unit applies.
     public var unit: String? {
         switch self {
         case .condition: "1 = true, 0 = false"
@@ -39,30 +40,27 @@ public enum OutputKind: String, Codable, Sendable {
         }
     }
 
-    /// Whether it is a point in time: the mean of two is no date of either.
+    /// Whether the values are dates, which must not be averaged.
     var isDate: Bool { [.day, .year, .month, .seasonDay].contains(self) }
 
     /// Whether its values lie around 0, and their sign matters.
     public var isSigned: Bool { [.difference, .days, .years, .score, .slope].contains(self) }
 
-    /// The colours that suit it.
     var colormap: Colormap { isSigned ? .diverging : .viridis }
 }
 
-/// What is known of the values of an expression from its words alone.
+/// The kind, range and colours of an expression's values, inferred from its formula alone.
 struct ValueMeaning: Equatable {
     var kind: OutputKind?
-    /// What most values lie in; nil where only the scenes can tell.
+    /// The typical range, or nil if it must be estimated from the scenes.
     var range: ValueRange?
-    /// Those of the index whose values they are.
+    /// The colour map of the underlying index.
     var colormap: Colormap?
     var classes: [OutputClass]?
+}
 
+extension ValueMeaning {
     private static let condition = ValueMeaning(.condition, 0, 1)
-
-    init(kind: OutputKind? = nil, range: ValueRange? = nil, colormap: Colormap? = nil) {
-        (self.kind, self.range, self.colormap) = (kind, range, colormap)
-    }
 
     private init(_ kind: OutputKind, _ low: Double, _ high: Double) {
         self.init(kind: kind, range: ValueRange(low: low, high: high))
@@ -102,12 +100,12 @@ struct ValueMeaning: Equatable {
 
     private var width: Double? { range.map { $0.high - $0.low } }
 
-    /// Around 0, by a share of its own width.
-    private func centred(_ kind: OutputKind, _ share: Double) -> ValueMeaning {
-        width.map { ValueMeaning(kind, -$0 / share, $0 / share) } ?? ValueMeaning(kind: kind)
+    /// Returns a range around 0 that extends by this range's width over the divisor on each side.
+    private func centred(_ kind: OutputKind, _ divisor: Double) -> ValueMeaning {
+        width.map { ValueMeaning(kind, -$0 / divisor, $0 / divisor) } ?? ValueMeaning(kind: kind)
     }
 
-    /// What a rule makes of such values.
+    /// Returns the meaning after a statistic is applied.
     func reduced(by rule: SelectionRule) -> ValueMeaning {
         switch rule.statistic.unit {
         case .count: ValueMeaning(kind: .count)

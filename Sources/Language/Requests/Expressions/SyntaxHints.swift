@@ -1,6 +1,7 @@
-/// What people write who know numpy, pandas or Earth Engine, and how the language says it.
-enum ForeignWords {
-    /// Words with spaces between them, and what to write in their place.
+/// Translates names and operators from NumPy, pandas and Earth Engine to our formula syntax, for hints in
+/// error messages.
+enum SyntaxHints {
+    /// Maps space-separated function names to the suggested replacement.
     private static let functions = [
         "avg average nanmean": "mean(ndvi)", "nanmedian med": "median(ndvi)",
         "nanmax amax maximum fmax": "max(ndvi), or max(a, b) of two values",
@@ -26,24 +27,25 @@ enum ForeignWords {
         "normalizeddifference normalized_difference nd": "(nir - red) / (nir + red)",
         "mask updatemask filter": "ndvi where ndvi > 0.5", "select b": "the name of the band alone: nir",
         "filterdate sel loc": "a period in brackets: median(ndvi[2020-06/2020-08])",
-        "isnan isnull isna notnull isfinite": "count(ndvi) == 0; statistics skip what has no value",
+        "isnan isnull isna notnull isfinite": "count(ndvi) == 0; statistics skip nodata",
         "resample groupby": "`each=month` or `step=month`", "qualitymosaic": "`select=max:ndvi`",
         "interpolate interp fillna": "`fill=linear:60`",
     ]
     private static let names = [
         "dayofyear day_of_year day date time t": "doy, month or year",
-        "nan null none nodata": "X where CONDITION, which has no value elsewhere", "true": "1", "false": "0",
+        "nan null none nodata": "X where CONDITION, which is nodata elsewhere", "true": "1", "false": "0",
         "pi": "3.14159", "swir1": "swir16", "swir2": "swir22",
         "mndwi": "(green - swir16) / (green + swir16)", "ndre": "(nir - rededge1) / (nir + rededge1)",
         "ndbi": "(swir16 - nir) / (swir16 + nir)", "gndvi": "(nir - green) / (nir + green)",
         "nbr2": "(swir16 - swir22) / (swir16 + swir22)", "evi2": "2.5 * (nir - red) / (nir + 2.4 * red + 1)",
         "dnbr": "median(nbr[2023]) - median(nbr[2024])",
     ]
-    /// Functions that the language lacks, though their names are near to some of its own.
-    private static let lacking = "sin cos tan sign mod mad int round floor ceil cumsum prod corr cov"
-    private static let marks = [
+    /// Unsupported functions that must not be mistaken for misspellings of supported ones.
+    private static let unsupportedFunctions =
+        "sin cos tan sign mod mad int round floor ceil cumsum prod corr cov"
+    private static let operators = [
         "=": "==", "&": "and", "|": "or", "! ~": "not", "? if": "where(condition, a, b)",
-        "in": "scl == 4 or scl == 5", "%": "a share from 0 to 1; there is no remainder",
+        "in": "scl == 4 or scl == 5", "%": "a fraction from 0 to 1; there is no modulo operator",
         ",": "one argument for a statistic, which is always over time, and decimals with a point",
     ]
 
@@ -53,21 +55,21 @@ enum ForeignWords {
     }
 
     static func remedy(forFunction name: String) -> String? {
-        lacking.split(separator: " ").contains(name[...])
+        unsupportedFunctions.split(separator: " ").contains(name[...])
             ? "arbutus help expressions lists the functions" : remedy(for: name, in: functions)
     }
 
     static func remedy(forName name: String) -> String? { remedy(for: name, in: names) }
 
-    /// - Parameter rest: a formula from the place on at which it cannot be read.
+    /// - Parameter rest: the formula from the position of the syntax error.
     static func remedy(forRest rest: Substring) -> String? {
         func word(_ text: Substring) -> Substring { text.prefix { $0.isLetter || $0.isNumber || $0 == "_" } }
         guard rest.first == ".", rest.dropFirst().first?.isLetter == true else {
-            return remedy(for: rest.first?.isLetter == true ? word(rest) : rest.prefix(1), in: marks)
+            return remedy(for: rest.first?.isLetter == true ? word(rest) : rest.prefix(1), in: operators)
         }
         let method = word(rest.dropFirst()).lowercased()
         let isKnown = Statistic.named(method) != nil || ["abs", "sqrt", "log", "exp"].contains(method)
         let call = method == "where" ? "where(condition, a, b)" : "\(isKnown ? method : "median")(ndvi)"
-        return "there are no methods or modules; " + (remedy(forFunction: method) ?? "write \(call)")
+        return "expressions have no methods or modules; " + (remedy(forFunction: method) ?? "write \(call)")
     }
 }

@@ -1,16 +1,18 @@
-/// Makes the formula over time of one output: steps, filling, statistics and arithmetic, in that order
-/// (Time.md, Order).
+import Basics
+
+/// Compiles an output's postfix terms to a `TimeFormula`. It applies temporal resampling (steps), gap
+/// filling, statistics and arithmetic, in that order (Time.md, Order).
 struct TimeCompiler {
     /// A value on the stack.
     private struct Value {
         var node: Int
-        /// It has a value for each date, or step.
+        /// Whether it has one value per date or step.
         var isSeries = false
-        /// Those that have chosen its dates.
+        /// The date selectors applied to it, as in `ndvi[2024]`.
         var brackets: [DateRange] = []
-        /// Its inputs before their gaps were filled.
+        /// The input nodes before gap filling.
         var unfilled: [Int] = []
-        /// Its first band or index, whose scenes are its places.
+        /// The first band or index, whose scenes define the entries that `lag` and `moving` count.
         var input: IndexFormula?
 
         var isBracketed: Bool { !brackets.isEmpty }
@@ -19,29 +21,29 @@ struct TimeCompiler {
     /// Where the bands and indices that terms name come from.
     private enum Source {
         case observations
-        /// The steps, filled; the observations where there are no steps.
+        /// The resampled and gap-filled series, or the observations if the job has no steps.
         case series
         /// The components of a geomedian.
         case geomedian(Int)
     }
 
     let time: TimeRules
-    /// The rule that makes the steps, and the result of terms without a statistic.
+    /// The compositing method for steps, and for terms without a statistic.
     private var rule: SelectionRule
-    /// What decides under `max:INDEX` and `min:INDEX`.
+    /// The index that selects the scene under `max:INDEX` and `min:INDEX`.
     let guide: IndexFormula?
     /// The job's bands, of which a geomedian is taken.
     let spectrum: [String]
-    /// Those that the job names as they are: a medoid takes them from one scene.
+    /// The bands that the job uses directly, which a medoid takes from one scene.
     let reflectances: [String]
     let canMaskSnow: Bool
-    private var nodes = TimeNodes()
+    private var nodes = GraphNodes()
     private var statistics: [TimeFormula.Part] = []
-    /// What says where there is an observation.
+    /// The inputs whose valid pixels define where an observation exists.
     private var presence: [IndexFormula] = []
-    /// The period of the training column that is being compiled, which then stands for the mosaic's period.
+    /// The period of the training column that is being compiled. It replaces the mosaic's period.
     private var column: ColumnPeriod?
-    /// The brackets of the output at hand that select within its period.
+    /// The date selectors of the current output that select within its period.
     private var recurring: [DateRange] = []
     private var allRecurring: [DateRange] = []
 
@@ -55,7 +57,7 @@ struct TimeCompiler {
         (self.reflectances, self.canMaskSnow) = (reflectances, canMaskSnow)
     }
 
-    /// - Parameter planes: the terms of the output; of true colour three.
+    /// - Parameter planes: the terms of each channel of the output.
     /// - Throws: `RequestError` for the date of a geomedian.
     mutating func formula(of planes: [[ExpressionTerm]]) throws -> TimeFormula {
         var formula = TimeFormula()
@@ -69,10 +71,11 @@ struct TimeCompiler {
         return formula
     }
 
-    /// With periods such as all Marches, a bracket chooses the years. It is a fixed reference only if it is
-    /// shorter than a year and something else follows the period, or if it lies within one period.
+    /// Returns the date selectors that choose the years of a recurring period, such as all Marches. A
+    /// selector is a fixed reference instead if it is shorter than a year, and either lies within one period
+    /// or is combined with a series that has no selector.
     private func recurringBrackets(in terms: [ExpressionTerm]) -> [DateRange] {
-        guard let each, each.joinsYears, !time.isLegacy else { return [] }
+        guard let each, each.poolsYears, !time.isLegacy else { return [] }
         return terms.brackets.filter {
             time.coversYear($0) || !terms.hasUnbracketedSeries && !$0.isWithinOne(each)
         }
@@ -81,10 +84,10 @@ struct TimeCompiler {
     private mutating func output(of written: [ExpressionTerm], as trained: TrainingColumn = TrainingColumn())
         throws -> Int
     {
-        let (terms, outer) = (
+        let (terms, savedState) = (
             time.steps == nil ? written.withDifferences : written, (presence, rule, column, recurring)
         )
-        defer { (presence, rule, column, recurring) = outer }
+        defer { (presence, rule, column, recurring) = savedState }
         (rule, column) = (trained.rule ?? rule, trained.period ?? column)
         recurring = recurringBrackets(in: terms)
         if column == nil { allRecurring += recurring }
@@ -94,59 +97,58 @@ struct TimeCompiler {
         guard time.steps != nil, time.step == nil || time.step == column?.rule else {
             return try combine(terms, from: .series, .period)
         }
-        // The period is its only step.
+        // The period consists of a single time step, so take that step's value.
         return reduce(try series(terms, from: .series), by: .first, .period)
     }
 
-    /// Makes one value of each group by the rule.
+    /// Reduces each group of rows to one value with the compositing method.
     private mutating func combine(
-        _ terms: [ExpressionTerm], from source: Source, _ grouping: TimeNode.Grouping
+        _ terms: [ExpressionTerm], from source: Source, _ grouping: GraphNode.Rows
     ) throws -> Int {
         var others: [IndexFormula] = rule.guide == nil ? [] : [guide].compactMap(\.self)
         if rule == .medoid {
-            let own = Set(terms.inputs.flatMap(\.bands)).sorted()
+            let termBands = Set(terms.inputs.flatMap(\.bands)).sorted()
             let isBand = terms.count == 1 && terms.inputs.first?.isReflectance == true
-            others = (isBand && !reflectances.isEmpty ? reflectances : own.isEmpty ? spectrum : own).map {
-                .reflectance([$0])
-            }
+            let bands = termBands.isEmpty ? spectrum : termBands
+            others = (isBand && !reflectances.isEmpty ? reflectances : bands).map { .reflectance([$0]) }
         }
         if rule == .geomedian { others = spectrum.map { .reflectance([$0]) } }
         let operands = try others.map { try value(of: $0, from: source).node }
         guard rule != .geomedian else {
-            let bands = inColumn(operands, grouping)
+            let bands = restrictedToColumn(operands, grouping)
             return try value(of: terms, from: .geomedian(nodes.add(.reduce(rule, grouping), bands))).node
         }
         return reduce(try series(terms, from: source), by: rule, grouping, operands)
     }
 
-    /// Terms that name only layers have their value wherever there is an observation.
+    /// Compiles terms to a time series. Terms with only static layers get a value at each observation.
     private mutating func series(_ terms: [ExpressionTerm], from source: Source) throws -> Value {
-        var own = try value(of: terms, from: source)
-        guard !own.isSeries else { return own }
-        own.node = nodes.add(.ifKnown, [own.node, try value(of: presence[0], from: source).node])
-        return own
+        var result = try value(of: terms, from: source)
+        guard !result.isSeries else { return result }
+        result.node = nodes.add(.ifKnown, [result.node, try value(of: presence[0], from: source).node])
+        return result
     }
 
     private mutating func reduce(
-        _ value: Value, by rule: SelectionRule, _ grouping: TimeNode.Grouping, _ others: [Int] = []
+        _ value: Value, by rule: SelectionRule, _ grouping: GraphNode.Rows, _ others: [Int] = []
     ) -> Int {
         if let percent = rule.statistic.percent {
-            let operands = inColumn([value.node], grouping)
+            let operands = restrictedToColumn([value.node], grouping)
             return nodes.add(.percentile(percent), [nodes.add(.sort(grouping), operands)])
         }
-        // Filled steps are no observations, and are not counted.
+        // Gap-filled steps are not observations, so `count` excludes them.
         let unfilled = rule.statistic.unit == .count ? value.unfilled : []
-        let seen = unfilled.reduce(value.node) { nodes.add(.ifKnown, [$0, $1]) }
-        let operands = inColumn([seen] + others, grouping)
+        let observed = unfilled.reduce(value.node) { nodes.add(.ifKnown, [$0, $1]) }
+        let operands = restrictedToColumn([observed] + others, grouping)
         return nodes.add(.reduce(rule, grouping), operands)
     }
 
-    private mutating func inColumn(_ operands: [Int], _ grouping: TimeNode.Grouping) -> [Int] {
+    private mutating func restrictedToColumn(_ operands: [Int], _ grouping: GraphNode.Rows) -> [Int] {
         guard let column, grouping == .period || grouping == .recurring else { return operands }
         return operands.map { nodes.add(.within(column), [$0]) }
     }
 
-    private func grouping(of operands: [Value]) -> TimeNode.Grouping {
+    private func grouping(of operands: [Value]) -> GraphNode.Rows {
         let brackets = operands.flatMap(\.brackets)
         return brackets.isEmpty ? .period : brackets.contains(where: recurring.contains) ? .recurring : .all
     }
@@ -163,8 +165,8 @@ struct TimeCompiler {
             guard let fill = time.fill else { return Value(node: steps, isSeries: true) }
             return Value(node: nodes.add(.fill(fill), [steps]), isSeries: true, unfilled: [steps])
         case .series, .observations:
-            let own = TimeInput(formula: input, canMaskSnow: canMaskSnow)
-            return Value(node: nodes.add(.input(own)), isSeries: true, input: input)
+            let timeInput = TimeInput(formula: input, canMaskSnow: canMaskSnow)
+            return Value(node: nodes.add(.input(timeInput)), isSeries: true, input: input)
         }
     }
 
@@ -179,16 +181,17 @@ struct TimeCompiler {
                 operands[0].node = nodes.add(.during(dates), [operands[0].node])
                 operands[0].brackets.append(dates)
                 stack.append(operands[0])
-            case .output(let own, let column): stack.append(Value(node: try output(of: own, as: column)))
+            case .output(let outputTerms, let column):
+                stack.append(Value(node: try output(of: outputTerms, as: column)))
             case .along(let window):
                 stack.append(
                     try along(operands[0], window, within: Self.brackets(ahead: terms[(place + 1)...])))
             case .statistic(let rule, let text):
-                let own = aligned(operands)
-                operands[0].node = own[0]
+                let alignedNodes = aligned(operands)
+                operands[0].node = alignedNodes[0]
                 let node = reduce(
                     operands[0], by: rule, grouping(of: operands),
-                    Array(own.dropFirst()))
+                    Array(alignedNodes.dropFirst()))
                 if !statistics.contains(where: { $0.node == node }) {
                     statistics.append(TimeFormula.Part(text: text, node: node))
                 }
@@ -204,15 +207,15 @@ struct TimeCompiler {
         return stack[0]
     }
 
-    /// The brackets between a value and its statistic.
+    /// Returns the date selectors that apply to a value before its statistic does.
     ///
-    /// - Parameter terms: those that follow the value.
+    /// - Parameter terms: the terms that follow the value.
     private static func brackets(ahead terms: ArraySlice<ExpressionTerm>) -> [DateRange] {
-        var (brackets, above) = ([DateRange](), 0)
+        var (brackets, valuesAbove) = ([DateRange](), 0)
         for term in terms {
-            if case .statistic = term, term.operands > above { break }
-            if case .during(let dates) = term, above == 0 { brackets.append(dates) }
-            above = max(0, above + 1 - term.operands)
+            if case .statistic = term, term.operands > valuesAbove { break }
+            if case .during(let dates) = term, valuesAbove == 0 { brackets.append(dates) }
+            valuesAbove = max(0, valuesAbove + 1 - term.operands)
         }
         return brackets
     }
@@ -220,7 +223,7 @@ struct TimeCompiler {
     private mutating func along(_ operand: Value, _ window: SeriesWindow, within outer: [DateRange]) throws
         -> Value
     {
-        var (own, operands) = (operand, [operand.node])
+        var (result, operands) = (operand, [operand.node])
         if time.steps == nil {
             let input = time.isLegacy ? presence[0] : operand.input ?? presence[0]
             let cover = IndexProgram(bands: input.bands, operations: [.cover], stackDepth: 1)
@@ -230,27 +233,27 @@ struct TimeCompiler {
         var dates: [DateRange?] = operand.brackets
         if time.confinesWindows(each: each) || each == nil && outer.isEmpty {
             dates += outer
-            if dates.isEmpty { (dates, operands) = ([nil], inColumn(operands, .period)) }
+            if dates.isEmpty { (dates, operands) = ([nil], restrictedToColumn(operands, .period)) }
         }
-        own.node = nodes.add(.along(window, dates), operands)
-        if window.lag != 0 { own.unfilled = [] }
-        return own
+        result.node = nodes.add(.along(window, dates), operands)
+        if window.lag != 0 { result.unfilled = [] }
+        return result
     }
 
-    /// Beside a series with brackets, one without has the dates of the mosaic's period.
+    /// If one operand has a date selector, restricts the series without one to the mosaic's period.
     private mutating func aligned(_ operands: [Value]) -> [Int] {
         let isBracketed = operands.contains(where: \.isBracketed)
         return operands.map {
             guard isBracketed, $0.isSeries, !$0.isBracketed else { return $0.node }
             let inPeriod = nodes.add(.during(nil), [$0.node])
-            return inColumn([inPeriod], .period)[0]
+            return restrictedToColumn([inPeriod], .period)[0]
         }
     }
 
     private mutating func apply(_ step: IndexOperation, to operands: [Value]) -> Value {
-        let own = aligned(operands)
+        let alignedNodes = aligned(operands)
         return Value(
-            node: nodes.add(.apply(step), own), isSeries: operands.contains(where: \.isSeries),
+            node: nodes.add(.apply(step), alignedNodes), isSeries: operands.contains(where: \.isSeries),
             brackets: operands.flatMap(\.brackets), unfilled: Set(operands.flatMap(\.unfilled)).sorted(),
             input: step.isDate ? nil : operands.compactMap(\.input).first)
     }

@@ -1,15 +1,19 @@
-/// How a job cuts time (Time.md).
+public import Basics
+
+/// The options that filter, group, resample and gap-fill a job's time series (Time.md).
 public struct TimeRules: Codable, Hashable, Sendable {
-    /// The only months that count.
+    /// Only scenes of these months are used.
     public var months: MonthSet?
     /// The periods that get a mosaic each.
     public var each: PeriodRule?
-    /// The periods that get one value each before statistics see them.
+    /// The periods (steps) to which the series is resampled before statistics are computed.
     public var step: PeriodRule?
     public var fill: FillRule?
-    /// How far `lag` and `moving` may have to look beyond a period, where there are no steps.
-    var windowSeconds: Double?
-    /// Is nil in the plans of releases up to 0.5.0, whose brackets and windows ignored `months` and `each`.
+    /// How far the window functions `lag` and `moving` may have to look beyond a period, where there are no
+    /// steps.
+    package var windowSeconds: Double?
+    /// Is nil in the plans of releases up to 0.5.0, whose date selectors (as in `ndvi[2024]`) and windows
+    /// ignored `months` and `each`.
     var revision: Int? = 1
 
     var isLegacy: Bool { revision == nil }
@@ -20,36 +24,39 @@ public struct TimeRules: Codable, Hashable, Sendable {
         (self.months, self.each, self.step, self.fill) = (months, each, step, fill)
     }
 
-    /// The steps that there are: without `step`, filling acts on the periods of `each`.
-    var steps: PeriodRule? { step ?? (fill == nil ? nil : each) }
+    /// The effective resampling period. Without `step`, gap filling acts on the periods of `each`.
+    package var steps: PeriodRule? { step ?? (fill == nil ? nil : each) }
 
-    /// Seconds within which a step has a say in another one.
+    /// The distance in seconds over which gap filling lets one step affect another.
     var reach: Double { (fill?.reach ?? 0) * 86_400 }
 
-    /// For people, and for the keys of tasks: `months 6-8, step year`.
+    /// The text for display and for cache keys: `months 6-8, step year`.
     public var sentence: String {
         [months.map { "months \($0)" }, step.map { "step \($0.rawValue)" }, fill.map { "fill \($0)" }]
             .compactMap(\.self).joined(separator: ", ")
     }
 
-    /// The day that stands for another one in periods of a rule.
-    private func counted(_ date: CivilDate, by rule: PeriodRule) -> CivilDate {
+    /// Returns the date that decides a day's period. A season across New Year belongs to the year in which it
+    /// ends.
+    private func representativeDate(_ date: CivilDate, by rule: PeriodRule) -> CivilDate {
         rule == .year ? CivilDate(months?.year(of: date) ?? date.year, 7, 1) : date
     }
 
-    /// The name of the period of `each` that holds a time; nil without `each`, and for no time.
-    func period(at seconds: Double) -> String? {
+    /// Returns the name of the period that contains a time, or nil without `each` or for an invalid time.
+    package func period(at seconds: Double) -> String? {
         guard let each, let date = CivilDate(secondsSince1970: seconds) else { return nil }
-        return counted(date, by: each).text(each)
+        return representativeDate(date, by: each).text(each)
     }
 
     /// The period of an observation: that of its step, where there are steps.
-    func period(ofObservation seconds: Double) -> String? { step(at: seconds)?.period ?? period(at: seconds) }
+    package func period(ofObservation seconds: Double) -> String? {
+        step(at: seconds)?.period ?? period(at: seconds)
+    }
 
-    /// The step of an observation; nil without steps, and for no time.
-    func step(at seconds: Double) -> TimeStep? {
+    /// Returns the step of an observation, or nil without steps or for an invalid time.
+    package func step(at seconds: Double) -> TimeStep? {
         guard let steps, let date = CivilDate(secondsSince1970: seconds) else { return nil }
-        let (first, last) = steps.days(with: counted(date, by: steps))
+        let (first, last) = steps.days(with: representativeDate(date, by: steps))
         let (start, end) = (first.secondsSince1970, last.secondsSince1970 + 86_400)
         let season = isLegacy ? nil : season(from: first, to: last)
         var step = TimeStep(start: start, end: end, covered: season ?? start..<end, isYear: steps == .year)
@@ -80,23 +87,24 @@ public struct TimeRules: Codable, Hashable, Sendable {
     }
 
     /// Returns whether a bracket contains every month that the job looks at.
-    func coversYear(_ bracket: DateRange) -> Bool {
+    package func coversYear(_ bracket: DateRange) -> Bool {
         guard let first = bracket.firstDay, let last = bracket.lastDay else { return true }
-        let held = (first.monthNumber...max(first.monthNumber, last.monthNumber)).prefix(12).map {
+        let coveredMonths = (first.monthNumber...max(first.monthNumber, last.monthNumber)).prefix(12).map {
             $0 % 12 + 1
         }
-        return Set(held).isSuperset(of: months?.months ?? Array(1...12))
+        return Set(coveredMonths).isSuperset(of: months?.months ?? Array(1...12))
     }
 
-    /// All steps from that of one observation to that of another, but those outside the months.
-    func steps(from first: Double, to last: Double) -> [TimeStep] {
+    /// Returns the steps between two observations, inclusive, that overlap the selected months.
+    package func steps(from first: Double, to last: Double) -> [TimeStep] {
         guard let begin = step(at: first), let end = step(at: last), let steps else { return [] }
         var all = [begin]
-        while let known = all.last, known.start < end.start {
-            // Of a year, the first of the months.
-            let year = CivilDate(secondsSince1970: known.end)?.year ?? 1
+        while let previous = all.last, previous.start < end.start {
+            // A yearly step is looked up by its lowest selected month.
+            let year = CivilDate(secondsSince1970: previous.end)?.year ?? 1
             let inside = months.flatMap { steps == .year ? CivilDate(year, $0.months.min() ?? 1, 1) : nil }
-            guard let next = step(at: inside?.secondsSince1970 ?? known.end), next.start > known.start else {
+            guard let next = step(at: inside?.secondsSince1970 ?? previous.end), next.start > previous.start
+            else {
                 break
             }
             all.append(next)
@@ -106,31 +114,32 @@ public struct TimeRules: Codable, Hashable, Sendable {
         }
     }
 
-    /// Whether a time lies in the months.
     func isInMonths(_ seconds: Double) -> Bool {
         guard let months else { return true }
         return CivilDate(secondsSince1970: seconds).map { months.months.contains($0.month) } ?? false
     }
 }
 
-/// A period of `step`.
-struct TimeStep: Hashable, Sendable {
-    /// Seconds since 1970: its first, and the first after it.
-    let start: Double
+/// One period of a resampled time series.
+package struct TimeStep: Hashable, Sendable {
+    /// The start and the exclusive end, in seconds since 1970.
+    package let start: Double
     let end: Double
-    /// The part that `months` leaves of it. A year from December to February begins before `start`.
-    let covered: Range<Double>
+    /// The part of the step that the `months` filter keeps. For a yearly step with the months December to
+    /// February, it begins before `start`.
+    package let covered: Range<Double>
     let isYear: Bool
     /// The period of `each` that it belongs to.
-    var period: String?
+    package var period: String?
 
-    /// The date that formulas, slopes and filling see.
-    var middle: Double { (start + end) / 2 }
-    /// The date that decides its period and its brackets.
-    var centre: Double { (covered.lowerBound + covered.upperBound) / 2 }
+    /// The step's date in formulas, trends and gap filling.
+    package var middle: Double { (start + end) / 2 }
+    /// The date that decides which period and which date selectors the step belongs to.
+    package var centre: Double { (covered.lowerBound + covered.upperBound) / 2 }
 
-    /// A bracket of calendar years selects yearly steps by the year in which they end.
-    func lies(in bracket: DateRange) -> Bool {
+    /// Returns whether a date selector includes the step. A selector of whole calendar years includes a
+    /// yearly step by the year in which the step ends.
+    package func lies(in bracket: DateRange) -> Bool {
         bracket.contains(isYear && bracket.isWhole(.year) ? middle : centre)
     }
 }
@@ -139,8 +148,8 @@ extension DateRange {
     var firstDay: CivilDate? { start.flatMap(CivilDate.init(secondsSince1970:)) }
     var lastDay: CivilDate? { end.flatMap(CivilDate.init(secondsSince1970:)) }
 
-    /// Returns whether it begins and ends where periods of a rule do.
-    func isWhole(_ rule: PeriodRule) -> Bool {
+    /// Returns whether the range begins and ends on the boundaries of the rule's periods.
+    package func isWhole(_ rule: PeriodRule) -> Bool {
         firstDay.map { rule.days(with: $0).first == $0 } != false
             && lastDay.map { rule.days(with: $0).last == $0 } != false
     }
@@ -152,7 +161,7 @@ extension DateRange {
     }
 }
 
-/// The days, the month and the year of a time, as expressions see them; NaN for no time.
+/// The values of the date variables in formulas for a given time. They are NaN if the time is unknown.
 public struct DateNumbers: Sendable {
     public let day: Float
     public let year: Float
@@ -164,10 +173,11 @@ public struct DateNumbers: Sendable {
         year = date.map { Float($0.year) } ?? .nan
         month = date.map { Float($0.month) } ?? .nan
         seasonDay =
-            date.flatMap { own in season?.day(before: own).map { Float(own.number - $0.number + 1) } } ?? .nan
+            date.flatMap { date in season?.day(before: date).map { Float(date.number - $0.number + 1) } }
+            ?? .nan
     }
 
-    /// The value of a step that `isDate`.
+    /// Returns the value of a date operation (`IndexOperation.isDate`).
     public subscript(step: IndexOperation) -> Float {
         step == .day ? day : step == .year ? year : step == .month ? month : seasonDay
     }

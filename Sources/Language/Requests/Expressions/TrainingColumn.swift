@@ -1,22 +1,25 @@
-/// What the name of a column of `pixels.csv` adds to its output: `ndvi_p90_2024-05` has a rule and a period.
+import Basics
+
+/// The suffixes of a column name in the training table `pixels.csv`. For example, `ndvi_p90_2024-05` has the
+/// compositing method `p90` and the period `2024-05`.
 struct TrainingColumn: Hashable, Sendable {
     var rule: SelectionRule?
     var period: ColumnPeriod?
 }
 
-/// The period of `each` for which a column of `pixels.csv` was computed.
+/// The period, such as one month, for which a column of the training table was computed.
 public struct ColumnPeriod: Codable, Hashable, Sendable {
-    let name: String
+    package let name: String
     let rule: PeriodRule
     private let months: MonthSet?
 
-    func contains(_ seconds: Double) -> Bool {
+    package func contains(_ seconds: Double) -> Bool {
         TimeRules(months: months, each: rule).period(at: seconds) == name
     }
 
     /// Splits a column's name into its output and its period; nil if it ends with no period.
     ///
-    /// - Parameter known: the table's `each`, which a name such as `day-017` does not tell.
+    /// - Parameter known: the table's period rule, which cannot be inferred from a name such as `day-017`.
     static func split(_ column: String, known: PeriodRule?, months: MonthSet?) -> (
         output: String, period: ColumnPeriod
     )? {

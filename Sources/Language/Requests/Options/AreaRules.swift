@@ -1,28 +1,32 @@
-/// A column that a table gets on request (ZonalStatistics.md, Areas).
+import Basics
+
+/// An optional column of a zonal statistics table (ZonalStatistics.md, Areas).
 public enum AreaColumn: String, Codable, CaseIterable, Sendable { case area, total, sum, pixels, mode }
 
-/// What a table measures beyond its usual columns.
+/// The optional columns of a zonal statistics table, and its grouping by class.
 public struct AreaRules: Codable, Hashable, Sendable {
-    /// A field has at most so many rows in a period.
+    /// The maximum number of rows per field (polygon) and period.
     public static let maxClasses = 256
 
     public let columns: [AreaColumn]
-    /// The output or layer whose whole values get a row each.
+    /// The output or layer to group by. Each integer value gets a row.
     public var by: String?
 
-    /// nil for a request that asks for neither.
+    /// Returns nil if the request sets neither `by` nor `columns`.
     public init?(of request: MosaicRequest) {
         guard request.by != nil || request.columns != nil else { return nil }
-        let asked = (request.columns ?? []).compactMap(AreaColumn.init(word:))
-        (by, columns) = (request.by, request.by == nil || asked.contains(.area) ? asked : [.area] + asked)
+        let requested = (request.columns ?? []).compactMap(AreaColumn.init(word:))
+        (by, columns) = (
+            request.by, request.by == nil || requested.contains(.area) ? requested : [.area] + requested
+        )
     }
 }
 
 extension MosaicRequest {
-    /// Whether it makes tables in place of mosaics.
+    /// Whether the job writes zonal statistics tables instead of mosaics.
     public var makesTables: Bool { fields != nil || AreaRules(of: self) != nil }
 
-    /// The option that asks for them.
+    /// The name of the option that requests tables, for error messages.
     var tableKey: String { fields != nil ? "fields" : by != nil ? "by" : "columns" }
 
     /// - Throws: `RequestError` where `by` or `columns` do not fit the rest.
@@ -30,22 +34,23 @@ extension MosaicRequest {
         guard AreaRules(of: self) != nil else { return }
         guard pixels != true else {
             throw RequestError(
-                "`\(by == nil ? "columns" : "by")` sums up pixels, and `pixels` lists them; "
+                "`\(by == nil ? "columns" : "by")` aggregates pixels, but `pixels` lists them individually; "
                     + "leave out one of them"
             )
         }
-        guard let by else { return }
-        let names = try SpectralIndex.resolve(self).map(\.name) + (layers?.keys.sorted() ?? [])
+        // Only the probe of a function tells its outputs.
+        guard let by, function == nil else { return }
+        let names = try OutputLayer.resolve(self).map(\.name) + (layers?.keys.sorted() ?? [])
         guard names.contains(by) else {
             throw RequestError(
-                "`by` \(RequestError.quoted(by)) is no output or layer of the job; "
-                    + "use \(ModelSignature.some(names))"
+                "`by` \(RequestError.quoted(by)) is not an output or layer of the job; use "
+                    + "\(ModelSignature.abbreviatedList(names))"
             )
         }
-        guard !SpectralIndex.builtInNames.contains(by) || select == .count else {
+        guard !OutputLayer.builtInNames.contains(by) || select == .count else {
             throw RequestError(
-                "`by` needs whole numbers, and \(by) has fractions; "
-                    + "make classes with `expressions='high = \(by) > 0.5'`"
+                "`by` needs integers, but \(by) has fractional values; make classes with "
+                    + "`expressions='high = \(by) > 0.5'`"
             )
         }
     }

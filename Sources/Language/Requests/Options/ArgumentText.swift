@@ -1,6 +1,8 @@
-/// The values of options as text, turned into numbers and pairs.
+import Basics
+
+/// Parses the values of command-line options into numbers, lists and pairs.
 public enum ArgumentText {
-    /// `-123,49,-122,50` as so many finite numbers.
+    /// Parses finite numbers such as `-123,49,-122,50`. `form` has one comma-separated name for each.
     ///
     /// - Throws: `RequestError` that names the option and its form.
     public static func numbers(_ text: String, option: String, form: String) throws -> [Double] {
@@ -10,12 +12,12 @@ public enum ArgumentText {
         guard parts.count == count, numbers.count == count else {
             throw RequestError(
                 "invalid value \(RequestError.quoted(text)) for \(option): use "
-                    + "\(spelled(count)) numbers: \(form)")
+                    + "\(count == 4 ? "four" : "two") numbers: \(form)")
         }
         return numbers
     }
 
-    /// One finite number.
+    /// Parses one finite number.
     public static func number(_ text: String, option: String, unit: String) throws -> Double {
         guard let value = number(text[...]) else {
             throw RequestError(
@@ -24,7 +26,7 @@ public enum ArgumentText {
         return value
     }
 
-    /// `-999,255` or `none`. NaN is no data anyway.
+    /// Parses `-999,255` or `none`. NaN is dropped, because it is always nodata.
     static func nodata(_ text: String) throws -> [Double] {
         try list(text.lowercased()).filter { $0 != "nan" && text.lowercased() != "none" }.map { part in
             guard let value = number(part[...]) else {
@@ -37,12 +39,12 @@ public enum ArgumentText {
         }
     }
 
-    /// `ndvi,ndsi` as its words.
+    /// Splits a comma-separated list such as `ndvi,ndsi`.
     public static func list(_ text: String) -> [String] {
         text.split(separator: ",", omittingEmptySubsequences: false).map(\.withoutOuterSpaces)
     }
 
-    /// The same for indices, whose formulas may have commas between parentheses.
+    /// Splits a list of indices, ignoring commas in parentheses.
     static func indices(_ text: String) -> [String] {
         var depth = 0
         return text.split(omittingEmptySubsequences: false) { character in
@@ -51,7 +53,7 @@ public enum ArgumentText {
         }.map(\.withoutOuterSpaces)
     }
 
-    /// `red=1,nir=2` as band numbers by common name.
+    /// Parses `red=1,nir=2` into band numbers by name.
     static func bands(_ text: String) throws -> [String: Int] {
         var bands: [String: Int] = [:]
         for part in text.split(separator: ",", omittingEmptySubsequences: false) {
@@ -69,7 +71,7 @@ public enum ArgumentText {
         return bands
     }
 
-    /// `NAME=EXPR` at its first equals sign.
+    /// Splits `NAME=EXPR` at its first equals sign.
     static func expression(_ text: String, of key: String = "expressions") throws -> NamedExpression {
         guard let expression = NamedExpression(text) else {
             throw RequestError(
@@ -79,7 +81,7 @@ public enum ArgumentText {
         return expression
     }
 
-    /// `NAME=FILE`, several times, as paths by their names.
+    /// Parses `NAME=FILE` arguments into paths by name.
     static func files(_ texts: [String], of key: String, like example: String) throws -> [String: String] {
         try texts.reduce(into: [:]) { all, text in
             guard text.contains("=") else {
@@ -98,6 +100,4 @@ public enum ArgumentText {
         guard let value = Double(text.withoutOuterSpaces), value.isFinite else { return nil }
         return value
     }
-
-    private static func spelled(_ count: Int) -> String { count == 4 ? "four" : "two" }
 }
