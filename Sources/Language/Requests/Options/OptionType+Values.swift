@@ -1,4 +1,7 @@
-// The options whose values have a form of their own.
+import Basics
+
+// Defines the JSON Schemas and parsers of request options with structured values, such as formulas and
+// ranges.
 
 extension OptionType<[NamedExpression]> {
     static func expressions(of key: String) -> Self {
@@ -7,7 +10,7 @@ extension OptionType<[NamedExpression]> {
             limits: """
                 "items": {"type": "object", "additionalProperties": false, "required": ["name", "formula"], \
                 "properties": {"name": {"type": "string", "pattern": \
-                "^[a-z0-9_-]{1,\(SpectralIndex.maximumNameLength)}$"}, "formula": {"type": "string", \
+                "^[a-z0-9_-]{1,\(OutputLayer.maximumNameLength)}$"}, "formula": {"type": "string", \
                 "maxLength": \(Expression.maximumLength)}}}
                 """
         ).repeated(isSigned: true) { try $0.map { try ArgumentText.expression($0, of: key) } }
@@ -20,10 +23,11 @@ extension OptionType<SceneQuery> {
             "object",
             limits: """
                 "additionalProperties": false, "required": ["stac"], "properties": {"stac": {"type": \
-                "string", "minLength": 1, "description": "A service (earth-search, …), the address of a STAC \
+                "string", "minLength": 1, "description": "A service (earth-search, …), the URL of a STAC \
                 API, or nodes for the scenes on the nodes"}, "also": {"type": ["array", "null"], "items": \
-                {"type": "string", "minLength": 1}, "description": "Further services, which fill the passes \
-                that those before lack"}, "collections": {"type": "array", "items": {"type": "string", \
+                {"type": "string", "minLength": 1}, "description": "Further services, which supply the \
+                acquisitions missing from the earlier ones"}, \
+                "collections": {"type": "array", "items": {"type": "string", \
                 "minLength": 1}}, "datetime": {"type": ["string", "null"], "examples": ["2024-07", \
                 "2024-07-01/2024-07-31"]}, "max_cloud": {"type": ["number", "null"], "minimum": 0, \
                 "maximum": 100}, "limit": {"type": ["integer", "null"], "minimum": 1, "description": \
@@ -40,7 +44,7 @@ extension OptionType<[String: Int]> {
                 "propertyNames": {"pattern": "^[a-z_][a-z0-9_]{0,39}$"}, "additionalProperties": {"type": \
                 "integer", "minimum": 1, "maximum": 65535}
                 """
-        ).typed(.signedValue) { try ArgumentText.bands($0) }
+        ).parsing(.signedValue) { try ArgumentText.bands($0) }
     }
 }
 
@@ -57,20 +61,20 @@ extension OptionType<[String: String]> {
 }
 
 extension OptionType<String> {
-    /// A path, or GeoJSON as text or as it is.
+    /// A path, or GeoJSON as a string or an object.
     static var shapes: Self {
-        json("string", "object").typed { $0 }.with { type in
-            type.remark = "Or GeoJSON, also as text."
-            type.decode = { try $0.decodeIfPresent(WrittenClip.self, forKey: $1)?.text }
+        json("string", "object").parsing { $0 }.with { type in
+            type.remark = "The value can also be GeoJSON, as an object or a string."
+            type.decode = { try $0.decodeIfPresent(ClipOptionValue.self, forKey: $1)?.text }
         }
     }
 
-    /// Typed, `32633` is a code of EPSG.
+    /// A CRS. On the command line, a bare number such as `32633` is an EPSG code.
     static var coordinateSystem: Self {
-        json("string").typed { text in
+        json("string").parsing { text in
             (4...6).contains(text.count) && text.allSatisfy { $0.isASCII && $0.isNumber }
                 ? "EPSG:" + text : text
-        }.with { $0.remark = "A written request needs the EPSG: before a code." }
+        }.with { $0.remark = "In a JSON or YAML request, a code needs the prefix EPSG:." }
     }
 }
 
@@ -89,7 +93,7 @@ extension OptionType<SelectionRule> {
 
 extension OptionType<PeriodRule> {
     static func periods(joiningYears: Bool) -> Self {
-        let words = PeriodRule.allCases.filter { joiningYears || !$0.joinsYears }.map(\.rawValue)
+        let words = PeriodRule.allCases.filter { joiningYears || !$0.poolsYears }.map(\.rawValue)
         let schema = """
             "anyOf": [{"enum": [\(RequestSchema.quoted(words)), null]}, {"type": "string", "pattern": \
             "^[1-9][0-9]{0,2}-days\(joiningYears ? "(-of-year)?" : "")$"}]
@@ -119,7 +123,7 @@ extension OptionType<MaskRule> {
             "items": {"type": "integer", "minimum": 0, "maximum": 65535}}, {"type": "string", "pattern": \
             "^[0-9]+(, *[0-9]+)*$"}]
             """
-        return Self(schema: { _ in schema }).typed(.signedValue) { try MaskRule($0) }
+        return Self(schema: { _ in schema }).parsing(.signedValue) { try MaskRule($0) }
     }
 }
 
@@ -138,16 +142,16 @@ extension OptionType<ValueRange> {
 }
 
 extension OptionType<[Double]> {
-    /// Written as a list, as one number, or as it is typed.
+    /// Accepts a list, one number, or a string in command-line syntax.
     static var nodata: Self {
         json("array", "number", "string", limits: #""items": {"type": "number"}"#)
             .repeated(isSigned: true) { try $0.flatMap(ArgumentText.nodata) }
-            .refusing {
+            .validating {
                 $0.count <= BandFacts.maxNodata && $0.allSatisfy(\.isFinite)
                     ? nil : "takes up to \(BandFacts.maxNodata) finite numbers; for more, use `valid`"
             }.with { type in
                 type.decode = { keys, key in
-                    // What has neither of the short forms gets the error of a list.
+                    // Any other value is reported as an invalid list.
                     if let number = try? keys.decode(Double.self, forKey: key) { return [number] }
                     if let text = try? keys.decode(String.self, forKey: key) {
                         return try ArgumentText.nodata(text)

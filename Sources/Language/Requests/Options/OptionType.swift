@@ -1,18 +1,20 @@
-/// What an option takes: how it is written, typed and checked.
+import Basics
+
+/// The value type of a request option: its JSON Schema, decoder, command-line parser and validation.
 struct OptionType<Value: Codable & Sendable>: Sendable {
     /// The members of its JSON Schema, for an option that may be null or not.
     var schema: @Sendable (_ isOptional: Bool) -> String
-    /// What only written requests can say.
+    /// A note for the schema's description that applies only to JSON and YAML requests.
     var remark: String?
     var form = RequestOption.Form.value
-    /// Nil: as if the key were absent.
-    var decode: @Sendable (KeyedDecodingContainer<WrittenKey>, WrittenKey) throws -> Value? = {
+    /// Decodes the value. A nil result is treated like an absent key.
+    var decode: @Sendable (KeyedDecodingContainer<StringCodingKey>, StringCodingKey) throws -> Value? = {
         try $0.decodeIfPresent(Value.self, forKey: $1)
     }
     var parse: @Sendable (_ texts: [String], _ option: String) throws -> Value? = { _, _ in nil }
     var check: @Sendable (Value, _ option: String) throws -> Void = { _, _ in }
 
-    /// A value of these types of JSON.
+    /// Creates a type that accepts these JSON types.
     ///
     /// - Parameter limits: further members of its schema.
     static func json(_ types: String..., limits: String = "") -> Self {
@@ -23,20 +25,20 @@ struct OptionType<Value: Codable & Sendable>: Sendable {
         })
     }
 
-    /// The same, typed as one text.
-    func typed(_ form: RequestOption.Form = .value, _ read: @escaping @Sendable (String) throws -> Value)
+    /// Adds a parser for a single command-line value.
+    func parsing(_ form: RequestOption.Form = .value, _ read: @escaping @Sendable (String) throws -> Value)
         -> Self
     {
         with { ($0.form, $0.parse) = (form, { texts, _ in try texts.last.map(read) }) }
     }
 
-    /// The same, typed any number of times.
+    /// Adds a parser for a repeatable flag.
     func repeated(isSigned: Bool = false, _ read: @escaping @Sendable ([String]) throws -> Value) -> Self {
         with { ($0.form, $0.parse) = (.repeated(isSigned: isSigned), { texts, _ in try read(texts) }) }
     }
 
-    /// The same, where `fault` has nothing to say about it.
-    func refusing(_ fault: @escaping @Sendable (Value) -> String?) -> Self {
+    /// Adds a validation, in which `fault` returns an error message or nil.
+    func validating(_ fault: @escaping @Sendable (Value) -> String?) -> Self {
         with { type in
             type.check = { value, option in
                 if let fault = fault(value) { throw RequestError("\(option) \(fault)") }
@@ -44,7 +46,7 @@ struct OptionType<Value: Codable & Sendable>: Sendable {
         }
     }
 
-    /// The same, where some written values say nothing.
+    /// Treats some decoded values, such as an empty list, as absent.
     func absent(if isAbsent: @escaping @Sendable (Value) -> Bool) -> Self {
         with { type in type.decode = { try decode($0, $1).flatMap { isAbsent($0) ? nil : $0 } } }
     }
@@ -58,12 +60,12 @@ struct OptionType<Value: Codable & Sendable>: Sendable {
 
 extension OptionType<String> {
     static func text(_ limits: String = "", remark: String? = nil) -> Self {
-        json("string", limits: limits).typed { $0 }.with { $0.remark = remark }
+        json("string", limits: limits).parsing { $0 }.with { $0.remark = remark }
     }
 }
 
 extension OptionType<[String]> {
-    /// Typed with commas between them.
+    /// A list of names, separated by commas on the command line.
     static func names(_ limits: String = "") -> Self {
         json("array", limits: #""items": {"type": "string"}"# + (limits.isEmpty ? "" : ", \(limits)"))
             .repeated { $0.flatMap(ArgumentText.list) }
@@ -71,10 +73,10 @@ extension OptionType<[String]> {
 }
 
 extension OptionType<Bool> {
-    static var toggle: Self { json("boolean").typed(.toggle) { $0 == "true" } }
+    static var toggle: Self { json("boolean").parsing(.toggle) { $0 == "true" } }
 
-    /// True, or absent.
-    static var present: Self { json("boolean").typed(.present) { _ in true }.absent { !$0 } }
+    /// A flag that is either true or absent.
+    static var present: Self { json("boolean").parsing(.present) { _ in true }.absent { !$0 } }
 }
 
 extension OptionType<Double> {
@@ -88,10 +90,10 @@ extension OptionType<Double> {
     }
 
     static func number(of unit: String, in range: ClosedRange<Double>) -> Self {
-        let (low, high) = (RequestError.shown(range.lowerBound), RequestError.shown(range.upperBound))
-        return number(of: unit, #""minimum": \#(low), "maximum": \#(high)"#).refusing {
+        let (low, high) = (RequestError.formatted(range.lowerBound), RequestError.formatted(range.upperBound))
+        return number(of: unit, #""minimum": \#(low), "maximum": \#(high)"#).validating {
             range.contains($0)
-                ? nil : "\(RequestError.shown($0)) is out of range; use \(low) to \(high) \(unit)"
+                ? nil : "\(RequestError.formatted($0)) is out of range; use \(low) to \(high) \(unit)"
         }
     }
 }
@@ -102,8 +104,9 @@ extension OptionType<Int> {
             type.parse = { texts, option in
                 guard let count = texts.last.flatMap({ Int($0) }) else {
                     throw RequestError(
-                        "invalid value \(RequestError.quoted(texts.last ?? "")) for \(option): use a whole "
-                            + "number of \(unit)")
+                        "invalid value \(RequestError.quoted(texts.last ?? "")) for \(option): use an "
+                            + "integer number of \(unit)"
+                    )
                 }
                 return count
             }
@@ -114,7 +117,7 @@ extension OptionType<Int> {
 extension OptionType where Value: OptionChoice {
     static var choice: Self { choice(of: Value.words) }
 
-    /// - Parameter words: those that the schema lists.
+    /// - Parameter words: the values that the schema lists.
     static func choice(of words: [String]) -> Self {
         @Sendable func read(_ word: String, _ option: String) throws -> Value {
             guard let choice = Value(word: word) else {

@@ -1,14 +1,17 @@
-// The written form of a request (JSON, YAML, jsonb). Missing keys take their defaults, unknown ones are
-// errors: a misspelt key would otherwise change a mosaic in silence.
+public import Basics
+
+// Encodes and decodes requests (JSON, YAML, jsonb). Missing keys take their defaults. Unknown keys are
+// errors, because a misspelt key would silently change a mosaic.
 
 extension MosaicRequest {
     /// - Throws: `RequestError` for an unknown key or choice, `DecodingError` for a value of another type.
     public init(from decoder: any Decoder) throws {
-        let known = RequestOption.all.map { WrittenKey(stringValue: $0.key) }
+        let known = RequestOption.all.map { StringCodingKey(stringValue: $0.key) }
         try refuseUnknownKeys(decoder, allowed: known, of: "the request")
-        let keys = try decoder.container(keyedBy: WrittenKey.self)
+        let keys = try decoder.container(keyedBy: StringCodingKey.self)
         self.init()
-        if try keys.decodeIfPresent(String.self, forKey: WrittenKey(stringValue: "step")) != nil {
+        // With temporal resampling (`step`), the default compositing method is the median.
+        if try keys.decodeIfPresent(String.self, forKey: StringCodingKey(stringValue: "step")) != nil {
             select = .median
         }
         for option in RequestOption.all { try option.decode(&self, keys) }
@@ -20,7 +23,7 @@ extension MosaicRequest {
     }
 
     public func encode(to encoder: any Encoder) throws {
-        var keys = encoder.container(keyedBy: WrittenKey.self)
+        var keys = encoder.container(keyedBy: StringCodingKey.self)
         for option in RequestOption.all { try option.encode(self, &keys) }
     }
 }
@@ -37,7 +40,7 @@ extension NamedExpression {
     }
 }
 
-extension Area {
+extension Area: Codable {
     /// Reads `[west, south, east, north]`, as GeoJSON writes a `bbox` (RFC 7946, section 5).
     public init(from decoder: any Decoder) throws {
         let numbers = try decoder.numbers(4) {
@@ -79,7 +82,7 @@ extension MaskRule {
                     "invalid mask \(RequestError.quoted(text)): use auto, none, or SCL classes "
                         + "separated by commas, such as 3,8,9,10")
             }
-            try Self.check(classes, areNumbers: true)
+            try Self.check(classes, areCustomValues: true)
             self = .classes(classes)
         }
     }
@@ -105,7 +108,7 @@ extension MaskRule {
 }
 
 extension Decoder {
-    /// A list of so many numbers. A long one is refused unread.
+    /// Decodes exactly `count` numbers. A longer list is rejected before it is decoded.
     fileprivate func numbers(_ count: Int, refusal: (Int) -> String) throws -> [Double] {
         if let given = try unkeyedContainer().count, given > count { throw RequestError(refusal(given)) }
         let numbers = try [Double](from: self)

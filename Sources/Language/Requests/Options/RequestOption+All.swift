@@ -1,8 +1,10 @@
-// Every option of a request, in the order of help (HowToChange.md, An option of requests).
+import Basics
+
+// Declares every option of a request (HowToChange.md, An option of requests).
 
 extension RequestOption {
-    /// All of them.
-    public static let all = general + scenes + area + table + rules + time + outputs
+    /// All options, in the order in which help lists them.
+    public static let all = general + scenes + area + table + rules + time + function + outputs
 
     private static let general: [Self] = [
         Self(
@@ -11,55 +13,67 @@ extension RequestOption {
         Self(
             "indices", always: \.indices,
             .names(
-                #""maxItems": \#(SpectralIndex.maximumCount), "#
-                    + #""examples": [\#(RequestSchema.quoted(SpectralIndex.builtInNames))]"#
+                #""maxItems": \#(OutputLayer.maximumCount), "#
+                    + #""examples": [\#(RequestSchema.quoted(OutputLayer.builtInNames))]"#
             ).repeated(isSigned: true) { $0.flatMap(ArgumentText.indices) },
             Flag(
                 .general, "name", name: "index",
-                completion: .words(SpectralIndex.builtInNames + SpectralIndex.reflectanceNames)),
-            help: "Indices, separated by commas (default: ndvi): "
-                + (SpectralIndex.builtInNames + [SpectralIndex.trueColour]).joined(separator: ", ")
-                + ", or bands: red, nir, …, and any other that the scenes have. "
-                + "Define your own as 'ndre = (nir - rededge1) / (nir + rededge1)'."),
+                completion: .words(OutputLayer.builtInNames + OutputLayer.reflectanceNames)),
+            help: "Indices to compute, separated by commas (default: ndvi): "
+                + (OutputLayer.builtInNames + [OutputLayer.trueColour]).joined(separator: ", ")
+                + ", or any band of the scenes, such as red or nir. Define a custom index as 'ndre = (nir - "
+                + "rededge1) / (nir + rededge1)'."
+        ),
         Self(
             "expressions", always: \.expressions, .expressions(of: "expressions"),
             Flag(.general, "name=expr", name: "expression"),
             help: """
-                Custom output of bands, indices, + - * / ^, conditions and statistics over time, such as \
-                'wet = mean(ndwi > 0)' or 'd = median(nbr[2023-08]) - median(nbr[2024-08])'; repeatable. \
-                See 'arbutus help expressions'.
+                Compute a custom output from bands, indices, + - * / ^, conditions and statistics over \
+                time, such as 'wet = mean(ndwi > 0)' or 'd = median(nbr[2023-08]) - median(nbr[2024-08])'; \
+                repeatable. See 'arbutus help expressions'.
                 """),
         Self(
             "lets", \.lets, .expressions(of: "lets").absent { $0.isEmpty },
             Flag(.general, "name=expr", name: "let"),
             help:
-                "Name a value for other formulas without writing it; "
-                + "`pixels` gives it a column. Repeatable."),
+                "Define a variable for use in other formulas; repeatable. The variable is not written as "
+                + "an output, except as a table column with `pixels`."
+        ),
         Self(
             "models", \.models,
             .files(of: "models", like: "crop=forest.onnx", atMost: MosaicRequest.maxModels).with {
-                $0.remark = "Or the bytes of the file, behind \(PlannedModel.inlinePrefix)"
+                $0.remark =
+                    """
+                    The value can also be the contents of the file, prefixed with \
+                    \(PlannedModel.inlinePrefix)
+                    """
             }, Flag(.general, "name=file", name: "model"),
-            help: "Trained model in ONNX, which formulas call by this name: 'class = crop()'; repeatable."),
+            help:
+                "Load a trained ONNX model; repeatable. Formulas call the model by this name, as in 'class = "
+                + "crop()'."
+        ),
         Self(
             "rgb", \.rgb,
-            .names().repeated(isSigned: true) { $0.flatMap(ArgumentText.indices) }.refusing {
+            .names().repeated(isSigned: true) { $0.flatMap(ArgumentText.indices) }.validating {
                 $0.count == 3
                     ? nil : "takes three bands or expressions, not \($0.count), such as nir,red,green"
             }, Flag(.general, "r,g,b"),
-            help: "Three bands, indices or expressions as one picture, rgb.tif: nir,red,green."),
+            help:
+                "Combine three bands, indices or expressions into the colour image rgb.tif, such as "
+                + "nir,red,green."
+        ),
         Self(
             "bands", always: \.bands, .bandNumbers, Flag(.general, "name=number,…"),
-            help: "Band numbers of a multi-band raster: red=1,nir=2."),
+            help: "Assign names to the band numbers of a multi-band raster, such as red=1,nir=2."),
         Self(
             "product", \.product,
             .text(
                 #""minLength": 1, "maxLength": \#(MosaicRequest.maxProfileBytes)"#,
-                remark: "A written request has the text of the profile."),
+                remark: "In a JSON or YAML request, give the text of the profile instead of its path."),
             Flag(.general, "name|file.yaml", completion: .files(["yaml", "yml"])),
             help: """
-                What the scenes are, where their names do not tell: a name from arbutus products, or a \
-                profile of your own.
+                Product type of the scenes, if it cannot be recognised from their names: a name from \
+                arbutus products, or a custom profile.
                 """),
         Self(
             "filter", \.filter,
@@ -67,7 +81,10 @@ extension RequestOption {
                 $0.check = { text, _ in _ = try ItemFilter(text) }
             },
             Flag(.general, "cql2"),
-            help: "Use only the items whose properties meet this CQL2 text: sat:orbit_state = 'ascending'."),
+            help:
+                "Use only the STAC items whose properties match this CQL2 filter, such as sat:orbit_state = "
+                + "'ascending'."
+        ),
     ]
 
     /// Commands read these together: `datetime` may belong to named scenes, or to a search.
@@ -75,11 +92,13 @@ extension RequestOption {
         Self(
             "scenes", always: \.scenes,
             .json("array", limits: #""items": {"type": "string", "minLength": 1}, "uniqueItems": true"#),
-            help: "Paths and addresses of scenes."),
+            help: "Paths and URLs of scenes."),
         Self(
             "items", \.items, .names().absent { $0.isEmpty },
-            help: "STAC items as JSON text, whose assets have whole addresses; they follow `scenes`."),
-        Self("search", \.search, .search, help: "Finds the scenes in the area."),
+            help:
+                "STAC items as JSON text, with absolute URLs in their assets. They are added after "
+                + "`scenes`."),
+        Self("search", \.search, .search, help: "Search for scenes in the area."),
         Self(
             "found", \.found,
             .json(
@@ -92,14 +111,17 @@ extension RequestOption {
             help: "Use only the scenes of these dates."),
         Self(
             "max_cloud", \.maxCloud, .json("number", limits: #""minimum": 0, "maximum": 100"#),
-            help: "Exclude scenes with a higher cloud cover (percent)."),
+            help: "Exclude scenes whose cloud cover is above this percentage."),
     ]
 
     private static let area: [Self] = [
         Self(
             "bbox", \.area,
             .json("array", limits: #""items": {"type": "number"}, "minItems": 4, "maxItems": 4"#),
-            help: "[west, south, east, north] in degrees; west > east crosses the 180° meridian."),
+            help:
+                "Bounding box [west, south, east, north] in degrees. If west > east, the box crosses the "
+                + "180° meridian."
+        ),
         Self(
             "clip", \.clip, .shapes,
             Flag(.area, "file", completion: .files(["geojson", "json", "gpkg", "shp", "kml", "kmz", "zip"])),
@@ -109,65 +131,80 @@ extension RequestOption {
                 """),
         Self(
             "crs", \.crs, .coordinateSystem, Flag(.area, "crs"),
-            help: "Coordinate system: 32633, EPSG:32633 or WKT (default: that of the scenes)."),
+            help: "CRS of the output, such as 32633, EPSG:32633 or WKT (default: the CRS of the scenes)."),
         Self(
             "resolution", \.resolution,
-            .number(of: "CRS units", #""exclusiveMinimum": 0"#).refusing {
+            .number(of: "CRS units", #""exclusiveMinimum": 0"#).validating {
                 $0 > 0 && $0 <= 1_000_000
                     ? nil
-                    : "\(RequestError.shown($0)) is out of range; give the pixel size in units of the "
-                        + "coordinate system, up to 1000000"
-            }.with { $0.remark = "A written request has a number." }, Flag(.area, "size"),
-            help: "Pixel size in units of the coordinate system, or 10m (default: that of the finest band)."),
+                    : "\(RequestError.formatted($0)) is out of range; give the pixel size in CRS units, up "
+                        + "to 1000000"
+            }.with { $0.remark = "In a JSON or YAML request, the value must be a number." },
+            Flag(.area, "size"),
+            help:
+                "Pixel size in CRS units, or in metres with a suffix, such as 10m (default: the resolution "
+                + "of the finest band)."
+        ),
         Self(
             "like", \.like, .text(), Flag(.area, "file", completion: .files([])),
-            help: "Take coordinate system, pixels and extent from this raster."),
+            help: "Use the CRS, pixel grid and extent of this raster."),
     ]
 
     private static let table: [Self] = [
         Self(
-            "fields", \.fields, .text(remark: "Or GeoJSON as text."),
+            "fields", \.fields, .text(remark: "The value can also be GeoJSON as a string."),
             Flag(
                 .table, "file",
                 completion: .files([
                     "geojson", "json", "gpkg", "shp", "kml", "kmz", "gpx", "csv", "xlsx", "zip",
                 ])),
             help: """
-                Write a table instead of a mosaic: one row for each polygon or point of this file and each \
-                date or other period (formats as for `clip`).
+                Write zonal statistics instead of a mosaic: a table with one row for each polygon or point \
+                (field) in this file and each date or period. Accepts the same formats as `clip`.
                 """),
         Self(
             "field_id", \.fieldID, .text(), Flag(.table, "column"),
             help: """
-                Column that names the fields (default: the first whose values are all different and no \
-                fractions).
+                Column that identifies the fields (default: the first column whose values are unique and \
+                not fractional).
                 """),
         Self(
             "field_layer", \.fieldLayer, .text(), Flag(.table, "name"),
-            help: "Layer or sheet with the fields (default: the one with polygons; with `radius`, points)."),
+            help:
+                "Layer or worksheet that contains the fields (default: the one with polygons, or with points "
+                + "if `radius` is set)."
+        ),
         Self(
             "field_place", \.fieldPlace,
-            .names().refusing {
+            .names().validating {
                 (1...2).contains($0.count) && !$0.contains("") ? nil : "takes one column, or two as X,Y"
             }, Flag(.table, "columns"),
-            help: "Columns with the places of the fields: X,Y, or one with shapes (default: by their titles)."
+            help:
+                "Coordinate columns (X,Y) or a geometry column of the fields (default: detected from the "
+                + "column names)."
         ),
         Self(
             "field_crs", \.fieldCRS, .text(), Flag(.table, "crs"),
-            help: "Coordinate system of the fields, such as EPSG:32633 (default: the file's, else degrees)."),
+            help:
+                "CRS of the fields, such as EPSG:32633 (default: the file's CRS, or else longitude and "
+                + "latitude)."
+        ),
         Self(
             "inset", \.inset,
-            .number(of: "metres", #""minimum": 0, "maximum": 50000"#).refusing {
+            .number(of: "metres", #""minimum": 0, "maximum": 50000"#).validating {
                 $0 >= 0 && $0 <= 50_000 ? nil : "\($0) is not between 0 and 50000 metres"
             }, Flag(.table, "metres"),
-            help: "Measure each polygon without a border of this width."),
-        // A larger circle is no circle on a plane.
+            help: "Shrink each polygon by this many metres before computing its statistics."),
+        // The radius is limited because projection distorts larger circles.
         Self(
             "radius", \.radius,
-            .number(of: "metres", #""exclusiveMinimum": 0, "maximum": 50000"#).refusing {
+            .number(of: "metres", #""exclusiveMinimum": 0, "maximum": 50000"#).validating {
                 $0 > 0 && $0 <= 50_000 ? nil : "\($0) is not between 0 and 50000 metres"
             }, Flag(.table, "metres"),
-            help: "Measure a circle around each field that is a point (default: the pixel under it)."),
+            help:
+                "Buffer each point to a circle with this radius in metres (default: use the pixel under "
+                + "the point)."
+        ),
         Self(
             "pixels", \.pixels, .present, Flag(.table),
             help: """
@@ -175,51 +212,62 @@ extension RequestOption {
                 """),
         Self(
             "keep", \.keep,
-            .names().absent { $0.isEmpty }.refusing {
+            .names().absent { $0.isEmpty }.validating {
                 $0.contains("") || $0.count > 1000
                     ? "takes the names of up to 1000 columns, none of them empty" : nil
             }, Flag(.table, "columns"),
             help: "Copy these columns of the fields into the tables, separated by commas."),
         Self(
             "columns", \.columns,
-            .names().absent { $0.isEmpty }.refusing {
+            .names().absent { $0.isEmpty }.validating {
                 Set($0.compactMap(AreaColumn.init(word:))).count == $0.count
                     ? nil
-                    : "takes each of these once at most: "
+                    : "takes each of these at most once: "
                         + AreaColumn.allCases.map(\.rawValue).joined(separator: ", ")
             }, Flag(.table, "names"),
             help: """
-                Further columns: area (square metres with a value), total (sum of value times area), sum, \
-                pixels, mode.
+                Additional columns: area (square metres of valid pixels), total (sum of value times area), \
+                sum, pixels, mode.
                 """),
         Self(
             "by", \.by, .text(), Flag(.table, "name"),
-            help: "One row with its area for each whole value of this output or layer."),
+            help:
+                "Group the pixels by the integer values of this output or layer, and write one row with the "
+                + "area of each class."
+        ),
     ]
 
     private static let rules: [Self] = [
         Self(
             "select", always: \.select, .rules, Flag(.rules, "rule"),
-            help: "Rule for overlapping scenes (default: first), or several with commas: p10,median,p90,std. "
-                + "\(SelectionRule.help)."),
+            help:
+                "Compositing method for overlapping scenes (default: first), or several separated by commas, "
+                + "such as p10,median,p90,std. \(SelectionRule.help)."
+        ),
         Self(
             "each", \.each, .periods(joiningYears: true), Flag(.rules, "period"),
             help: "Create one mosaic for each period (UTC) that has scenes, such as ndvi_2024-07.tif. "
                 + "\(PeriodRule.help)."),
         Self(
             "mask", always: \.mask, .mask, Flag(.rules, "list"),
-            help: "Scene classes (SCL) to mask, auto or none (default: 0,1,3,8,9,10). "
-                + "\(QualityFlags.meaning)."),
+            help:
+                "Scene classes (SCL) to mask, or auto, or none (default: 0,1,3,8,9,10). "
+                + "\(QualityFlags.meaning)."
+        ),
         Self(
             "mask_file", \.maskFile, .text(#""minLength": 1, "examples": ["{scene}_mask.tif"]"#),
             Flag(.rules, "file"),
             help: """
-                Cloud mask to use in place of the scene classification: a file for all scenes, or a name \
-                such as '{scene}_mask.tif' for one beside each. With it, `mask` lists the numbers to hide.
+                Cloud mask to use instead of the scene classification: one file for all scenes, or a \
+                pattern such as '{scene}_mask.tif' for a file next to each scene. With this option, `mask` \
+                lists the values to mask.
                 """),
         Self(
             "mask_kind", \.maskKind, .choice, Flag(.rules, "kind"),
-            help: "Who made `mask_file`, where neither its name nor its numbers tell."),
+            help:
+                "Tool or product that created `mask_file`, if it cannot be recognised from the file's name "
+                + "or values."
+        ),
         Self(
             "mask_buffer", always: \.maskBuffer, .number(of: "metres", in: 0...10_000),
             Flag(.rules, "metres"),
@@ -229,36 +277,40 @@ extension RequestOption {
             help: "Radiometric offset in digital numbers for all scenes; overrides metadata (often -1000)."),
         Self(
             "scale", \.scale,
-            .number(of: "values for each stored one").refusing {
-                Float($0).isNormal ? nil : "\(RequestError.shown($0)) is no factor; use one such as 0.0001"
+            .number(of: "physical units per stored unit").validating {
+                Float($0).isNormal
+                    ? nil
+                    : "\(RequestError.formatted($0)) is not a valid scale factor; use a value such as 0.0001"
             }, Flag(.rules, "factor"),
             help:
-                "Factor of bands that declare none, such as 0.0001."
+                "Scale factor for bands that declare none, such as 0.0001."
         ),
         Self(
             "nodata", \.nodata, .nodata, Flag(.rules, "list"),
             help:
-                "Stored numbers that mean no data, such as -999,255, or none (default: what a band declares, "
-                + "else -9999 and the extremes of its type)."),
+                "Stored values to treat as nodata, such as -999,255, or none (default: the band's declared "
+                + "nodata value, or else -9999 and the extremes of its data type)."
+        ),
         Self(
             "valid", \.valid,
-            .range.refusing { $0.low <= $0.high ? nil : "is empty; use LO,HI with LO up to HI" },
+            .range.validating { $0.low <= $0.high ? nil : "is empty; use LO,HI with LO not above HI" },
             Flag(.rules, "lo,hi"),
             help:
-                "Range of the stored numbers that are data, before any scale (default: what a band declares)."
+                "Range of valid stored values, before scaling (default: the range that the band declares)."
         ),
         Self(
             "clamp", always: \.clamp, .choice, Flag(.rules, "rule"),
             help: "How to treat negative reflectance (default: zero)."),
         Self(
             "resampling", always: \.resampling, .choice, Flag(.rules, "kernel"),
-            help: "Resampling for scenes on another grid (default: bilinear)."),
+            help: "Resampling method for scenes on a different pixel grid (default: bilinear)."),
         Self(
             "averaging", \.averaging, .choice, Flag(.rules, "rule"),
             help: """
-                How to read files for pixels at least twice as large as theirs: average all samples \
-                (default), or use the coarser levels of JPEG 2000 (wavelet), also those of GeoTIFF \
-                (overviews), which is faster but slightly different.
+                How to downsample when output pixels are at least twice as large as input pixels. samples \
+                (default) averages all input pixels. wavelet reads the reduced resolutions of JPEG 2000 \
+                files, and overviews also reads GeoTIFF overviews; both are faster but give slightly \
+                different values.
                 """),
         Self(
             "on_error", always: \.onError, .choice, Flag(.rules, "rule"),
@@ -269,51 +321,57 @@ extension RequestOption {
         Self(
             "months", \.months,
             .json("string", "integer", "array", limits: #""examples": ["6-8", "11-3", [1, 7]]"#)
-                .typed(.signedValue) { try MonthSet($0) }, Flag(.time, "months"),
+                .parsing(.signedValue) { try MonthSet($0) }, Flag(.time, "months"),
             help: """
-                Use only these months of each year: 6-8, jun-aug, 1,7. 11-3 belongs to the year in which it \
-                ends.
+                Use only these months of each year, such as 6-8, jun-aug or 1,7. A range across New Year, \
+                such as 11-3, belongs to the year in which it ends.
                 """),
         Self(
             "where", \.condition,
             .text(#""maxLength": \#(Expression.maximumLength)"#).with { $0.form = .signedValue },
             Flag(.time, "condition"),
-            help: "Hide the observations that do not meet this condition, like clouds: 'ndvi < 0.25'."),
+            help:
+                "Keep only the observations that meet this condition, such as 'ndvi < 0.25'. The others are "
+                + "masked like clouds."
+        ),
         Self(
             "step", \.step, .periods(joiningYears: false),
             Flag(.time, "period"),
             help: """
-                First make one value for each period, by `select` (here by default: median); statistics see \
-                these.
+                Resample the time series to one value per period before computing statistics. `select` sets \
+                the compositing method (default here: median).
                 """),
         Self(
             "fill", \.fill,
-            .json("string", limits: #""pattern": "^(linear|gauss):[0-9.]+$""#).typed { try FillRule($0) },
+            .json("string", limits: #""pattern": "^(linear|gauss):[0-9.]+$""#).parsing { try FillRule($0) },
             Flag(.time, "rule:days"),
             help: """
-                Bridge gaps up to so many days (linear:60), or smooth with that deviation (gauss:16); acts \
-                on the steps, or else on the periods of `each`.
+                Interpolate gaps of up to DAYS days (linear:60), or smooth with a Gaussian whose standard \
+                deviation is DAYS days (gauss:16). Applies to the periods of `step`, or else to those of \
+                `each`.
                 """),
         Self(
             "layers", \.layers,
             .files(of: "layers", like: "cover=cover.tif", atMost: MosaicRequest.maxLayers),
             Flag(.time, "name=file", name: "layer"),
-            help: "Raster without a date, such as land cover, for expressions and `where`; repeatable."),
+            help: "Add a static raster, such as land cover, for use in expressions and `where`; repeatable."),
     ]
 
     private static let outputs: [Self] = [
         Self(
             "colormap", \.colormap, .choice, Flag(.outputs, "name"),
-            help: "Colour map of the PNG (default: what suits the output, such as rdylgn for ndvi)."),
+            help: "Colour map of the PNG (default: depends on the output, such as rdylgn for ndvi)."),
         Self(
             "range", \.range, .range, Flag(.outputs, "lo,hi"),
-            help: "Value range of the colour map (default: -1,1 for indices, else what suits the output)."),
+            help:
+                "Value range of the colour map (default: -1,1 for indices, otherwise depends on the "
+                + "output)."),
         Self(
             "png", always: \.png, .toggle, Flag(.outputs),
-            help: "Write an 8-bit picture beside the GeoTIFF (default: `png=true`)."),
+            help: "Write an 8-bit image next to the GeoTIFF (default: `png=true`)."),
         Self(
             "overlay", always: \.overlay, .toggle, Flag(.outputs),
-            help: "Also write a picture in Web Mercator, for maps."),
+            help: "Also write an image in Web Mercator, for web maps."),
         Self(
             "provenance", always: \.provenance, .toggle, Flag(.outputs),
             help: "Also write a raster with the source scene, date and status of each pixel."),
@@ -321,18 +379,19 @@ extension RequestOption {
             "sheets", \.sheets,
             .count(
                 of: "pixels",
-                #""multipleOf": \#(MosaicPlan.blockEdge), "minimum": \#(MosaicPlan.blockEdge), "#
+                #""multipleOf": \#(Grid.blockEdge), "minimum": \#(Grid.blockEdge), "#
                     + #""maximum": 65536"#
-            ).refusing {
-                $0 % MosaicPlan.blockEdge == 0 && (MosaicPlan.blockEdge...65_536).contains($0)
+            ).validating {
+                $0 % Grid.blockEdge == 0 && (Grid.blockEdge...65_536).contains($0)
                     ? nil
-                    : "\($0) is invalid; use a multiple of \(MosaicPlan.blockEdge) pixels, up to 65536, "
-                        + "such as \(SheetPart.usualSide)"
+                    : "\($0) is invalid; use a multiple of \(Grid.blockEdge) pixels, up to 65536, "
+                        + "such as \(SheetPart.defaultSide)"
             }, Flag(.outputs, "pixels"),
             help: """
-                Cut the mosaic into files with so many pixels a side, such as \(SheetPart.usualSide), which \
-                different nodes create and keep (submit only).
+                Split the mosaic into square files (sheets) with this many pixels per side, such as \
+                \(SheetPart.defaultSide). Different nodes create and store the sheets (submit only).
                 """),
-        Self("sheet", \.sheet, .json("object"), help: "Written by nodes."),
+        Self(
+            "sheet", \.sheet, .json("object"), help: "Set by nodes: the sheet of a split mosaic to compute."),
     ]
 }

@@ -1,26 +1,28 @@
+public import Basics
+
 /// One option of a request. Its key in JSON and YAML, its schema, its limits, its flag and its help all
 /// follow from this; `RequestOption.all` declares them.
 public struct RequestOption: Sendable {
-    /// Where help lists a flag.
-    public enum Group: Sendable { case general, area, table, rules, time, outputs }
+    /// The section of the help that lists a flag.
+    public enum Group: Sendable { case general, area, table, rules, time, function, outputs }
 
-    /// How a flag is given.
+    /// The command-line syntax of a flag.
     public enum Form: Sendable {
-        /// With one value.
+        /// The flag takes one value.
         case value
-        /// With one value, which may begin with a minus.
+        /// The flag takes one value, which may begin with a minus.
         case signedValue
-        /// With one of some words.
+        /// The flag takes one of a fixed set of values.
         case choice(any OptionChoice.Type)
-        /// Any number of times.
+        /// The flag may be repeated.
         case repeated(isSigned: Bool)
-        /// Alone.
+        /// The flag takes no value.
         case present
-        /// Alone, or after `no-`.
+        /// The flag takes no value, and the prefix `no-` negates it.
         case toggle
     }
 
-    /// What a shell offers for a value.
+    /// The shell completion for a value.
     public enum Completion: Sendable {
         case files([String])
         case words([String])
@@ -29,12 +31,12 @@ public struct RequestOption: Sendable {
     /// An option on the command line.
     public struct Flag: Sendable {
         public let group: Group
-        /// What help calls its value.
+        /// The value's placeholder in the help.
         public let valueName: String
         public let completion: Completion?
         let name: String?
 
-        /// - Parameter name: nil: the key, with hyphens.
+        /// - Parameter name: the flag's name, which defaults to the option's key with hyphens.
         init(_ group: Group, _ valueName: String = "", name: String? = nil, completion: Completion? = nil) {
             (self.group, self.valueName, self.name, self.completion) = (group, valueName, name, completion)
         }
@@ -42,23 +44,23 @@ public struct RequestOption: Sendable {
 
     typealias Field<Value> = WritableKeyPath<MosaicRequest, Value> & Sendable
 
-    /// As a written request has it: `mask_buffer`.
+    /// The key in JSON and YAML: `mask_buffer`.
     public let key: String
     /// Names other options between backticks, as `RequestError` does.
     public let help: String
-    /// Nil: only written requests have it, or a command reads it together with others.
+    /// Is nil if the option has no flag, or if a command parses it together with others.
     public let flag: Flag?
     public let form: Form
-    /// Its JSON Schema.
+    /// The option's JSON Schema.
     let schema: String
-    let decode: @Sendable (inout MosaicRequest, KeyedDecodingContainer<WrittenKey>) throws -> Void
-    let encode: @Sendable (MosaicRequest, inout KeyedEncodingContainer<WrittenKey>) throws -> Void
+    let decode: @Sendable (inout MosaicRequest, KeyedDecodingContainer<StringCodingKey>) throws -> Void
+    let encode: @Sendable (MosaicRequest, inout KeyedEncodingContainer<StringCodingKey>) throws -> Void
     /// Throws `RequestError` for a value that is wrong whatever the other options say.
     let check: @Sendable (MosaicRequest) throws -> Void
-    /// Sets it to what was typed: one text for each time that its flag was given.
+    /// Sets the option from the command line, given one string per occurrence of its flag.
     public let parse: @Sendable (inout MosaicRequest, [String]) throws -> Void
 
-    /// Without the dashes: `mask-buffer`.
+    /// The flag without its leading dashes: `mask-buffer`.
     public var flagName: String { flag?.name ?? String(key.map { $0 == "_" ? "-" : $0 }) }
 
     /// An option that may be absent.
@@ -69,7 +71,7 @@ public struct RequestOption: Sendable {
         self.init(key, type, flag, help, get: { $0[keyPath: field] }, set: { $0[keyPath: field] = $1 })
     }
 
-    /// An option that has a value, if only its default.
+    /// Creates an option that always has a value, because it has a default.
     init<Value>(
         _ key: String, always field: any Field<Value>, _ type: OptionType<Value>, _ flag: Flag? = nil,
         help: String
@@ -85,7 +87,7 @@ public struct RequestOption: Sendable {
         (self.key, self.help, self.flag, form) = (key, help, flag, type.form)
         let description = [help, type.remark].compactMap(\.self).joined(separator: " ")
         schema = #"{\#(type.schema(get(MosaicRequest()) == nil)), "description": "\#(description)"}"#
-        let written = WrittenKey(stringValue: key)
+        let written = StringCodingKey(stringValue: key)
         decode = { request, keys in
             if let value = try type.decode(keys, written) { set(&request, value) }
         }
@@ -97,14 +99,14 @@ public struct RequestOption: Sendable {
     }
 }
 
-/// The words of which an option takes one.
+/// An option value that is chosen from a set of keywords.
 public protocol OptionChoice: RawRepresentable<String>, Codable, Sendable {
-    /// For help, and for whoever wrote something else.
+    /// The keywords that help and error messages list.
     static var words: [String] { get }
 }
 
 extension OptionChoice where Self: CaseIterable {
-    /// Those of all cases.
+    /// The raw values of all cases.
     public static var words: [String] { allCases.map(\.rawValue) }
 }
 
@@ -118,7 +120,7 @@ extension Colormap: OptionChoice {}
 extension ErrorRule: OptionChoice {}
 
 extension RawRepresentable<String> {
-    /// The choice that a person wrote, in whatever case: `First`, `LEAST-CLOUD`. A `day` is a `date`.
+    /// Parses a keyword, ignoring case. `day` is an alias of `date`.
     public init?(word: String) {
         self.init(rawValue: word.lowercased() == "day" ? "date" : word.lowercased())
     }

@@ -1,4 +1,4 @@
-/// The JSON Schema of a written `MosaicRequest` (draft 2020-12).
+/// Generates the JSON Schema (draft 2020-12) of a `MosaicRequest` from its options.
 public enum RequestSchema {
     /// The schema as JSON text.
     public static var text: String {
@@ -16,6 +16,6 @@ public enum RequestSchema {
             """
     }
 
-    /// Words as the members of a list.
+    /// Formats strings as the elements of a JSON array.
     static func quoted(_ words: [String]) -> String { words.map { "\"\($0)\"" }.joined(separator: ", ") }
 }

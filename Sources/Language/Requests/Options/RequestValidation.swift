@@ -1,3 +1,6 @@
+public import Basics
+
+/// Validates a request before it is planned.
 extension MosaicRequest {
     /// Checks everything about a request that can be said without opening a file.
     ///
@@ -11,8 +14,8 @@ extension MosaicRequest {
         if let clipPath { try checkAddress(clipPath, called: "clip file") }
         if let clip, clip.utf8.count > Self.largestClip {
             throw RequestError(
-                "the clip has \(clip.utf8.count >> 20) MiB, and a request can carry at most "
-                    + "\(Self.largestClip >> 20); simplify it, or give the path of a file")
+                "the clip takes \(clip.utf8.count >> 20) MiB, but a request can carry at most "
+                    + "\(Self.largestClip >> 20) MiB; simplify it, or give the path of a file")
         }
         try checkFields()
         for option in RequestOption.all { try option.check(self) }
@@ -21,27 +24,30 @@ extension MosaicRequest {
         try checkTime()
         try checkLayers()
         try checkModels()
+        try checkFunction()
         guard crs?.utf8.count ?? 0 <= 16 << 10 else {
             throw RequestError("`crs` is longer than 16 KiB; use EPSG:…")
         }
         if let crs, crs.isEmpty || crs.utf8.contains(0) {
             throw RequestError(
-                "`crs` \(RequestError.quoted(crs)) is not a coordinate system; use EPSG:… or WKT")
+                "`crs` \(RequestError.quoted(crs)) is not a valid CRS; use EPSG:… or WKT")
         }
         _ = try neededBands()
         try checkAreas()
     }
 
-    /// Bytes of a clip that is written in the request, at most.
+    /// The maximum size of an inline clip geometry in bytes.
     private static let largestClip = 4 << 20
 
-    /// Checks a request that is handed in now. Earlier releases accepted what this refuses besides, so plans
-    /// and stored jobs are not held to it.
+    /// Validates a newly submitted request. Stored jobs skip the extra checks, which earlier releases lacked.
     ///
     /// - Throws: `RequestError` with the first value that makes no sense.
     public func validateNew() throws {
         if let title, title.allSatisfy(\.isWhitespace) {
             throw RequestError("`title` is blank; write a title or leave it out")
+        }
+        guard margin == nil || function != nil else {
+            throw RequestError("`margin` applies only to a Python function; add `function=FILE.py:NAME`")
         }
         try validate()
     }
@@ -93,7 +99,7 @@ extension MosaicRequest {
         }
     }
 
-    /// Bytes of a profile that is written in the request, at most.
+    /// The maximum size of an inline product profile.
     public static let maxProfileBytes = 32 << 10
 
     private func checkBands() throws {
@@ -103,10 +109,10 @@ extension MosaicRequest {
                     + "profile")
         }
         for (name, number) in bands.sorted(by: { $0.key < $1.key }) {
-            guard BandWords.isName(name) else {
+            guard FormulaNames.isName(name) else {
                 throw RequestError(
                     "`bands` has the name \(RequestError.quoted(name)), which no expression can use; use "
-                        + "red, nir, \(BandName.classification), or up to 40 of a-z, 0-9 and _")
+                        + "red, nir, \(BandName.classification), or up to 40 characters from a-z, 0-9 and _")
             }
             guard (1...65535).contains(number) else {
                 throw RequestError(
@@ -116,41 +122,42 @@ extension MosaicRequest {
     }
 
     private func checkMask() throws {
-        if case .classes(let classes) = mask { try MaskRule.check(classes, areNumbers: maskFile != nil) }
+        if case .classes(let classes) = mask { try MaskRule.check(classes, areCustomValues: maskFile != nil) }
         guard let maskFile else {
             guard maskKind == nil else {
-                throw RequestError("`mask_kind` is for masks of your own; set `mask_file`, too")
+                throw RequestError("`mask_kind` applies only to custom masks; set `mask_file`, too")
             }
             return
         }
         try checkAddress(maskFile, called: "mask")
         guard mask != .none else {
             throw RequestError(
-                "`mask` none hides nothing, so `mask_file` has no effect; leave one of them out")
+                "`mask=none` turns masking off, so `mask_file` has no effect; leave one of them out")
         }
     }
 
     private func checkSheets() throws {
         try sheet?.validate()
         guard sheets == nil || !makesTables else {
-            throw RequestError("`sheets` cuts mosaics, and `\(tableKey)` makes tables; leave one of them out")
+            throw RequestError(
+                "`sheets` applies only to mosaics, but `\(tableKey)` makes tables; leave one of them out")
         }
     }
 }
 
 extension ValueRange {
-    /// - Throws: `RequestError` when colours cannot be spread over it.
-    func validate() throws {
+    /// - Throws: `RequestError` if the range is unusable as a colour range.
+    package func validate() throws {
         guard low < high, low.isFinite, high.isFinite else {
             throw RequestError(
-                "`range` \(RequestError.shown(low)),\(RequestError.shown(high)) is empty; use "
+                "`range` \(RequestError.formatted(low)),\(RequestError.formatted(high)) is empty; use "
                     + "LO,HI with LO below HI")
         }
         // Colours are computed in float32 (Outputs.md, Picture).
         guard (Float(high) - Float(low)).isNormal else {
             throw RequestError(
-                "`range` \(low),\(high) is too narrow or too wide for a colour map; use LO,HI "
-                    + "that differ in float32")
+                "`range` \(low),\(high) is too narrow or too wide for a colour map; use two limits LO,HI "
+                    + "that are distinct as float32 numbers")
         }
     }
 }
@@ -158,7 +165,7 @@ extension ValueRange {
 extension Area {
     /// - Throws: `RequestError` when the corners lie outside the globe or enclose nothing.
     public func validate() throws {
-        let shown = [west, south, east, north].map(RequestError.shown).joined(separator: ",")
+        let shown = [west, south, east, north].map(RequestError.formatted).joined(separator: ",")
         guard (-90...90).contains(south), (-90...90).contains(north) else {
             throw RequestError(
                 "area \(shown) is not on the globe: latitudes range from -90 to 90 (order: "
@@ -183,22 +190,22 @@ extension Area {
 }
 
 extension MaskRule {
-    /// - Parameter areNumbers: they are those of a mask of the user's own, and no SCL classes.
-    /// - Throws: `RequestError` for a list that is empty, repeats a class or names one that is no SCL class.
-    static func check(_ classes: [Int], areNumbers: Bool = false) throws {
+    /// - Parameter areCustomValues: whether the list has values of a user's mask, and not SCL classes.
+    /// - Throws: `RequestError` if the list is empty, repeats a class or has an invalid SCL class.
+    static func check(_ classes: [Int], areCustomValues: Bool = false) throws {
         guard !classes.isEmpty else {
             throw RequestError("the mask has no classes; use none to mask nothing")
         }
-        for item in classes where !(areNumbers ? 0...65_535 : CloudMask.namableClasses).contains(item) {
-            guard !areNumbers else {
-                throw RequestError("`mask` \(item) is no number of a mask; use 0 to 65535")
+        for item in classes where !(areCustomValues ? 0...65_535 : CloudMask.namableClasses).contains(item) {
+            guard !areCustomValues else {
+                throw RequestError("`mask` \(item) is not a valid mask value; use 0 to 65535")
             }
             throw RequestError(
                 "mask class \(item) does not exist; SCL classes range from 0 to 12, and higher "
                     + "values are always masked (\(QualityFlags.meaning))")
         }
         guard Set(classes).count == classes.count else {
-            throw RequestError("the mask has a class twice; name each once")
+            throw RequestError("the mask lists a class twice; name each once")
         }
     }
 }

@@ -1,21 +1,26 @@
+import Basics
+
+/// Validates a request's time options, models and static raster layers.
 extension MosaicRequest {
-    /// The most layers of a job.
+    /// The maximum number of layers per job.
     public static let maxLayers = 16
-    /// The most models.
+    /// The maximum number of models per job.
     public static let maxModels = 16
-    /// Bytes of the models that a request carries itself, at most.
+    /// The maximum total size of the models embedded in a request.
     public static let maxInlineModelBytes = 32 << 20
 
-    /// What a plan keeps of `timeRules`; nil where neither months nor formulas over time need them.
-    public func timeRules(for indices: [SpectralIndex]) -> TimeRules? {
+    /// Returns the time options to store in a plan, or nil if it has no month filter or formula over time.
+    public func timeRules(for indices: [OutputLayer]) -> TimeRules? {
         months != nil || indices.contains(where: \.isOverTime) ? timeRules : nil
     }
 
     /// - Throws: `RequestError` for options about time that do not go together.
     func checkTime() throws {
-        if let step, step.joinsYears {
+        if let step, step.poolsYears {
             throw RequestError(
-                "`step=\(step.rawValue)` is no span of time; use `step=\(step.inOneYear.rawValue)`")
+                "`step=\(step.rawValue)` combines several years, so it cannot be a time step; use "
+                    + "`step=\(step.inOneYear.rawValue)`"
+            )
         }
         if let rule = select.rules.first(where: { $0.statistic.arguments > 1 }) {
             throw RequestError(
@@ -25,8 +30,10 @@ extension MosaicRequest {
         }
         if let step, select.rules.count > 1 {
             throw RequestError(
-                "`step=\(step.rawValue)` makes one value of each period, and `select=\(select.rawValue)` has "
-                    + "several rules; give one, and write statistics as expressions, such as p90(ndvi)")
+                "`step=\(step.rawValue)` makes one value per period, but `select=\(select.rawValue)` lists "
+                    + "several compositing methods; choose one, and write statistics as expressions, such as "
+                    + "p90(ndvi)"
+            )
         }
         if let step, let each, min(365, step.days) > each.days {
             throw RequestError(
@@ -34,13 +41,13 @@ extension MosaicRequest {
                     + "use `step=\(each.inOneYear.rawValue)` or a shorter step"
             )
         }
-        guard fill == nil || timeRules.steps?.joinsYears == false else {
+        guard fill == nil || timeRules.steps?.poolsYears == false else {
             throw RequestError(
-                "`fill` needs periods that follow each other; add `step=10-days` or `each=10-days`")
+                "`fill` needs consecutive periods; add `step=10-days` or `each=10-days`")
         }
     }
 
-    /// - Throws: `RequestError` for a model that no formula can call, or calls.
+    /// - Throws: `RequestError` for a model that is invalid or unused.
     func checkModels() throws {
         guard let models else { return }
         guard models.count <= Self.maxModels else {
@@ -48,19 +55,20 @@ extension MosaicRequest {
         }
         guard models.values.reduce(0, { $0 + $1.utf8.count }) / 4 * 3 <= Self.maxInlineModelBytes else {
             throw RequestError(
-                "a request can carry \(Self.maxInlineModelBytes >> 20) MiB of models; "
-                    + "give the path of a file below work.scene_roots")
+                "a request can carry at most \(Self.maxInlineModelBytes >> 20) MiB of models; give the "
+                    + "path of a model file below work.scene_roots")
         }
-        let named = Set((formulas.map(\.formula) + [condition ?? ""]).flatMap(BandWords.all))
+        let named = Set((formulas.map(\.formula) + [condition ?? ""]).flatMap(FormulaNames.all))
         for (name, source) in models.sorted(by: { $0.key < $1.key }) {
-            guard BandWords.isName(name),
-                // Models could be called mode before the statistic existed.
+            guard FormulaNames.isName(name),
+                // `mode` stays a valid model name, because the statistic was added later.
                 name == "mode"
                     || !ExpressionParser.functionNames.contains(name) && Statistic.named(name) == nil
             else {
                 throw RequestError(
-                    "model name \(RequestError.quoted(name)) is taken, or cannot stand in an expression; "
-                        + "use up to 40 of a-z, 0-9 and _, such as crop")
+                    "model name \(RequestError.quoted(name)) is taken, or cannot be used in an expression; "
+                        + "use up to 40 characters from a-z, 0-9 and _, such as crop"
+                )
             }
             if PlannedModel.isAddress(source) { try checkAddress(source, called: "model") }
             guard named.contains(name) else {
@@ -74,12 +82,13 @@ extension MosaicRequest {
         guard layers?.count ?? 0 <= Self.maxLayers else {
             throw RequestError("a job can have at most \(Self.maxLayers) layers, not \(layers?.count ?? 0)")
         }
-        let taken = SpectralIndex.builtInNames + [SpectralIndex.trueColour] + ExpressionParser.words
+        let taken = OutputLayer.builtInNames + [OutputLayer.trueColour] + ExpressionParser.reservedWords
         for (name, path) in (layers ?? [:]).sorted(by: { $0.key < $1.key }) {
             guard name.wholeMatch(of: compiled(/[a-z_][a-z0-9_]{0,39}/)) != nil else {
                 throw RequestError(
-                    "layer name \(RequestError.quoted(name)) cannot stand in an expression; use up to 40 of "
-                        + "a-z, 0-9 and _, with a letter first")
+                    "layer name \(RequestError.quoted(name)) cannot be used in an expression; use up to 40 "
+                        + "characters from a-z, 0-9 and _, with a letter first"
+                )
             }
             guard !taken.contains(name), BandName.meanings(of: name).isEmpty,
                 !expressions.contains(where: { $0.name == name })
@@ -90,7 +99,7 @@ extension MosaicRequest {
         try checkAddress(like, called: "raster")
         for (key, isGiven) in [("crs", crs != nil), ("resolution", resolution != nil), ("bbox", area != nil)]
         where isGiven {
-            throw RequestError("`like` sets system, pixels and extent; leave out `\(key)`")
+            throw RequestError("`like` already sets the CRS, pixel grid and extent; leave out `\(key)`")
         }
     }
 }

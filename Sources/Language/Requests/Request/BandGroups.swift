@@ -9,14 +9,15 @@ public struct BandGroups: Codable, Sendable {
     /// - Throws: `RequestError` for a formula that cannot be read.
     public init(_ request: MosaicRequest) throws {
         let needed = try request.neededBands()
-        // These decide for all outputs of a scene at once.
+        // A pixel filter, an index that ranks scenes (as in `max:ndvi`) or a medoid applies to all outputs of
+        // a scene at once.
         guard request.condition == nil, request.select.guide == nil, request.select != .medoid else {
             groups = [needed]
             return
         }
         // An optical scene that lacks one of its bands is incomplete.
         link(needed.intersection(BandName.common))
-        for index in try SpectralIndex.resolve(request) {
+        for index in try OutputLayer.resolve(request) {
             if let formula = index.formula.overTime { link(formula) } else { link(Set(index.bands)) }
         }
         groups.sort { $0.min() ?? "" < $1.min() ?? "" }
@@ -25,7 +26,7 @@ public struct BandGroups: Codable, Sendable {
     /// All bands of the job.
     public var all: Set<String> { Set(groups.joined()) }
 
-    /// Whether radar stands apart from other bands, whose cloud mask must then not hide it.
+    /// Whether radar bands form a separate group, to which the optical cloud mask must not apply.
     public var separatesRadar: Bool {
         groups.count > 1 && groups.contains { $0.isSubset(of: Self.radar) } && !all.isSubset(of: Self.radar)
     }
@@ -43,10 +44,7 @@ public struct BandGroups: Codable, Sendable {
             if case .input(let input) = node.operation { bands = Set(input.formula.bands) }
             if case .apply(let step) = node.operation, step.isDate { bands = [] }
             link(bands)
-            switch node.operation {
-            case .reduce, .sort: series.append([])
-            default: series.append(bands)
-            }
+            series.append(node.reducedRows == nil ? bands : [])
         }
     }
 

@@ -1,4 +1,5 @@
-/// What the formulas of a request take their bands and layers for.
+/// Analyses how a request's formulas use bands and layers, for example as class codes or against thresholds.
+/// Planning derives units and warnings from this.
 public struct BandUses: Sendable {
     /// A comparison with a number.
     public struct Threshold: Hashable, Sendable {
@@ -7,22 +8,22 @@ public struct BandUses: Sendable {
         public let value: Double
     }
 
-    /// The band whose values an output has.
+    /// The band from which an output takes its values.
     public struct Source: Sendable {
         public let name: String
-        /// Whether each is one of the band's own, and no mean or sum of them.
+        /// Whether each value is an unchanged sample, and not a mean or sum.
         public var isExact = true
-        /// Whether they lie within the band's range.
+        /// Whether the values stay within the band's range.
         var isWithin = true
     }
 
-    /// A computation that makes new values between those of a band or a model.
+    /// A computation that averages or interpolates the values of a band or a model.
     public struct Blend: Hashable, Sendable {
-        /// A band, or a model with `()` behind its name.
+        /// A band's name, or a model's name followed by `()`.
         public let name: String
-        /// As the user wrote it: `median`, `moving`, or an option.
+        /// The responsible function or option, such as `median` or `moving`.
         public let cause: String
-        /// The mean of zeros and ones is a frequency, and so no mistake.
+        /// Whether it is a mean, which is legitimate for zeros and ones because it gives a frequency.
         public let isMean: Bool
     }
 
@@ -34,21 +35,21 @@ public struct BandUses: Sendable {
         var source: Source? { if case .values(let source) = self { source } else { nil } }
     }
 
-    /// Those that are tested for bits, or for being equal to a code.
+    /// The bands and layers that are tested for bits or for equality with a class code.
     public private(set) var classes: Set<String> = []
     public private(set) var bits: Set<String> = []
     public private(set) var blends: [Blend] = []
     /// The bands and layers that are compared with a code that float32 cannot hold.
     public private(set) var longCodes: Set<String> = []
     private var select = SelectionRule.first
-    private var fills = false
+    private var fillsGaps = false
     public private(set) var thresholds: [Threshold] = []
-    /// By the names of the outputs that have a band's unit.
+    /// The source band of each output that keeps a band's unit, by output name.
     public private(set) var sources: [String: Source] = [:]
-    /// By the names of outputs: the statistic that needs most values, where that is more than one.
+    /// The statistic of each output that needs the most values, if it needs more than one.
     public private(set) var needs: [String: (statistic: String, values: Int)] = [:]
 
-    /// Those of a request without formulas.
+    /// Creates the result for a request without formulas.
     public init() {}
 
     /// - Throws: `RequestError` for a formula that cannot be read.
@@ -57,14 +58,14 @@ public struct BandUses: Sendable {
         let rules = request.select.rules
         for named in outputs.all where named.planes.count == 1 {
             for rule in rules {
-                (select, fills) = (rule, request.fill != nil)
+                (select, fillsGaps) = (rule, request.fill != nil)
                 let name = rules.count == 1 ? named.name : "\(named.name)_\(rule.rawValue)"
                 let reduces = request.step != nil || !named.hasStatistic
-                let own = named.isOwnIndex ? named.inputs[0].termsOfBands : named.planes[0].terms
-                let terms = own + (reduces ? [.statistic(rule, text: "")] : [])
-                // A custom index is computed before the steps are.
-                let steps = request.timeRules.steps == nil || named.isOwnIndex ? nil : rule
-                var result = read(own, steps: steps)
+                let outputTerms = named.isCustomIndex ? named.inputs[0].termsOfBands : named.planes[0].terms
+                let terms = outputTerms + (reduces ? [.statistic(rule, text: "")] : [])
+                // A custom index is computed per scene, before temporal resampling.
+                let steps = request.timeRules.steps == nil || named.isCustomIndex ? nil : rule
+                var result = analyse(outputTerms, steps: steps)
                 if !named.hasStatistic { noteBlend(of: result, by: rule, isOption: true) }
                 if reduces { result = Self.reduced(result, by: rule) }
                 sources[name] = result.source
@@ -81,11 +82,13 @@ public struct BandUses: Sendable {
             classes.insert(source.name)
         }
         if let condition = request.condition {
-            _ = read(try ExpressionParser.parse(condition, in: outputs.scope).terms, steps: nil)
+            _ = analyse(try ExpressionParser.parse(condition, in: outputs.scope).terms, steps: nil)
         }
     }
 
-    private mutating func read(_ terms: [ExpressionTerm], steps: SelectionRule?) -> Operand {
+    /// Follows the terms on a stack, records the uses of bands that it meets, and returns what the result is.
+    /// `steps` is the compositing method of temporal resampling, if the job has any.
+    private mutating func analyse(_ terms: [ExpressionTerm], steps: SelectionRule?) -> Operand {
         var stack: [Operand] = []
         for term in terms {
             let operands = Array(stack.suffix(term.operands))
@@ -95,15 +98,17 @@ public struct BandUses: Sendable {
                 let name = formula.isReflectance ? formula.bands.first : BuiltInIndex.of(formula)?.name
                 let input = name.map { Operand.values(Source(name: $0)) } ?? .other
                 if let steps { noteBlend(of: input, by: steps, isOption: true) }
-                if steps != nil, fills { noteBlend(of: input, "`fill`", isMean: true) }
+                if steps != nil, fillsGaps { noteBlend(of: input, "`fill`", isMean: true) }
                 stack.append(steps.map { Self.reduced(input, by: $0) } ?? input)
             case .during: stack.append(operands[0])
             case .along(let window):
                 if window.length > 1 { noteBlend(of: operands[0], "moving", isMean: true) }
                 stack.append(window.length == 1 ? operands[0] : Self.reduced(operands[0], by: .mean))
-            case .output(let own, let column):
-                let value = read(own, steps: steps)
-                if !own.hasStatistic { noteBlend(of: value, by: column.rule ?? select, isOption: true) }
+            case .output(let outputTerms, let column):
+                let value = analyse(outputTerms, steps: steps)
+                if !outputTerms.hasStatistic {
+                    noteBlend(of: value, by: column.rule ?? select, isOption: true)
+                }
                 stack.append(value)
             case .statistic(let rule, _):
                 noteBlend(of: operands[0], by: rule, isOption: false)
@@ -121,7 +126,7 @@ public struct BandUses: Sendable {
 
     private mutating func noteBlend(of operand: Operand, _ cause: String, isMean: Bool) {
         guard let source = operand.source, source.isExact else { return }
-        _ = blends.place(adding: Blend(name: source.name, cause: cause, isMean: isMean))
+        _ = blends.index(adding: Blend(name: source.name, cause: cause, isMean: isMean))
     }
 
     private static func reduced(_ operand: Operand, by rule: SelectionRule) -> Operand {
@@ -149,7 +154,7 @@ public struct BandUses: Sendable {
             bits.formUnion(sources.prefix(1).map(\.name))
             classes.formUnion(bits)
         case .equal, .notEqual:
-            // Dry days are `rain == 0`, and rain has no classes.
+            // A comparison with 0 does not imply class codes: `rain == 0` just finds dry days.
             guard let number, number != 0, number == number.rounded() else { break }
             classes.formUnion(sources.filter(\.isExact).map(\.name))
             if abs(number) >= 0x1p24 { longCodes.formUnion(sources.map(\.name)) }

@@ -1,10 +1,10 @@
-/// Which pixels of the Sentinel-2 scene classification (SCL) are hidden from an index (Clouds.md, Classes).
+/// A lookup table of the Sentinel-2 scene classification (SCL) classes that are masked (Clouds.md, Classes).
 public struct CloudMask: Codable, Hashable, Sendable {
     /// Nodata, saturated, shadow, cloud (medium and high probability), cirrus.
     public static let defaultClasses = [0, 1, 3, 8, 9, 10]
-    /// The classes that mean something. Values from 12 on occur too, and every mask hides them.
+    /// The defined classes. Higher values also occur, and are always masked.
     public static let knownClasses = 0...11
-    /// The classes that a request may name: published lists have 12, too. A larger one is a slip, such as 38
+    /// The classes that a request may list; published lists include 12. A larger number is a typo, such as 38
     /// for 3,8, that would unmask clouds.
     public static let namableClasses = 0...12
     /// What the classes 0 to 11 mean (Sentinel-2 Level-2A Algorithm Theoretical Basis Document, SCL).
@@ -12,14 +12,14 @@ public struct CloudMask: Codable, Hashable, Sendable {
         "nodata", "saturated", "dark", "shadow", "vegetation", "bare", "water", "unclassified", "cloud",
         "cloud", "cirrus", "snow",
     ]
-    /// The same in forms.
+    /// The class labels for web forms.
     public static let classTitles = [
         "No data", "Saturated", "Dark", "Cloud shadow", "Vegetation", "Bare soil", "Water", "Unclassified",
         "Cloud, probably", "Cloud", "Thin cirrus", "Snow or ice",
     ]
-    /// A class with its name, for people: `9 cloud`.
+    /// Formats a class with its name: `9 cloud`.
     ///
-    /// - Parameter isDecoded: whether the class was made of flags, and is not SCL's own.
+    /// - Parameter isDecoded: whether the class was translated from another product's quality flags.
     public static func describe(_ value: UInt8, isDecoded: Bool) -> String {
         let known = classNames.indices.contains(Int(value)) ? classNames[Int(value)] : "unknown"
         let decoded: [UInt8: String] = isDecoded ? [5: "clear", 8: "near cloud"] : [:]
@@ -29,15 +29,16 @@ public struct CloudMask: Codable, Hashable, Sendable {
     /// Snow or ice.
     public static let snow = 11
 
-    /// 256 entries, one for each SCL value: 1 hides the pixel, 0 does not.
+    /// One entry for each of the 256 values: 1 masks the pixel, and 0 keeps it.
     public let table: [UInt8]
 
-    /// The table of one index; nil when the request masks nothing, so that SCL need not be read.
-    public init?(_ rule: MaskRule, for index: SpectralIndex) {
+    /// Builds the table for an output, or returns nil if the request masks nothing, so that SCL need not be
+    /// read.
+    public init?(_ rule: MaskRule, for index: OutputLayer) {
         self.init(rule, canMaskSnow: index.canMaskSnow)
     }
 
-    /// The table of what may show snow or not; nil when the request masks nothing.
+    /// Builds the table, or returns nil if the request masks nothing.
     public init?(_ rule: MaskRule, canMaskSnow: Bool) {
         let classes: [Int]
         switch rule {
@@ -51,6 +52,6 @@ public struct CloudMask: Codable, Hashable, Sendable {
         }
     }
 
-    /// Whether an SCL value hides its pixel.
-    public func hides(_ value: UInt8) -> Bool { table[Int(value)] == 1 }
+    /// Returns whether an SCL value is masked.
+    public func isMasked(_ value: UInt8) -> Bool { table[Int(value)] == 1 }
 }

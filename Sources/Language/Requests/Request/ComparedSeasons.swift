@@ -1,31 +1,49 @@
-/// Where in the year some dates lie: the mean of their places on a circle. Its length is 1 for one day of
-/// the year, and 0 for dates that are spread evenly.
+public import Basics
+
+// Warns when a change detection compares different seasons, and so may show phenology and not real change.
+
+/// The circular mean of some dates within the year. The vector's length is 1 if all fall on the same day of
+/// the year, and 0 if they are spread evenly.
 private struct TimeOfYear {
+    /// Two periods that together have more calendar months than this are also compared month by month.
+    private static let maxSeasonMonths = 6
+    /// The number of calendar months that may occur in only one of two such periods.
+    private static let maxUnsharedMonths = 1
+    /// The distance allowed between two means if either period is spread evenly over the year.
+    private static let baseTolerance = 0.3
+    /// The extra distance allowed per unit length of the shorter mean. For single days the total is 0.75,
+    /// the chord of the unit circle that spans about 45 days.
+    private static let concentrationTolerance = 0.45
+
     let mean: SIMD2<Double>
     let months: Set<Int>
 
     init(_ dates: [CivilDate]) {
-        // The sines of twelfths of a circle; a day lies between two of them.
+        // The table has one sine per month, and days are interpolated linearly.
         let sines = [0, 0.5, 0.866, 1, 0.866, 0.5, 0, -0.5, -0.866, -1, -0.866, -0.5]
-        func place(_ month: Int) -> SIMD2<Double> { SIMD2(sines[month % 12], sines[(month + 3) % 12]) }
+        func unitVector(_ month: Int) -> SIMD2<Double> { SIMD2(sines[month % 12], sines[(month + 3) % 12]) }
         var sum = SIMD2<Double>.zero
         for date in dates {
-            let way: SIMD2<Double> = place(date.month + 1) - place(date.month)
-            sum += place(date.month)
-            sum += way * (Double(date.day) / 31)
+            let monthStep: SIMD2<Double> = unitVector(date.month + 1) - unitVector(date.month)
+            sum += unitVector(date.month)
+            sum += monthStep * (Double(date.day) / 31)
         }
         months = Set(dates.map(\.month))
         mean = sum / Double(dates.count)
     }
 
-    /// Whether short periods lie some 45 days apart, or long ones lean to different seasons.
+    /// Returns whether short periods are about 45 days or more apart in the year, or long periods are
+    /// weighted towards different seasons.
     func differs(from other: TimeOfYear) -> Bool {
         func length(_ vector: SIMD2<Double>) -> Double { (vector * vector).sum().squareRoot() }
-        // The median of a year jumps when a few more of its dates are leafless.
-        if months.union(other.months).count > 6, months.symmetricDifference(other.months).count > 1 {
+        // A yearly median can change sharply if a few more of its dates are in the leaf-off season.
+        if months.union(other.months).count > Self.maxSeasonMonths,
+            months.symmetricDifference(other.months).count > Self.maxUnsharedMonths
+        {
             return true
         }
-        return length(mean - other.mean) > 0.3 + 0.45 * min(length(mean), length(other.mean))
+        let concentration = min(length(mean), length(other.mean))
+        return length(mean - other.mean) > Self.baseTolerance + Self.concentrationTolerance * concentration
     }
 }
 
@@ -34,18 +52,18 @@ extension [ExpressionTerm] {
     fileprivate var comparedPeriods: [[DateRange]] {
         var (stack, pairs) = ([Set<DateRange>](), [[DateRange]]())
         for term in self {
-            // Seasons are what a model tells classes by.
+            // Models use seasonal differences on purpose.
             if case .operation(.model) = term { return [] }
             let operands = stack.suffix(term.operands)
-            var own = Set(operands.joined())
-            if term == .operation(.subtract) || term == .operation(.divide), own.count == 2,
+            var periods = Set(operands.joined())
+            if term == .operation(.subtract) || term == .operation(.divide), periods.count == 2,
                 operands.allSatisfy({ $0.count == 1 })
             {
                 pairs.append(operands.compactMap(\.first))
             }
-            if case .during(let dates) = term { own = [dates] }
+            if case .during(let dates) = term { periods = [dates] }
             stack.removeLast(term.operands)
-            stack.append(own)
+            stack.append(periods)
         }
         return pairs
     }
@@ -62,7 +80,7 @@ extension MosaicRequest {
                 let dates = pair.map {
                     times.filter($0.contains).compactMap(CivilDate.init(secondsSince1970:))
                 }
-                // December to February is one season, and so on.
+                // Dates within one meteorological season, such as December to February, need no warning.
                 guard !dates.contains(where: \.isEmpty),
                     Set(dates.joined().map { $0.month / 3 % 4 }).count > 1,
                     TimeOfYear(dates[0]).differs(from: TimeOfYear(dates[1]))
@@ -73,8 +91,9 @@ extension MosaicRequest {
                 return JobWarning(
                     .time,
                     "expression \(named.name) compares different seasons: [\(pair[0].text)] has scenes of "
-                        + "the months \(seen[0]), and [\(pair[1].text)] of \(seen[1]); for a change of the "
-                        + "land, compare the same months of two years, such as with `months=6-8`")
+                        + "the months \(seen[0]), but [\(pair[1].text)] has scenes of the months "
+                        + "\(seen[1]); to detect land change, compare the same months of two years, for "
+                        + "example with `months=6-8`")
             }
         }
         return nil
