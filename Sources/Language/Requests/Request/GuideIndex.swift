@@ -1,12 +1,14 @@
-/// The index that decides between scenes for all outputs, under `max:ndvi` and its like.
+import Basics
+
+/// The spectral index that selects the scene for all outputs, in compositing methods such as `max:ndvi`.
 public struct GuideIndex: Codable, Hashable, Sendable {
     public let formula: IndexFormula
-    /// As written.
+    /// The formula's source text.
     public let text: String
-    /// Whether snow may be hidden; false for NDSI, which looks for it.
+    /// Whether snow may be masked; false for NDSI, which detects snow.
     public let canMaskSnow: Bool
 
-    /// The request's; nil where its rule names none.
+    /// Returns nil if the request's compositing method names no index.
     ///
     /// - Throws: `RequestError` when there is no such index.
     public init?(of request: MosaicRequest) throws {
@@ -17,13 +19,13 @@ public struct GuideIndex: Codable, Hashable, Sendable {
     }
 }
 
-/// What an observation has to meet, or it is hidden from all outputs like a cloud: `where` of a request.
+/// The `where` condition of a request. Observations that fail it are masked in all outputs, like clouds.
 public struct SceneCondition: Codable, Hashable, Sendable {
     public let formula: IndexFormula
-    /// As written, with the expressions that it names.
+    /// The source text, followed by the definitions that it refers to.
     public let text: String
 
-    /// The request's; nil where it has none.
+    /// Returns nil if the request has no condition.
     ///
     /// - Throws: `RequestError` when it cannot be read.
     public init?(of request: MosaicRequest) throws {
@@ -33,8 +35,10 @@ public struct SceneCondition: Codable, Hashable, Sendable {
             let parsed = try ExpressionParser.parse(written, in: scope)
             guard !parsed.terms.hasStatistic else {
                 throw RequestError(
-                    "it hides single observations before any statistic; write the condition into the "
-                        + "expression, such as mean(ndvi) where count(ndvi) > 5")
+                    "it cannot contain a statistic, because it masks individual observations before any "
+                        + "statistic is computed; write the condition "
+                        + "into the expression, such as mean(ndvi) where count(ndvi) > 5"
+                )
             }
             formula = parsed.terms.sceneFormula(presence: nil)
             text = ([written] + parsed.definitions).joined(separator: "; ")
@@ -45,19 +49,18 @@ public struct SceneCondition: Codable, Hashable, Sendable {
 }
 
 extension MosaicRequest {
-    /// Common names of the bands that its indices read, its condition, and the index that chooses between
-    /// scenes.
+    /// Returns the common names of the bands that the outputs, the condition and the guide index read.
     ///
-    /// - Throws: `RequestError` for an index that there is not.
+    /// - Throws: `RequestError` for an unknown index.
     public func neededBands() throws -> Set<String> {
         let others = try [GuideIndex(of: self)?.formula, SceneCondition(of: self)?.formula]
-        return Set(try SpectralIndex.resolve(self).flatMap(\.bands) + others.flatMap { $0?.bands ?? [] })
+        return Set(try OutputLayer.resolve(self).flatMap(\.bands) + others.flatMap { $0?.bands ?? [] })
     }
 
-    /// Which dates its outputs look at.
+    /// Returns the dates that the outputs use.
     ///
     /// - Throws: as `neededBands`.
     public func timeline() throws -> Timeline {
-        Timeline(timeRules, formulas: try SpectralIndex.resolve(self).map(\.formula))
+        Timeline(timeRules, formulas: try OutputLayer.resolve(self).map(\.formula))
     }
 }

@@ -1,23 +1,27 @@
-/// The months that make one step or one mosaic.
+public import Basics
+
+// Warns when a job's first or last season is incomplete, which distorts sums and trends.
+
+/// The range of months that forms one time step or one mosaic.
 private struct Season: Hashable {
-    /// Counted from January of the year 0.
+    /// Months are counted from January of the year 0.
     let first: Int
     let last: Int
 
-    /// That of a month. A year has the `months`, and ends in the year that it counts for.
+    /// Finds the season or year that contains a month, restricted to the selected months.
     init(of month: Int, by rule: PeriodRule, _ set: MonthSet?) {
         let chosen = set?.months ?? Array(1...12)
         let (length, begin) = rule == .season ? (3, 11) : (12, chosen[0] - 1)
         let start = month - (month - begin) % length
-        let own = (start..<start + length).filter { chosen.contains($0 % 12 + 1) }
-        (first, last) = (own.first ?? month, own.last ?? month)
+        let selected = (start..<start + length).filter { chosen.contains($0 % 12 + 1) }
+        (first, last) = (selected.first ?? month, selected.last ?? month)
     }
 
     static func text(_ month: Int) -> String { CivilDate(monthNumber: month).text(.month) }
 }
 
 extension MosaicRequest {
-    /// Names the seasons of which the job has only a part; nil where there is none.
+    /// Returns a warning that names the incomplete seasons, or nil if there are none.
     public func seasonWarning(for scenes: [Scene]) -> JobWarning? {
         let rule: PeriodRule
         if step == .season || each == .season {
@@ -31,7 +35,7 @@ extension MosaicRequest {
         let seasons = Dictionary(grouping: Set(seen).sorted()) { Season(of: $0, by: rule, months) }
             .sorted { $0.key.first < $1.key.first }
         guard let first = seasons.first?.key, let last = seasons.last?.key else { return nil }
-        // Scenes cut a season where they begin later, or end earlier, than in all other seasons.
+        // A season is incomplete if its scenes begin later, or end earlier, than in all other seasons.
         let late = seasons.map { $1[0] - $0.first }
         let early = seasons.reversed().map { $0.last - $1[$1.count - 1] }
         func isLargest(_ gaps: [Int]) -> Bool { gaps[0] > gaps.dropFirst().max() ?? .max }
@@ -48,17 +52,30 @@ extension MosaicRequest {
             "`datetime=\(Season.text(from.first))/\(Season.text(to.last))`"
         }
         let (noun, them) = (rule == .year && months == nil ? "year" : "season", cut.count > 1 ? "them" : "it")
-        let names = cut.map { "\(Season.text($0.first)) to \(Season.text($0.last))" }.joined(
-            separator: " and ")
+        let times = scenes.compactMap(\.acquired)
+        let findings = cut.map { season -> String in
+            let cause: String
+            if season == first && cutsStart {
+                cause = "`datetime` starts partway through it"
+            } else if season == last && cutsEnd {
+                cause = "`datetime` ends partway through it"
+            } else if season == first && isLargest(late) {
+                cause = "its first scene is from \(Timestamp.day(times.min() ?? 0))"
+            } else {
+                cause = "its last scene is from \(Timestamp.day(times.max() ?? 0))"
+            }
+            let name = "\(Season.text(season.first)) to \(Season.text(season.last))"
+            return "the \(noun) \(name) is incomplete, because \(cause)"
+        }.joined(separator: ", and ")
         let without = whole.first.map { "; to leave \(them) out, use \(span($0, whole[whole.count - 1]))" }
-        // Wider dates help only where `datetime` has made the cut.
+        // Suggest a wider date range only if `datetime` is what truncated the season.
         let remedy =
             cutsStart || cutsEnd
-            ? "use the scenes of \(span(first, last))" : "add scenes of the missing months"
+            ? "use \(span(first, last)) if there are scenes for those months"
+            : "add scenes of the missing months"
         return JobWarning(
             .time,
-            "the dates cut the \(noun)\(cut.count > 1 ? "s" : "") \(names), and an incomplete \(noun) "
-                + "distorts sums and trends; to make \(them) whole, \(remedy)"
+            "\(findings); an incomplete \(noun) distorts sums and trends; to complete \(them), \(remedy)"
                 + (without ?? "")
         )
     }

@@ -1,8 +1,10 @@
-// Applies the options of a training table to the request that calls its model.
+import Basics
+
+// Applies the options with which a model's training data was made, so that prediction gets the same features.
 extension MosaicRequest {
-    /// The models that some formula calls without writing their arguments, with what their files say.
+    /// The models that a formula calls without explicit arguments, with their signatures.
     private var implicitModels: [(name: String, signature: ModelSignature)] {
-        words.models.sorted { $0.key < $1.key }.filter { name, _ in
+        formulaNames.models.sorted { $0.key < $1.key }.filter { name, _ in
             formulas.contains { Self.callsImplicitly(name, in: $0.formula) }
         }.map { ($0.key, $0.value) }
     }
@@ -14,15 +16,20 @@ extension MosaicRequest {
     /// Takes the options that the request leaves open from the training table. That would also change
     /// other outputs, so it happens only if every output comes from a model.
     mutating func adoptTrainingOptions() {
-        guard !words.isLegacy, let (name, model) = implicitModels.first else { return }
+        // Plans of older releases adopt no options.
+        guard !formulaNames.isLegacy, let (name, model) = implicitModels.first else { return }
         let recipe = model.recipe
-        words.columnPeriods = words.columnPeriods ?? recipe?.each ?? each
-        let defined = Set(formulas.map(\.name)).union((recipe?.formulas ?? [:]).keys).union(words.own).union(
+        formulaNames.columnPeriods = formulaNames.columnPeriods ?? recipe?.each ?? each
+        // A feature such as `ndvi_2024-05` names a period, unless a formula, band or layer has that name.
+        let defined = Set(formulas.map(\.name)).union((recipe?.formulas ?? [:]).keys).union(
+            formulaNames.storedBands
+        )
+        .union(
             (layers ?? [:]).keys)
-        let period = model.names?.lazy.filter { !defined.contains($0) }.compactMap { [words] in
-            ColumnPeriod.split($0, known: words.columnPeriods, months: nil)?.period
+        let period = model.names?.lazy.filter { !defined.contains($0) }.compactMap { [formulaNames] in
+            ColumnPeriod.split($0, known: formulaNames.columnPeriods, months: nil)?.period
         }.first
-        if period == nil { words.columnPeriods = nil }
+        if period == nil { formulaNames.columnPeriods = nil }
         guard let outputs = try? RequestedOutputs(self).all,
             outputs.allSatisfy({ $0.planes[0].terms.hasStatistic && $0.planes[0].columnModels.contains(name) }
             )
@@ -32,7 +39,7 @@ extension MosaicRequest {
         }
         (step, fill, months) = (step ?? recipe?.step, fill ?? recipe?.fill, months ?? recipe?.months)
         condition = condition ?? recipe?.condition
-        // The periods are the model's arguments, so there is one result for all of them.
+        // Each period supplies arguments to the model, so the job makes one result instead of one per period.
         guard let period, each == nil || each == period.rule else { return }
         (each, step) = (nil, step ?? (fill == nil ? nil : period.rule))
     }
@@ -44,7 +51,7 @@ extension MosaicRequest {
     func trainingDifferences(_ outputs: RequestedOutputs) throws -> [String] {
         let planes = outputs.all.flatMap(\.planes)
         return try Set(planes.flatMap(\.columnModels)).sorted().compactMap { name in
-            guard let recipe = words.models[name]?.recipe else { return nil }
+            guard let recipe = formulaNames.models[name]?.recipe else { return nil }
             let steps = recipe.step ?? (recipe.fill == nil ? nil : recipe.each)
             let usesSelect =
                 recipe.select?.rules.count == 1 && (steps != nil || planes.contains(where: \.terms.hasOutput))
@@ -69,9 +76,9 @@ extension MosaicRequest {
         }
     }
 
-    /// The features of its models that it computes, unless the scenes have bands of these names.
+    /// Returns the model features that the job computes itself, unless the scenes have bands of these names.
     public func derivedFeatures() throws -> Set<String> {
-        words.models.isEmpty
+        formulaNames.models.isEmpty
             ? [] : try Set(RequestedOutputs(self).all.flatMap(\.planes).flatMap(\.derivedFeatures))
     }
 }

@@ -1,3 +1,5 @@
+public import Basics
+
 /// What a user asks for: sources, area, indices and rules. The command line, the HTTP API and the database
 /// all make one of these; everything after it is decided by its values (Commands.md, Requests).
 ///
@@ -5,115 +7,126 @@
 /// `RequestOption`.
 public struct MosaicRequest: Codable, Hashable, Sendable {
     public var title: String?
-    /// Names of built-in indices (`ndvi`, `ndsi`, …) and own ones as `NAME = EXPR`, in output order.
+    /// The names of built-in indices (`ndvi`, `ndsi`, …) and custom ones as `NAME = EXPR`, in output order.
     public var indices: [String] = []
-    /// Own formulas over band names.
+    /// The outputs that are defined by custom formulas.
     public var expressions: [NamedExpression] = []
-    /// Formulas that others name. They are written only into a table of pixels.
+    /// Intermediate formulas that others refer to. They are written only to per-pixel tables.
     public var lets: [NamedExpression]?
-    /// Three formulas that make one picture.
+    /// The three formulas of an RGB image.
     public var rgb: [String]?
-    /// Trained models by the names that formulas call them (`PlannedModel.source`).
+    /// The paths, URLs or inline data of trained models, by the names that formulas call them.
     public var models: [String: String]?
-    /// Addresses of local scenes, in priority order.
+    /// The paths or URLs of scenes, in priority order.
     public var scenes: [String] = []
-    /// STAC items as JSON, whose assets have whole addresses: scenes that follow those that are named.
+    /// Inline STAC items with absolute asset URLs. They rank after `scenes`.
     public var items: [String]?
-    /// Scenes that somebody has to find; they follow those that are named.
+    /// A catalogue search, whose results rank after `scenes`.
     public var search: SceneQuery?
-    /// What the search found; nil: it is still to be done.
+    /// The search results, or nil before the search.
     public var found: [FoundScene]?
-    /// Of the scenes that `scenes` names, those of these dates; nil: all.
+    /// Restricts `scenes` to these dates.
     public var datetime: DateRange?
-    /// Percent. Scenes with more clouds are left out, as are those whose clouds nobody has counted; nil:
-    /// none.
+    /// The maximum cloud cover in percent. If it is set, scenes of unknown cloud cover are excluded too.
     public var maxCloud: Double?
-    /// What the properties of its items must meet, in CQL2 text.
+    /// A CQL2 filter on the properties of STAC items.
     public var filter: String?
-    /// The name of the product that the scenes are, or a profile in YAML; nil: names and metadata tell.
+    /// A product name or a product profile in YAML. If it is nil, the product is detected.
     public var product: String?
     /// For multi-band rasters: band name → band number in the file, from 1.
     public var bands: [String: Int] = [:]
     public var area: Area?
     /// Path of a GeoJSON, GeoPackage, Shapefile or KML file whose polygons cut the mosaic, or GeoJSON itself.
     public var clip: String?
-    /// Path of a file with fields, or GeoJSON itself: the job makes tables of their numbers, and no mosaic.
+    /// A vector file's path or inline GeoJSON. The job then computes zonal statistics in place of a mosaic.
     public var fields: String?
-    /// The column that tells the fields apart; nil: the first whose values are all different.
+    /// The column that identifies the fields. The default is the first column with unique values.
     public var fieldID: String?
-    /// Metres of a circle around each field that is a point; nil: it is the pixel under it.
+    /// The buffer around point fields in metres. If it is nil, the pixel under the point is used.
     public var radius: Double?
     /// Metres by which polygons shrink.
     public var inset: Double?
-    /// The layer or sheet with the fields, and their coordinate system; nil: the file tells.
+    /// The layer or sheet with the fields, and their CRS. Both are detected by default.
     public var fieldLayer, fieldCRS: String?
-    /// The columns with x and y, or the one with shapes; nil: their titles tell.
+    /// The coordinate columns (X,Y) or the geometry column. They are detected by default.
     public var fieldPlace: [String]?
-    /// true: one table with a row for each pixel of the fields, in place of their statistics.
+    /// Whether to write one row per pixel of the fields, in place of their statistics.
     public var pixels: Bool?
-    /// Columns of the fields that the tables get too.
+    /// The attribute columns of the fields that are copied into the tables.
     public var keep: [String]?
     /// The names of `AreaColumn`s.
     public var columns: [String]?
-    /// The output or layer whose whole values get a row each.
+    /// The output or layer to group by. Each integer value gets a row.
     public var by: String?
     public var select: SelectionRule = .first
     /// One mosaic for each period that has scenes; nil: one of all scenes.
     public var each: PeriodRule?
     /// The only months of each year whose scenes count; nil: all.
     public var months: MonthSet?
-    /// Observations are hidden where this formula is 0 or has no value.
+    /// Observations are masked where this formula is 0 or nodata.
     public var condition: String?
-    /// Statistics see one value for each of these periods, made by `select`; nil: the observations.
+    /// Resamples the time series to these periods by the `select` method, before statistics are computed.
     public var step: PeriodRule?
-    /// Closes the gaps of the steps, or else of the periods of `each`.
+    /// Fills gaps in the series of time steps or, without `step`, in the series of `each` periods.
     public var fill: FillRule?
     /// Paths of rasters without a date, by the names that expressions call them.
     public var layers: [String: String]?
     /// Path of a raster whose grid the mosaic gets.
     public var like: String?
     public var mask: MaskRule = .automatic
-    /// Path of a mask for all scenes, or with `{scene}` in place of each one's name; nil: the scenes' own
-    /// classifications.
+    /// The path of a cloud mask for all scenes, or a template in which `{scene}` is replaced by each scene's
+    /// name. If it is nil, the scenes' own classification bands are used.
     public var maskFile: String?
-    /// Who made that mask; nil: its name and numbers tell.
+    /// The tool or product that made the mask. It is detected by default.
     public var maskKind: MaskKind?
     /// Grows every masked area by this many metres.
     public var maskBuffer: Double = 0
-    /// An offset in DN that holds for all scenes and settles every conflict.
+    /// An offset in digital numbers (DN) for all scenes, which overrides their metadata.
     public var offset: Double?
-    /// The factor of bands for which neither file, item nor product has one.
+    /// The scale factor for bands whose file, item and product declare none.
     public var scale: Double?
-    /// The stored numbers that mean no data in the scenes' bands; empty: none does.
+    /// The nodata values of the scenes' bands. An empty list means that there are none.
     public var nodata: [Double]?
-    /// Stored numbers outside it mean no data.
+    /// Samples outside this range are nodata.
     public var valid: ValueRange?
     public var clamp: ClampRule = .zero
     public var resampling: Resampling = .bilinear
-    /// What larger pixels are made of; nil: of all samples.
+    /// The source for downsampling. By default, all samples are averaged.
     public var averaging: AveragingRule?
     /// `EPSG:…` or WKT; nil: from the scenes.
     public var crs: String?
     /// Pixel size in CRS units; nil: the finest band used.
     public var resolution: Double?
+    /// The Python function whose result replaces the outputs: `FILE:NAME`, or the name of a pickled one.
+    public var function: String?
+    /// The function's source or pickle, behind `PlannedModel.inlinePrefix`.
+    public var functionCode: String?
+    /// The function's keyword arguments, as Python literals and as files, which are paths or inline data.
+    public var functionArguments, functionFiles: [String: String]?
+    /// The function's memory beside its chunk in MB, and its time for one chunk in seconds.
+    public var functionMemory, functionTimeout: Double?
+    public var functionProbe: FunctionProbe?
+    /// The pixels that are added to each side of a function's chunk.
+    public var margin: Int?
     public var colormap: Colormap?
-    /// The values shown as the first and the last colour; nil: −1 to 1, for expressions from the scenes.
+    /// The colour range. The default is −1 to 1, but for expressions it is estimated from the scenes.
     public var range: ValueRange?
     public var png = true
     public var overlay = false
     public var provenance = false
     public var onError: ErrorRule = .partial
-    /// Cut the mosaic into files with so many pixels a side, each made by a job of its own; nil: one file.
+    /// Splits the mosaic into square files of this many pixels per side, each made by a separate job. If it
+    /// is nil, the mosaic is one file.
     public var sheets: Int?
-    /// What this job makes of another one's mosaic; nil: a mosaic of its own.
+    /// Is set if this job renders a part of another job's mosaic.
     public var sheet: SheetPart?
 
-    /// What its scenes say of the words in its formulas.
-    var words = BandWords()
+    /// The context for resolving the names in formulas.
+    package var formulaNames = FormulaNames()
 
     public init() {}
 
-    /// All that it writes out, but its condition.
+    /// All formulas of the request except its condition.
     public var formulas: [NamedExpression] {
         indices.compactMap(NamedExpression.init) + expressions + (lets ?? [])
             + (rgb ?? []).map { NamedExpression(name: "rgb", formula: $0) }
@@ -125,11 +138,11 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
             + (rgb == nil ? [] : ["rgb"])
     }
 
-    /// How it cuts time.
+    /// The options that filter, group and resample dates.
     public var timeRules: TimeRules {
         var rules = TimeRules(months: months, each: each, step: step, fill: fill)
-        rules.windowSeconds = words.windowSeconds
-        if words.isLegacy { rules.revision = nil }
+        rules.windowSeconds = formulaNames.windowSeconds
+        if formulaNames.isLegacy { rules.revision = nil }
         return rules
     }
 
@@ -153,7 +166,7 @@ public struct MosaicRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// `NAME=EXPR` of `expressions`, or of an own index.
+/// A custom expression or index, written as `NAME=EXPR`.
 public struct NamedExpression: Codable, Hashable, Sendable {
     public var name: String
     public var formula: String
@@ -163,7 +176,7 @@ public struct NamedExpression: Codable, Hashable, Sendable {
         self.formula = formula
     }
 
-    /// nil for a text without `=`.
+    /// Returns nil for a text without `=`.
     init?(_ text: String) {
         guard let mark = text.firstIndex(of: "=") else { return nil }
         self.init(
@@ -171,7 +184,7 @@ public struct NamedExpression: Codable, Hashable, Sendable {
     }
 }
 
-/// Which SCL classes hide a pixel, or which numbers of the request's own mask.
+/// Selects the SCL classes, or the values of a user-supplied mask, that are masked.
 public enum MaskRule: Codable, Hashable, Sendable {
     /// The default classes where a scene has SCL; NDSI never masks snow.
     case automatic
@@ -179,13 +192,5 @@ public enum MaskRule: Codable, Hashable, Sendable {
     case classes([Int])
 }
 
-/// What a task that cannot be made does to the job.
+/// Says whether a failed task leaves a gap or fails the job.
 public enum ErrorRule: String, Codable, CaseIterable, Sendable { case partial, fail }
-
-extension Substring {
-    var withoutOuterSpaces: String {
-        var text = drop { $0 == " " }
-        while text.last == " " { text.removeLast() }
-        return String(text)
-    }
-}

@@ -1,10 +1,12 @@
+import Basics
+
+/// Generates readable captions for outputs that show a change, a trend or a frequency.
 extension MosaicRequest {
-    /// What its expressions show, by their names: `NDVI, summer 2020 minus summer 2016`. Those of other forms
-    /// than a change, a trend or a frequency have none.
+    /// Returns captions by output name, such as `NDVI, summer 2020 minus summer 2016`.
     ///
-    /// - Parameter latitude: of the area, which says when summer is.
+    /// - Parameter latitude: the area's latitude, which decides the names of seasons.
     public func captions(latitude: Double) -> [String: String] {
-        // A stored request that this version cannot read still has its map.
+        // A stored job must still be displayed if this version cannot parse its request.
         guard let outputs = try? RequestedOutputs(self) else { return [:] }
         return outputs.all.filter(\.isExpression).reduce(into: [:]) {
             $0[$1.name] = caption(of: $1.planes[0].terms, latitude: latitude)
@@ -30,13 +32,15 @@ extension MosaicRequest {
             let name = input.isReflectance ? input.bands[0] : BuiltInIndex.of(input)?.name.uppercased()
         else { return nil }
         let season = months.map { ", " + Self.season($0.months, latitude: latitude) } ?? ""
+        // The terms are in postfix order. Match a formula such as `mean(ndvi[2020]) - mean(ndvi[2016])`.
         if terms.count == 7, terms[3] == terms[0], terms[6] == .operation(.subtract),
             case (.during(let after), .during(let before)) = (terms[1], terms[4]),
             case (.statistic(let rule, _), .statistic(let other, _)) = (terms[2], terms[5]), rule == other
         {
             let what = rule == .median || rule == .mean ? name : "\(rule.rawValue) of \(name)"
             return "\(what), "
-                + [after, before].map { words(for: $0, latitude: latitude) }.joined(separator: " minus ")
+                + [after, before].map { periodCaption(for: $0, latitude: latitude) }.joined(
+                    separator: " minus ")
         }
         guard case .statistic(let rule, let text) = terms[terms.count - 1] else { return nil }
         if terms.count == 2, rule.statistic.unit == .perYear { return "Trend of \(name)\(season)" }
@@ -46,7 +50,7 @@ extension MosaicRequest {
         return "How often \(text.drop { $0 != "(" }.dropFirst().dropLast())\(season)"
     }
 
-    private func words(for dates: DateRange, latitude: Double) -> String {
+    private func periodCaption(for dates: DateRange, latitude: Double) -> String {
         guard let start = dates.start, let end = dates.end, let first = CivilDate(secondsSince1970: start),
             let last = CivilDate(secondsSince1970: end), first.day == 1,
             CivilDate(secondsSince1970: end + 1)?.day == 1
@@ -60,7 +64,7 @@ extension MosaicRequest {
         return (months.map { Self.season($0.months, latitude: latitude) + " " } ?? "") + years
     }
 
-    /// `summer`, `May to September`, `January, July`. The tropics have no summer.
+    /// Names some months: `summer`, `May to September`, `January, July`. The tropics have no summer.
     private static func season(_ months: [Int], latitude: Double) -> String {
         let names = months.map { MonthSet.names[$0 - 1] }
         guard months.count > 1, zip(months, months.dropFirst()).allSatisfy({ $0 % 12 + 1 == $1 }) else {
@@ -74,8 +78,8 @@ extension MosaicRequest {
 }
 
 extension [ExpressionTerm] {
-    /// Whether the difference that gives the result has the earlier dates first. Dates without a bracket
-    /// count as the present.
+    /// Whether the formula's final subtraction is an earlier period minus a later one. A term without a date
+    /// selector counts as the present.
     fileprivate var isEarlierMinusLater: Bool {
         let present = 1e11
         var stack: [(time: Double?, isReversed: Bool)] = []

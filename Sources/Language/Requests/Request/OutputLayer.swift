@@ -1,70 +1,91 @@
-/// An index that a mosaic shows: its formula, and how its values become colours (Indices.md, Formulas).
-public struct SpectralIndex: Codable, Hashable, Sendable {
-    /// Also the name of its files: lower-case letters, digits, `_` and `-`, at most 40 characters.
-    public internal(set) var name: String
-    /// For people: `Normalised difference vegetation index`.
-    public internal(set) var title: String
-    public internal(set) var formula: IndexFormula
-    /// The formula as written, over common band names for the built-in indices; behind it, those of the
-    /// expressions that it names.
+/// One output of a job, such as an index, a band or an expression, with its formula and colours (Indices.md,
+/// Formulas).
+public struct OutputLayer: Codable, Hashable, Sendable {
+    /// The name, also used for files: at most 40 lower-case letters, digits, `_` and `-`.
+    public package(set) var name: String
+    /// The display name: `Normalised difference vegetation index`.
+    public package(set) var title: String
+    public package(set) var formula: IndexFormula
+    /// The formula's source text, followed by the definitions that it refers to.
     public let formulaText: String
     /// The values shown as the first and the last colour.
     public let range: ValueRange
-    /// The colour map that the request names, or the one that programs without `ownColormap` choose.
-    let basicColormap: Colormap
-    /// The index's own, where the request names none. A field of its own, because a plan is also read by
-    /// programs that do not know this map; they skip the field.
+    /// The requested colour map, or else a default that all releases know.
+    package let basicColormap: Colormap
+    /// The output-specific default colour map. It is a separate field so that older releases can skip it.
     var ownColormap: Colormap?
     /// Whether SCL class 11 (snow) may be masked; false for NDSI, which looks for snow.
     public let canMaskSnow: Bool
-    /// What its numbers are; nil: those of an index, or nobody knows.
+    /// The kind of quantity, or nil for index values and unknown quantities.
     public internal(set) var kind: OutputKind?
-    /// true for an index that the request defines: an expression of the same text may have other values.
-    var isOwnIndex: Bool?
-    /// That of the band whose values it has.
+    /// Is true for a custom index, which is computed before temporal resampling. An expression with the same
+    /// text is computed from the resampled bands.
+    package var isOwnIndex: Bool?
+    /// The unit of the source band, if the output keeps it.
     public var bandUnit: String?
-    /// true where its values are those of a band of classes.
+    /// Is true if the values are class codes from a band.
     public var isClasses: Bool?
-    /// Those of the model that gives its values.
+    /// The classes, if a classifier computes the output.
     public var classes: [OutputClass]?
-    /// Of `rgb`: the names of its three bands.
+    /// The three channel names of an `rgb` output.
     public internal(set) var channels: [String]?
-    /// true where these are shown along a straight line over `range`, and not as reflectance is.
+    /// Is true if the channels are stretched linearly over `range`, and not displayed as reflectance.
     public internal(set) var isStretched: Bool?
+    /// Is set if a user's function computes the output.
+    public var result: FunctionResult?
+
+    package init(
+        name: String, title: String, formula: IndexFormula, formulaText: String, range: ValueRange,
+        basicColormap: Colormap, ownColormap: Colormap? = nil, canMaskSnow: Bool, kind: OutputKind? = nil,
+        isOwnIndex: Bool? = nil, bandUnit: String? = nil, isClasses: Bool? = nil
+    ) {
+        self.name = name
+        self.title = title
+        self.formula = formula
+        self.formulaText = formulaText
+        self.range = range
+        self.basicColormap = basicColormap
+        self.ownColormap = ownColormap
+        self.canMaskSnow = canMaskSnow
+        self.kind = kind
+        self.isOwnIndex = isOwnIndex
+        self.bandUnit = bandUnit
+        self.isClasses = isClasses
+    }
 
     private enum CodingKeys: String, CodingKey {
         case name, title, formula, formulaText, range, canMaskSnow, ownColormap, kind, isOwnIndex, bandUnit,
             isClasses
-        case classes, channels, isStretched
+        case classes, channels, isStretched, result
         case basicColormap = "colormap"
     }
 
     /// The colours of the values in `range`.
     public var colormap: Colormap { ownColormap ?? basicColormap }
 
-    /// The same index as programs plan it that know neither its own colours nor what its numbers are.
-    var basic: SpectralIndex {
+    /// A copy without the display metadata that older releases do not plan.
+    package var basic: OutputLayer {
         var index = self
         (index.ownColormap, index.kind, index.bandUnit, index.isClasses) = (nil, nil, nil, nil)
         return index
     }
 
-    /// The same index with other colours, or over other values.
-    public func shown(in colormap: Colormap, over range: ValueRange) -> SpectralIndex {
-        SpectralIndex(
+    /// Returns a copy with another colour map and range.
+    public func shown(in colormap: Colormap, over range: ValueRange) -> OutputLayer {
+        OutputLayer(
             name: name, title: title, formula: formula, formulaText: formulaText, range: range,
             basicColormap: colormap, ownColormap: nil, canMaskSnow: canMaskSnow, kind: kind,
             isOwnIndex: isOwnIndex, bandUnit: bandUnit, isClasses: isClasses)
     }
 
-    /// The same output, read from its file in place of being computed.
-    public var stored: SpectralIndex {
+    /// A copy that reads the output from its finished file.
+    public var stored: OutputLayer {
         var index = self
         index.formula = .reflectance(isTrueColour ? ["red", "green", "blue"] : ["stored"])
         return index
     }
 
-    /// Whether it is a picture of three bands, and not values.
+    /// Whether the output is an RGB image.
     public var isTrueColour: Bool {
         switch formula {
         case .reflectance(let bands): bands.count > 1
@@ -73,16 +94,16 @@ public struct SpectralIndex: Codable, Hashable, Sendable {
         }
     }
 
-    /// Whether it is made of all dates of a pixel together.
+    /// Whether the output is computed from a pixel's whole time series.
     public var isOverTime: Bool { formula.overTime != nil }
 
     /// Whether its values are days, years or classes, which have no mean.
     public var isDiscrete: Bool { kind?.isDate == true || isClasses == true || classes != nil }
 
-    /// Whether it has a few values, whose areas are worth counting.
+    /// Whether the output is categorical or Boolean, so that the area of each value is meaningful.
     public var hasAreas: Bool { classes != nil || isClasses == true || kind == .condition }
 
-    /// For legends and metadata; nil where nobody knows one.
+    /// The unit for legends and metadata, if known.
     public var unit: String? { kind?.unit ?? bandUnit }
 
     /// Common names of the bands that the index needs, sorted.
@@ -90,24 +111,27 @@ public struct SpectralIndex: Codable, Hashable, Sendable {
 
     /// A job makes at most this many indices.
     public static let maximumCount = 512
-    /// A table of pixels may have so many columns of `lets` beside them.
+    /// The maximum number of intermediate formulas (`lets`), which a per-pixel table has as extra columns.
     public static let maxLets = 1024
     /// The longest name, in characters.
     public static let maximumNameLength = 40
-}
 
-extension SpectralIndex {
-    /// What `indices` calls the picture of red, green and blue.
+    /// Returns whether a text can be the name of an output, and so of its files.
+    static func isFileName(_ name: String) -> Bool {
+        (1...maximumNameLength).contains(name.utf8.count)
+            && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "_" || $0 == "-") }
+    }
+
+    /// The name of the true-colour image in `indices`.
     public static let trueColour = "truecolor"
 
-    /// What `indices` takes besides built-in indices: true colour, and bands by their common names. An
-    /// expression may have such a name.
+    /// The other names that `indices` accepts: true colour and common band names. Expressions may reuse them.
     public static let reflectanceNames = [trueColour] + BandName.common
 
     /// Names of the indices that `indices` knows.
     public static let builtInNames = BuiltInIndex.all.map(\.name)
 
-    /// Their definitions.
+    /// The formulas of the built-in indices.
     public static let builtInFormulas = BuiltInIndex.all.map {
         NamedExpression(name: $0.name, formula: $0.formula)
     }
