@@ -1,32 +1,36 @@
-/// A part of another job's mosaic: one of the sheets that a large mosaic is cut into, or an overview of all.
-/// Nodes write it into the requests of jobs that they hand out themselves (Jobs.md, Sheets).
+public import Basics
+
+/// Identifies the part of a large mosaic that a child job renders: one square file (a sheet), or the
+/// overview. Nodes put it in the requests of the child jobs (Jobs.md, Sheets).
 public struct SheetPart: Codable, Hashable, Sendable {
     /// The digest of the whole mosaic's plan, in hexadecimal.
     public var plan: String
-    /// In pixels of that plan.
+    /// The part's window in pixels of the whole mosaic.
     public var window: PixelWindow
-    /// That of all sheets but those at the edges.
+    /// The side of a full sheet in pixels.
     public var side: Int
-    /// How many of these pixels make a side of one here.
+    /// The downsampling factor, which is 1 for a sheet.
     public var scale: Int
 
     public init(plan: String, window: PixelWindow, side: Int, scale: Int = 1) {
         (self.plan, self.window, self.side, self.scale) = (plan, window, side, scale)
     }
 
-    /// The pixels of an overview's longer side, at most about.
+    /// The approximate maximum of an overview's longer side, in pixels.
     public static let overviewSide = 4096
-    /// The side of a sheet where nobody chose one.
-    public static let usualSide = 16_384
-    /// A mosaic has at most so many sheets.
-    public static let most = 65_535
+    /// The default side of a sheet in pixels.
+    public static let defaultSide = 16_384
+    /// The maximum number of sheets per mosaic.
+    public static let maxCount = 65_535
 
-    /// - Throws: `RequestError` for what no node writes.
+    /// - Throws: `RequestError` if the digest or a size is invalid.
     func validate() throws {
         let largest = Int(Int32.max)
         guard plan.utf8.count == 64, plan.allSatisfy(\.isHexDigit), window.x >= 0, window.y >= 0,
             (1...largest).contains(window.width), (1...largest).contains(window.height),
             (1...largest).contains(side), (1...largest).contains(scale)
-        else { throw RequestError("`sheet` is for nodes; to cut a mosaic into sheets, use `sheets`") }
+        else {
+            throw RequestError("`sheet` is set only by nodes; to split a mosaic into sheets, use `sheets`")
+        }
     }
 }

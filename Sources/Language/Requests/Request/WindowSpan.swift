@@ -1,26 +1,29 @@
-// Finds how far in time `lag` and `moving` look, so that a period reads only the scenes near it.
+import Basics
+
+// Finds how far in time the window functions `lag` and `moving` look, so that a period reads only the scenes
+// near it.
 
 extension MosaicRequest {
-    /// Returns the request with the longest time that one of its windows spans on these scenes.
+    /// Returns a copy whose `windowSeconds` is the longest span of `lag` or `moving` on these scenes.
     public func measuringWindows(on scenes: [Scene]) throws -> MosaicRequest {
         let view = try timeline().view
         guard view.hasWindows, each != nil, timeRules.steps == nil else { return self }
         let visits = zip(scenes, Overpasses(scenes).numbers).compactMap(Visit.init).sorted {
             $0.time < $1.time
         }
-        // A granule at the edge of a swath shows some of its pixels only on every second or third pass.
-        let factor = scenes.contains { $0.classification != nil } ? 4 : 1
+        // At the edge of a swath, some pixels are observed only on every second or third pass.
+        let passesPerObservation = scenes.contains { $0.classification != nil } ? 4 : 1
         var request = self
-        request.words.windowSeconds =
-            Overpass.longest
+        request.formulaNames.windowSeconds =
+            Overpass.maxDuration
             + max(
-                Visit.longestSpan(of: factor * view.back, in: visits),
-                Visit.longestSpan(of: factor * view.ahead, in: visits.reversed()))
+                Visit.longestSpan(of: passesPerObservation * view.back, in: visits),
+                Visit.longestSpan(of: passesPerObservation * view.ahead, in: visits.reversed()))
         return request
     }
 }
 
-/// A scene as a place in the series of its pixels.
+/// The time, satellite pass and extent of a scene, for measuring revisit intervals.
 private struct Visit {
     let time: Double
     let pass: Int
@@ -39,8 +42,8 @@ private struct Visit {
             && grid.crs == other.grid.crs
     }
 
-    /// Returns the longest time back through the list that a visit needs until it is covered `count` times.
-    /// One that is covered less often needs the whole list before it.
+    /// Returns the longest time from any visit back to the `count`th preceding visit that covers its extent.
+    /// If a visit has fewer such predecessors, the time reaches to the start of the list.
     static func longestSpan(of count: Int, in visits: [Visit]) -> Double {
         guard count > 0 else { return 0 }
         let previous = visits.indices.map { place in

@@ -1,41 +1,43 @@
-/// What a job keeps of a scene that a search found: enough to plan with and to show, so that nobody searches
-/// again. Addresses are those of the catalogue, without signatures.
+public import Basics
+
+/// A result of a catalogue search. The job stores enough to plan and display the scene without searching
+/// again. URLs are stored unsigned.
 public struct FoundScene: Codable, Hashable, Sendable {
     public var id: String
     public var collection: String
-    /// Who listed it, where that is not the search's first service.
+    /// The catalogue service that listed the scene, unless it is the search's first one.
     public var service: String?
     public var sensor: Scene.Sensor
-    /// Whose band numbers it has, where that is known.
+    /// The satellite whose band numbering applies, if known.
     public var satellite: String?
-    /// The name of its profile, where neither `sensor` nor `satellite` tells.
+    /// The name of the satellite product, if it does not follow from `sensor` or `satellite`.
     public var product: String?
-    /// `L2A`, …
+    /// The processing level, such as `L2A`.
     public var level: String?
     /// The time of the acquisition, as the catalogue writes it.
     public var datetime: SceneTime?
-    /// Of a composite: the period that it was made of.
+    /// The period that the scene covers, if it is a composite.
     public var period: DateRange?
-    /// Percent.
+    /// The cloud cover in percent.
     public var cloudCover: Double?
     /// Sentinel-2 tile, `33TWM`.
     public var tile: String?
     public var datatake: String?
-    /// The beginning of the data strip: pieces of one datatake that complete each other differ in it.
+    /// The start of the datastrip, which distinguishes complementary pieces of one datatake.
     public var strip: String?
     /// When it was processed, in seconds since 1970.
     public var generated: Double?
     /// Processing baseline, 5.09.
     public var baseline: Double?
-    /// The catalogue says that the offset is in the samples already.
+    /// The catalogue says that the radiometric offset is in the samples already.
     public var isOffsetApplied: Bool?
     public var footprint: Footprint?
-    /// What the search has to say of all scenes; the first one carries it.
+    /// Warnings about the whole search, which are stored with its first scene.
     public var warnings: [String]?
-    /// By common name, and `scl` for the classification.
+    /// The bands by common name, with `scl` for the classification.
     public var bands: [String: FoundBand]
-    /// Where it lies on the disks of nodes: a job reads it as if a user had named this path. Servers' items
-    /// never have one.
+    /// The path of a scene that is stored on nodes, which a job reads like a user's path. Remote items have
+    /// none.
     public var address: String?
     /// The ids of the nodes that have it at `address`.
     public var nodes: [String]?
@@ -51,7 +53,7 @@ public struct FoundScene: Codable, Hashable, Sendable {
         case bandNames = "band_names"
     }
 
-    /// A scene of which nothing is known yet but its name.
+    /// Creates a scene without bands or further metadata.
     public init(id: String, collection: String, sensor: Scene.Sensor) {
         (self.id, self.collection, self.sensor) = (id, collection, sensor)
         bands = [:]
@@ -61,8 +63,7 @@ public struct FoundScene: Codable, Hashable, Sendable {
     /// where other modules inline it.
     @inline(never) public var acquired: Double? { datetime?.seconds }
 
-    /// What scenes of one place have in common: the tile, the path and row of a Landsat, else the rectangle
-    /// around the footprint.
+    /// A key that scenes of one location share: the tile, the Landsat path and row, or the bounding box.
     public var place: String {
         if let tile { return tile }
         if let match = id.firstMatch(
@@ -79,18 +80,17 @@ public struct FoundScene: Codable, Hashable, Sendable {
     }
 
     /// - Parameter query: the search that found it.
-    /// - Throws: `RequestError` when it names a band by anything but an address on a server: a request may
-    ///   come from elsewhere, and its scenes from a server that nobody vouches for. Only the nodes' own
-    ///   scenes have a path.
+    /// - Throws: `RequestError` if a band is not on a server, because requests and catalogues are untrusted.
+    ///   Only scenes found on nodes may have a path.
     func validate(foundBy query: SceneQuery?) throws {
         if let address {
-            guard query?.asksNodes == true else {
+            guard query?.searchesNodes == true else {
                 throw RequestError(
                     "the item \(RequestError.quoted(id)) has the path "
-                        + "\(RequestError.quoted(address)), which only scenes found on nodes may "
-                        + "have; give the path as a scene")
+                        + "\(RequestError.quoted(address)), but only items from a search of the nodes may "
+                        + "have a path; list the path in `scenes` instead")
             }
-            guard address.hasPrefix("/"), !address.hasPrefix("/vsi"), address.utf8.count <= 4096,
+            guard Location(address).isAbsoluteLocal, address.utf8.count <= 4096,
                 address.allSatisfy(\.isPrintable)
             else {
                 throw RequestError("\(RequestError.quoted(address)) is not the path of a scene on a disk")
@@ -106,7 +106,7 @@ public struct FoundScene: Codable, Hashable, Sendable {
     }
 }
 
-/// One band of a found scene: its file on a server, and what the catalogue says of its numbers.
+/// One band of a search result: its URL and the catalogue's metadata.
 public struct FoundBand: Codable, Hashable, Sendable {
     /// The asset's key in the item.
     public var asset: String
@@ -117,30 +117,30 @@ public struct FoundBand: Codable, Hashable, Sendable {
     public var offset: Double?
     public var nodata: Double?
     public var isFloat: Bool?
-    /// What else the catalogue says of its numbers.
+    /// Further band metadata from the catalogue.
     public var facts: BandFacts?
-    /// Whether it is in a bucket whose reader pays for the transfer, there alone or also.
-    public var isSold: Bool?
-    /// Of NetCDF or Zarr: its variable; empty where the catalogue names none.
+    /// Whether the file, or an alternative copy, is in a requester-pays bucket.
+    public var isRequesterPays: Bool?
+    /// The NetCDF or Zarr variable. It is empty if the catalogue names none.
     public var variable: String?
 
     enum CodingKeys: String, CodingKey {
         case asset, href, number, scale, offset, nodata, facts, variable
         case isFloat = "float"
-        case isSold = "requester_pays"
+        case isRequesterPays = "requester_pays"
     }
 
-    /// A band whose numbers nobody has explained.
+    /// Creates a band without metadata.
     public init(asset: String, href: String) { (self.asset, self.href) = (asset, href) }
 }
 
 /// A time as a catalogue writes it: `2023-08-15T09:57:57.246000Z`.
 public struct SceneTime: Codable, Hashable, Sendable {
     public let text: String
-    /// Since 1970, UTC.
+    /// Seconds since 1970, UTC.
     public let seconds: Double
 
-    /// nil for a text that is no time.
+    /// Returns nil for an invalid timestamp.
     public init?(_ text: String) {
         guard let seconds = Timestamp.seconds(text) else { return nil }
         (self.text, self.seconds) = (text, seconds)
@@ -154,33 +154,33 @@ public struct SceneTime: Codable, Hashable, Sendable {
         self = time
     }
 
-    public func encode(to encoder: any Encoder) throws {
-        var value = encoder.singleValueContainer()
-        try value.encode(text)
-    }
+    public func encode(to encoder: any Encoder) throws { try text.encode(to: encoder) }
 }
 
-/// Which addresses a server's item may name.
+/// Restricts the URLs that an item from a remote catalogue may refer to.
 public enum ServerAddress {
     private static let schemes: Set<String> = ["https", "http", "s3", "gs"]
 
-    /// Whether it is a file on a server: no path, no other node's file, none of GDAL's own names, and no VRT,
-    /// which would name further files.
+    /// Returns whether the URL names a plain file on a server. Local paths, other nodes' files and GDAL's
+    /// special names are rejected, as are VRTs, which could refer to further files.
     public static func isAllowed(_ href: String) -> Bool {
         guard href.utf8.count <= 4096, let colon = href.utf8.prefix(6).firstIndex(of: UInt8(ascii: ":")),
             schemes.contains(href[..<colon].lowercased())
         else { return false }
         var rest = String(href[colon...])
-        return rest.withUTF8(isFile)
+        // The schemes of two letters are s3 and gs, whose keys may contain spaces.
+        let isBucketKey = href[..<colon].utf8.count == 2
+        return rest.withUTF8 { isFile($0, allowsSpaces: isBucketKey) }
     }
 
-    /// Looks at `://host/file?query`, byte by byte: searches bring thousands of addresses.
-    private static func isFile(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+    /// Scans `://host/file?query` as bytes for speed, because a search returns thousands of URLs.
+    private static func isFile(_ bytes: UnsafeBufferPointer<UInt8>, allowsSpaces: Bool) -> Bool {
         guard bytes.starts(with: "://".utf8), bytes.count > 3, isHostStart(bytes[3]) else { return false }
         var slash = 0
         var end = bytes.count
         for place in 3..<bytes.count {
             switch bytes[place] {
+            case 32 where allowsSpaces && slash > 0: break
             case 0...32, 127: return false
             case UInt8(ascii: "?"), UInt8(ascii: "#"): end = min(end, place)
             case UInt8(ascii: "/") where slash == 0 && end == bytes.count: slash = place

@@ -1,7 +1,8 @@
-/// When which satellite took a scene, as far as the scene tells it: what neighbouring tiles of one pass have
-/// in common.
+public import Basics
+
+/// Identifies the satellite and time of a scene's acquisition, so that the tiles of one pass can be grouped.
 public struct Overpass: Hashable {
-    /// Satellites that are never over one place within an hour, except near the poles.
+    /// A group of satellites that never pass over the same location within an hour, except near the poles.
     struct Constellation: Hashable {
         let name: String
 
@@ -10,25 +11,24 @@ public struct Overpass: Hashable {
     }
 
     let constellation: Constellation
-    /// `A` of S2A, `8` of Landsat 8; nil: one of the constellation.
+    /// The satellite, such as `A` for Sentinel-2A or `8` for Landsat 8, or nil if unknown.
     let satellite: Character?
     /// Seconds since 1970, UTC.
     let time: Double
-    /// Tells passes apart where nothing names their satellites.
+    /// The datatake ID, which distinguishes passes if the satellite is unknown.
     let datatake: String?
-    let longest: Double
+    package let maxDuration: Double
 
-    /// The longest pass: a Sentinel-2 takes pictures for up to 37 minutes on end, and some catalogues date a
-    /// tile by the beginning of that. Another pass comes after 49 minutes at the earliest.
-    public static let longest = 45.0 * 60
+    /// The maximum duration of a pass in seconds. Sentinel-2 records for up to 37 minutes, and some
+    /// catalogues date a tile by the start. The next pass comes after 49 minutes at the earliest.
+    public static let maxDuration = 45.0 * 60
 
-    /// nil where nobody can say which scenes belong together: pictures of drones and of satellites that stand
-    /// still may follow each other in minutes.
-    init?(_ scene: Scene) {
+    /// Returns nil if passes cannot be inferred. Drone and geostationary images may be only minutes apart.
+    package init?(_ scene: Scene) {
         guard let time = scene.acquired else { return nil }
-        // A year in a name does not make one pass of all the scenes that have it.
+        // Scenes that are dated only by a period in their names, such as a year, do not form one pass.
         if scene.until != nil, scene.pass == nil, scene.reading?.dates == .name { return nil }
-        (self.time, datatake, longest) = (time, scene.datatake, scene.pass?.seconds ?? Self.longest)
+        (self.time, datatake, maxDuration) = (time, scene.datatake, scene.pass?.seconds ?? Self.maxDuration)
         let named = [scene.datatake, scene.id].lazy.compactMap { $0.flatMap(Self.satellite) }.first
         if let rule = scene.pass {
             (constellation, satellite) = (Constellation(name: rule.constellation), named?.satellite)
@@ -43,13 +43,13 @@ public struct Overpass: Hashable {
         satellite = named?.satellite
     }
 
-    /// Whether the scene tells the day alone.
+    /// Whether the scene has a date but no time of day.
     var isDay: Bool { time.truncatingRemainder(dividingBy: 86_400) == 0 }
 
-    /// The number of the day.
+    /// Days since 1970.
     var day: Int { Int((time / 86_400).rounded(.down)) }
 
-    /// Whether two scenes may be one satellite's.
+    /// Returns whether two scenes may come from the same satellite.
     func agrees(with other: Overpass) -> Bool {
         guard satellite == nil, other.satellite == nil else {
             return satellite == nil || other.satellite == nil || satellite == other.satellite
@@ -57,14 +57,14 @@ public struct Overpass: Hashable {
         return datatake == nil || other.datatake == nil || datatake == other.datatake
     }
 
-    /// The satellite that the first of some names speaks of: `sentinel-2 A`, `landsat 8`.
+    /// Returns the first satellite that the names identify: `sentinel-2 A`, `landsat 8`.
     public static func satellite(named names: [String?]) -> String? {
         let found = names.lazy.compactMap { $0.flatMap(satellite) }.first { $0.satellite != nil }
-        return found.flatMap { own in own.satellite.map { "\(own.constellation.name) \($0)" } }
+        return found.flatMap { match in match.satellite.map { "\(match.constellation.name) \($0)" } }
     }
 
-    /// What a name says: `S2A_MSIL2A_…`, `T33TWM_20230815T095631`, `HLS.L30.T33TWM.…`, `LC08_L2SP_…`,
-    /// `LC81910272020218LGN00`, `landsat8_july`.
+    /// Infers the satellite from a name such as `S2A_MSIL2A_…`, `T33TWM_20230815T095631`, `HLS.L30.T33TWM.…`,
+    /// `LC08_L2SP_…`, `LC81910272020218LGN00` or `landsat8_july`.
     private static func satellite(in name: String) -> (constellation: Constellation, satellite: Character?)? {
         var found: (constellation: Constellation, satellite: Character?)?
         let upper = name.uppercased()
@@ -104,10 +104,10 @@ public struct Overpass: Hashable {
     }
 }
 
-/// The scenes that show one pass of a satellite. Tiles and rows of a pass overlap, and show the same light
-/// there more than once: rules that weigh scenes against each other count it once (Compositing.md, Passes).
+/// Groups scenes by satellite pass. The tiles of a pass overlap, and statistics must count such duplicate
+/// observations once (Compositing.md, Passes).
 public struct Overpasses: Sendable {
-    /// For each scene the number of its pass; those of scenes that stand alone are nobody else's.
+    /// The pass number of each scene. An ungrouped scene has a unique number.
     public let numbers: [Int]
 
     private struct Pass {
@@ -118,30 +118,31 @@ public struct Overpasses: Sendable {
     /// The passes of a plan's scenes.
     public init(_ scenes: [Scene]) {
         var numbers = Array(scenes.indices)
-        let looks = scenes.enumerated().compactMap { number, scene in
+        let acquisitions = scenes.enumerated().compactMap { number, scene in
             Overpass(scene).map { (number: number, pass: $0) }
         }
-        for (_, looks) in Dictionary(grouping: looks, by: \.pass.constellation) {
+        for (_, acquisitions) in Dictionary(grouping: acquisitions, by: \.pass.constellation) {
             var passes: [Int: [Pass]] = [:]
-            // Scenes that know the time come first: those that know the day join them.
-            for (number, look) in looks.sorted(by: Self.precedes) {
-                let near = look.isDay ? [look.day] : [look.day - 1, look.day]
+            // Scenes with a time of day come first, so that scenes with only a date can join their passes.
+            for (number, acquisition) in acquisitions.sorted(by: Self.precedes) {
+                let near = acquisition.isDay ? [acquisition.day] : [acquisition.day - 1, acquisition.day]
                 let fitting = near.flatMap { passes[$0] ?? [] }.filter {
-                    $0.first.agrees(with: look) && (look.isDay || look.time - $0.first.time <= look.longest)
+                    $0.first.agrees(with: acquisition)
+                        && (acquisition.isDay || acquisition.time - $0.first.time <= acquisition.maxDuration)
                 }
-                if let pass = fitting.last, !look.isDay || fitting.count == 1 {
+                if let pass = fitting.last, !acquisition.isDay || fitting.count == 1 {
                     numbers[number] = pass.number
                 } else {
-                    passes[look.day, default: []].append(
-                        Pass(number: number, first: look))
+                    passes[acquisition.day, default: []].append(
+                        Pass(number: number, first: acquisition))
                 }
             }
         }
         self.numbers = numbers
     }
 
-    /// Within a pass, the scene with the lowest key counts.
-    static func key(of scene: Scene, in crs: CRS) -> (Int, String, String) {
+    /// Returns a sort key. Within a pass, the scene with the lowest key takes precedence.
+    package static func key(of scene: Scene, in crs: CRS) -> (Int, String, String) {
         let bands = scene.bands.values
         return (
             bands.contains { $0.grid.crs != crs } ? 1 : 0, scene.id, bands.map(\.file.address).min() ?? ""
@@ -154,25 +155,20 @@ public struct Overpasses: Sendable {
         (a.pass.isDay ? 1 : 0, a.pass.time, a.number) < (b.pass.isDay ? 1 : 0, b.pass.time, b.number)
     }
 
-    /// The scenes in the order in which they are laid: those of a pass behind its first one, and among them
-    /// the one first that counts where several have a value. Which that is does not depend on the given
-    /// order.
+    /// Returns the compositing order. The scenes of a pass are gathered at the position of its first one, and
+    /// sorted by a precedence that does not depend on the given order.
     ///
-    /// - Parameter crs: the mosaic's. Scenes in it need no warp, and go before others.
+    /// - Parameter crs: the mosaic's CRS. Scenes in it need no warp, and take precedence.
     public func order(_ scenes: [Scene], in crs: CRS) -> [Int] {
         let members = Dictionary(grouping: scenes.indices, by: { numbers[$0] })
         func key(_ number: Int) -> (Int, String, String) { Self.key(of: scenes[number], in: crs) }
-        var laid: Set<Int> = []
+        var emitted: Set<Int> = []
         return scenes.indices.flatMap { number -> [Int] in
-            guard laid.insert(numbers[number]).inserted, let own = members[numbers[number]] else { return [] }
-            return own.count == 1 ? own : own.map { ($0, key($0)) }.sorted { $0.1 < $1.1 }.map(\.0)
+            guard emitted.insert(numbers[number]).inserted, let passScenes = members[numbers[number]] else {
+                return []
+            }
+            return passScenes.count == 1
+                ? passScenes : passScenes.map { ($0, key($0)) }.sorted { $0.1 < $1.1 }.map(\.0)
         }
-    }
-}
-
-extension MosaicPlan {
-    /// The passes that the scenes show; nil where no output counts them.
-    public var overpasses: Overpasses? {
-        hasTimeFormulas || rules.select.countsPasses ? Overpasses(scenes) : nil
     }
 }
