@@ -1,60 +1,63 @@
-/// Chooses among scenes by place, date and clouds: those that a service answers with, or a node's own.
+public import Basics
+
+/// Filters search results by area, date and cloud cover, and removes duplicates of the same acquisition.
 public struct SceneFilter: Hashable, Sendable {
-    /// Which acquisitions come first, and stay when there are too many.
+    /// The sort order, which also decides which acquisitions are kept under `limit`.
     public enum Order: Hashable, Sendable { case newest, leastCloud }
 
     public var area: Area?
     public var dates: DateRange?
-    /// Percent. Scenes whose clouds nobody has counted do not pass it.
+    /// The maximum cloud cover in percent. Scenes of unknown cloud cover fail it.
     public var maxCloud: Double?
-    /// Acquisitions of each tile, at most.
+    /// The maximum number of acquisitions per tile.
     public var limit: Int?
     public var order = Order.newest
     /// Collections in the order in which they are preferred.
     public var collections: [String] = []
 
-    /// Passes everything.
+    /// Creates a filter that accepts every scene.
     public init() {}
 
-    /// What a query asks for in an area; nil: anywhere.
+    /// Creates the filter of a query, optionally restricted to an area.
     public init(_ query: SceneQuery, in area: Area?) {
         (self.area, dates, maxCloud, limit) = (area, query.datetime, query.maxCloud, query.limit)
         collections = query.collections
     }
 
-    /// When which satellite saw a place.
     private struct Visit {
         let time: Double
         let satellite: String?
 
-        /// Seconds between pieces of one acquisition.
-        private static let pieces = 120.0
+        /// The maximum number of seconds between pieces of one acquisition.
+        private static let maxGapSeconds = 120.0
 
         init?(_ scene: FoundScene) {
             guard let time = scene.acquired else { return nil }
             (self.time, satellite) = (time, Overpass.satellite(named: [scene.datatake, scene.id]))
         }
 
-        /// Catalogues date a tile by itself or by the beginning of its datatake, up to 13 minutes apart,
-        /// while two satellites may pass within 11. One satellite has one datatake there.
+        /// Catalogues give a tile's sensing time or its datatake's start, up to 13 minutes apart, while two
+        /// satellites may pass within 11. So the wide tolerance applies only to the same satellite.
         func isSame(_ other: Visit) -> Bool {
-            guard let satellite, other.satellite != nil else { return abs(time - other.time) <= Self.pieces }
-            return satellite == other.satellite && abs(time - other.time) <= Overpass.longest
+            guard let satellite, other.satellite != nil else {
+                return abs(time - other.time) <= Self.maxGapSeconds
+            }
+            return satellite == other.satellite && abs(time - other.time) <= Overpass.maxDuration
         }
     }
 
-    /// Whether a scene has the place, date and clouds that are asked for.
+    /// Returns whether a scene matches the requested area, dates and cloud cover.
     public func admits(_ scene: FoundScene) -> Bool {
         if let dates {
-            let isThen = scene.period.map(dates.overlaps) ?? scene.acquired.map(dates.contains)
-            guard isThen == true else { return false }
+            let isInDates = scene.period.map(dates.overlaps) ?? scene.acquired.map(dates.contains)
+            guard isInDates == true else { return false }
         }
         if let maxCloud, !(scene.cloudCover.map { $0 <= maxCloud } ?? false) { return false }
         if let area, let footprint = scene.footprint, !footprint.touches(area) { return false }
         return true
     }
 
-    /// The scenes that pass, in order: of each acquisition all pieces of its best processing.
+    /// Returns the matching scenes in order, keeping only the best processing version of each.
     public func choose(_ scenes: [FoundScene]) -> [FoundScene] {
         let passing = scenes.filter(admits)
         var kept: [Acquisition] = []
@@ -65,16 +68,25 @@ public struct SceneFilter: Hashable, Sendable {
         return kept.sorted(by: precedes).flatMap(\.scenes)
     }
 
-    /// Of some scenes those whose acquisition is not among others already.
-    public static func fresh(_ scenes: [FoundScene], besides known: [FoundScene]) -> [FoundScene] {
-        let visits = Dictionary(grouping: known, by: \.place).mapValues { $0.compactMap(Visit.init) }
+    /// Returns the scenes that do not duplicate a known acquisition.
+    public static func newScenes(_ scenes: [FoundScene], besides known: [FoundScene]) -> [FoundScene] {
+        let (known, offered) = (
+            Dictionary(grouping: known, by: \.place), Dictionary(grouping: scenes, by: \.place)
+        )
         return scenes.filter { scene in
             guard let visit = Visit(scene) else { return known.isEmpty }
-            return !visits[scene.place, default: []].contains(where: visit.isSame)
+            func pieces(in places: [String: [FoundScene]]) -> [FoundScene] {
+                places[scene.place, default: []].filter {
+                    abs(($0.acquired ?? 0) - visit.time) <= Overpass.maxDuration
+                        && Visit($0).map(visit.isSame) == true
+                }
+            }
+            let kept = pieces(in: known)
+            return kept.isEmpty || completes(scene, of: pieces(in: offered), kept)
         }
     }
 
-    /// How many acquisitions some scenes are.
+    /// Counts the distinct acquisitions.
     public static func acquisitions(in scenes: [FoundScene]) -> Int {
         Dictionary(grouping: scenes, by: \.place).values.reduce(0) { $0 + SceneFilter().visits($1).count }
     }
@@ -97,8 +109,8 @@ public struct SceneFilter: Hashable, Sendable {
         return a.time != b.time ? a.time > b.time : a.scenes[0].id < b.scenes[0].id
     }
 
-    /// Scenes of one place by the passage in which they were taken. Halves of a granule and copies of another
-    /// baseline differ by seconds; their names and datatakes may differ in more.
+    /// Groups the scenes of one tile by pass. Halves of a granule and reprocessed copies differ by seconds,
+    /// whereas their names and datatakes may differ more.
     private func visits(_ scenes: [FoundScene]) -> [[FoundScene]] {
         var visits: [[FoundScene]] = []
         var last: [Visit?] = []
@@ -118,20 +130,42 @@ public struct SceneFilter: Hashable, Sendable {
         return visits
     }
 
-    /// Of one acquisition the preferred collection's scenes of the highest baseline.
+    /// Returns the scenes of one acquisition from the preferred collection and the highest processing
+    /// baseline, plus any other scenes that add missing bands or areas.
     private func best(_ scenes: [FoundScene]) -> [FoundScene] {
-        func rank(_ scene: FoundScene) -> Int {
-            collections.firstIndex(of: scene.collection) ?? collections.count
+        let processings = Dictionary(grouping: scenes) { scene in
+            [
+                Double(collections.firstIndex(of: scene.collection) ?? collections.count),
+                -(scene.baseline ?? -1),
+            ]
         }
-        let preferred = scenes.map(rank).min() ?? 0
-        let left = scenes.filter { rank($0) == preferred }
-        let highest = left.compactMap(\.baseline).max()
-        let kept = left.filter { $0.baseline == highest || highest == nil }
-        // Another collection may have other bands of the job, such as heat beside rain.
-        let known = Set(kept.flatMap(\.bands.keys)).subtracting([BandName.classification])
-        let others = scenes.filter {
-            rank($0) != preferred && !$0.bands.isEmpty && known.isDisjoint(with: $0.bands.keys)
+        var kept: [FoundScene] = []
+        for (_, pieces) in processings.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+            // Another collection may supply other bands, such as temperature beside rainfall.
+            let known = Set(kept.flatMap(\.bands.keys)).subtracting([BandName.classification])
+            kept += pieces.filter { scene in
+                let addsBands =
+                    !scene.bands.isEmpty && known.isDisjoint(with: scene.bands.keys)
+                    && !kept.contains { $0.collection == scene.collection }
+                return kept.isEmpty || addsBands || Self.completes(scene, of: pieces, kept)
+            }
         }
-        return others.isEmpty ? kept : kept + best(others)
+        return kept
+    }
+
+    /// Returns whether a scene is a piece of a split granule that `kept` lacks.
+    ///
+    /// - Parameter pieces: the acquisition's scenes with the same collection and baseline as `scene`.
+    private static func completes(_ scene: FoundScene, of pieces: [FoundScene], _ kept: [FoundScene]) -> Bool
+    {
+        let strips = Set(kept.compactMap(\.strip))
+        if let strip = scene.strip {
+            if strips.contains(strip) { return false }
+            if !strips.isEmpty, strips.isSubset(of: pieces.compactMap(\.strip)) { return true }
+        }
+        // Reprocessing may rename a datastrip, and catalogues draw one outline with different precision.
+        // So a piece counts as new only if over 15 % of its footprint lies outside the kept ones.
+        let outlines = kept.compactMap(\.footprint)
+        return outlines.count == kept.count && scene.footprint?.fraction(outside: outlines) ?? 0 > 0.15
     }
 }

@@ -1,32 +1,34 @@
-/// Scenes that a request wants found: where to look, and for what. The area is the request's own.
+public import Basics
+
+/// The parameters of a catalogue search for scenes. The area comes from the enclosing request.
 public struct SceneQuery: Codable, Hashable, Sendable {
-    /// The name of a service that the machine which searches knows, the address of a STAC API, or `nodes`.
+    /// The name of a configured service, the URL of a STAC API, or `nodes`.
     public var stac: String
-    /// Further ones, which fill the passes that those before lack; nil: none.
+    /// Fallback services, which supply the acquisitions that earlier ones lack.
     public var also: [String]?
-    /// In the order in which they are preferred; empty: the service's own for Sentinel-2.
+    /// The collections in order of preference. The default is the service's Sentinel-2 collections.
     public var collections: [String] = []
     public var datetime: DateRange?
-    /// Percent.
+    /// The maximum cloud cover in percent.
     public var maxCloud: Double?
-    /// Acquisitions of each tile, at most.
+    /// The maximum number of acquisitions per tile.
     public var limit: Int?
 
-    /// The service with mosaics of its own, which come before single scenes.
+    /// The EarthDaily service, whose ready-made mosaics are preferred to single scenes.
     public static let earthDaily = "earthdaily"
-    /// Stands for the scenes on the disks of the cluster's nodes.
+    /// The service name that searches the disks of the cluster's nodes.
     public static let nodes = "nodes"
 
-    /// All that it names, the first one first.
+    /// All services in order of preference.
     public var services: [String] { [stac] + (also ?? []) }
 
-    /// Whether it is for the nodes' own scenes, and for no service.
-    public var asksNodes: Bool { stac == Self.nodes }
+    /// Whether the query searches the nodes' disks.
+    public var searchesNodes: Bool { stac == Self.nodes }
 
     /// A query for all that the service has in the area.
     public init(stac: String) { self.stac = stac }
 
-    /// The keys of a written query.
+    /// The keys in JSON and YAML.
     public enum CodingKeys: String, CodingKey, CaseIterable {
         case stac, also, collections, datetime
         case maxCloud = "max_cloud"
@@ -45,33 +47,36 @@ public struct SceneQuery: Codable, Hashable, Sendable {
         limit = try keys.decodeIfPresent(Int.self, forKey: .limit)
     }
 
-    /// For people: `earth-search, sentinel-2-l2a, 2024-07-01 to 2024-07-31, at most 20 % clouds`.
+    /// The display text: `earth-search, sentinel-2-l2a, 2024-07-01 to 2024-07-31, at most 20 % clouds`.
     public var sentence: String {
-        let clouds = maxCloud.map { "at most \(RequestError.shown($0)) % clouds" }
-        return ([stac] + (also ?? []) + collections + [datetime?.sentence, clouds].compactMap { $0 }).joined(
+        let clouds = maxCloud.map { "at most \(RequestError.formatted($0)) % clouds" }
+        return (services + collections + [datetime?.sentence, clouds].compactMap { $0 }).joined(
             separator: ", ")
     }
 
-    /// - Throws: `RequestError` for a limit that is no percentage.
+    /// - Throws: `RequestError` if the limit is not a valid percentage.
     static func check(maxCloud: Double?) throws {
         guard let maxCloud, !(0...100).contains(maxCloud) else { return }
         throw RequestError(
-            "a cloud limit of \(RequestError.shown(maxCloud)) is out of range; use 0 to 100 percent")
+            "a cloud limit of \(RequestError.formatted(maxCloud)) is out of range; use 0 to 100 percent")
     }
 
     /// - Throws: `RequestError` for the first value that no search can have.
     func validate() throws {
         for name in services {
             guard !name.isEmpty, name.utf8.count <= 2048, name.allSatisfy(\.isPrintable) else {
-                throw RequestError("the search has no service; give its name, or the address of a STAC API")
+                throw RequestError("the search has no service; give its name, or the URL of a STAC API")
             }
         }
         guard services.count == 1 || !services.contains(Self.nodes) else {
             throw RequestError(
-                "a search looks on the nodes or in catalogues; choose `stac=nodes` or the others")
+                "a search runs either on the nodes or in catalogues, not both; use `stac=nodes` alone, or "
+                    + "only catalogues"
+            )
         }
         guard Set(services).count == services.count, services.count <= 8 else {
-            throw RequestError("the search names a service twice, or more than 8; name each once")
+            throw RequestError(
+                "the search names a service twice, or more than 8 services; name each once, and at most 8")
         }
         for name in collections where name.isEmpty || name.utf8.count > 256 || !name.allSatisfy(\.isPrintable)
         {
@@ -80,7 +85,9 @@ public struct SceneQuery: Codable, Hashable, Sendable {
         try Self.check(maxCloud: maxCloud)
         if let limit, limit < 1 {
             throw RequestError(
-                "a limit of \(limit) leaves no scenes; use the maximum acquisitions per tile, from 1")
+                "a limit of \(limit) leaves no scenes; give the maximum number of acquisitions per tile, "
+                    + "at least 1"
+            )
         }
     }
 }

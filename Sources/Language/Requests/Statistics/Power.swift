@@ -1,7 +1,7 @@
-/// Powers of float32 with the same bits on every processor: libraries choose another way of computing them
-/// where the processor can fuse multiplications and additions.
+/// Computes powers and logarithms with bit-identical results on every processor. System libraries use
+/// different algorithms where fused multiply-add is available.
 public enum Power {
-    /// Whole exponents up to this are products.
+    /// Integer exponents up to this limit are computed by multiplication.
     private static let maxFactors: Float = 64
 
     /// `base` to the power of `exponent`; NaN where that is no real number, as for the root of a negative
@@ -14,7 +14,7 @@ public enum Power {
         if isWhole, exponent.magnitude <= maxFactors { return product(base, Int(exponent)) }
         guard base != 0 else { return exponent > 0 ? 0 : .infinity }
         guard base > 0 || isWhole else { return .nan }
-        let size = Float(positive(Double(base.magnitude), Double(exponent)))
+        let size = Float(raisePositive(Double(base.magnitude), Double(exponent)))
         let isOdd = isWhole && exponent.remainder(dividingBy: 2) != 0
         return base < 0 && isOdd ? -size : size
     }
@@ -31,7 +31,9 @@ public enum Power {
 
     /// 2 to the power of `exponent` · log₂ `base`, by the series of both functions: in double precision their
     /// error lies far below a unit in the last place of float32.
-    private static func positive(_ base: Double, _ exponent: Double) -> Double { exp2(exponent * log2(base)) }
+    private static func raisePositive(_ base: Double, _ exponent: Double) -> Double {
+        exp2(exponent * log2(base))
+    }
 
     /// The natural logarithm; NaN unless `value` is positive and finite.
     public static func log(_ value: Double) -> Double {
@@ -47,9 +49,9 @@ public enum Power {
         // ln m = 2 · artanh((m − 1) / (m + 1))
         let part = (mantissa - 1) / (mantissa + 1)
         let square = part * part
-        let inverse = Self.inverse
+        let reciprocals = Self.reciprocals
         var series = 0.0
-        for odd in stride(from: 27, through: 1, by: -2) { series = series * square + inverse[odd] }
+        for odd in stride(from: 27, through: 1, by: -2) { series = series * square + reciprocals[odd] }
         return whole + 2 * part * series / ln2
     }
 
@@ -59,11 +61,13 @@ public enum Power {
         let steps = power.rounded(.toNearestOrEven)
         let rest = (power - steps) * ln2
         var value = 1.0
-        for number in stride(from: 16, through: 1, by: -1) { value = 1 + value * (rest * inverse[number]) }
+        for number in stride(from: 16, through: 1, by: -1) {
+            value = 1 + value * (rest * reciprocals[number])
+        }
         return Double(sign: .plus, exponent: Int(steps), significand: value)
     }
 
     /// 1 / n.
-    private static let inverse = (0...27).map { 1 / Double($0) }
+    private static let reciprocals = (0...27).map { 1 / Double($0) }
     private static let ln2 = 0.693_147_180_559_945_3
 }

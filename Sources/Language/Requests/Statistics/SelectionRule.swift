@@ -1,12 +1,14 @@
-/// What a pixel becomes where several scenes cover it: `select` of a request (Compositing.md, Rules).
+import Basics
+
+/// The compositing method, which combines the scenes that cover a pixel. It is a request's `select` option
+/// (Compositing.md, Rules).
 public struct SelectionRule: Sendable {
-    /// With two or more, each gives an output, from one reading.
+    /// Each statistic gives a separate output from the same read of the scenes.
     private let statistics: [Statistic]
-    /// Under `max:ndvi` and `min:ndvi`, the index that decides between scenes for all outputs: a built-in or
-    /// own one, a band, or an expression of the request.
+    /// The index, band or expression that selects the scene for all outputs, such as `ndvi` in `max:ndvi`.
     public let guide: String?
 
-    init(_ statistics: Statistic..., guide: String? = nil) {
+    package init(_ statistics: Statistic..., guide: String? = nil) {
         (self.statistics, self.guide) = (statistics, guide)
     }
 
@@ -23,28 +25,28 @@ public struct SelectionRule: Sendable {
     public static let count = Self(Statistic.count)
     public static let geomedian = Self(Statistic.geomedian)
 
-    /// `max:INDEX`.
+    /// Returns the method `max:INDEX`.
     public static func highest(_ index: String) -> Self { Self(.max, guide: index) }
 
-    /// `min:INDEX`.
+    /// Returns the method `min:INDEX`.
     public static func lowest(_ index: String) -> Self { Self(.min, guide: index) }
 
-    /// Each of several, or the rule itself.
+    /// The method split into one method per statistic.
     public var rules: [SelectionRule] { statistics.map { Self($0, guide: guide) } }
 
-    /// That of a single rule.
-    var statistic: Statistic { statistics[0] }
+    /// The first statistic, for methods that have only one.
+    package var statistic: Statistic { statistics[0] }
 
-    /// nil where its outputs are statistics over time.
-    var composite: Statistic.Composite? { statistics.count == 1 ? statistic.composite : nil }
+    /// The compositing behaviour, or nil if the outputs are computed as statistics over time.
+    package var composite: Statistic.Composite? { statistics.count == 1 ? statistic.composite : nil }
 
-    /// How its composites find the scene of a pixel; nil where they take none.
+    /// How the method selects the one scene that supplies a pixel, or nil if it combines several scenes.
     public var pick: Statistic.Pick? { composite?.pick }
 
-    /// Whether overlapping scenes of one pass count once for its composites.
+    /// Whether overlapping scenes of one satellite pass count as a single observation.
     public var countsPasses: Bool { composite?.countsPasses ?? true }
 
-    /// Whether red, green and blue come out as reflectances that fit together.
+    /// Whether the method gives mutually consistent red, green and blue reflectances, as true colour needs.
     var makesTrueColour: Bool {
         if case .byValue = pick { return guide != nil }
         return [.input, .mean].contains(statistic.unit)
@@ -52,16 +54,16 @@ public struct SelectionRule: Sendable {
 }
 
 extension SelectionRule: RawRepresentable, Hashable, CaseIterable, Codable, CustomStringConvertible {
-    /// Those that make composites and need no index.
+    /// The methods that make composites and need no guide index.
     public static let allCases = Statistic.all.filter { $0.composite != nil }.map { Self($0) }
 
-    /// Those that a form offers.
+    /// The methods that web forms offer.
     public static let offered = allCases + [.highest("ndvi")]
 
-    /// All that can be written, for people who wrote something else.
+    /// The accepted values, for error messages.
     public static var words: [String] { Statistic.all.map(\.name) + ["p1 to p99", "max:INDEX", "min:INDEX"] }
 
-    /// As people write it: `least-cloud`, `max:ndvi`, `p10,p90`.
+    /// The method as requests write it: `least-cloud`, `max:ndvi`, `p10,p90`.
     public var rawValue: String {
         statistics.map(\.name).joined(separator: ",") + (guide.map { ":\($0)" } ?? "")
     }
@@ -87,36 +89,36 @@ extension SelectionRule: RawRepresentable, Hashable, CaseIterable, Codable, Cust
 extension SelectionRule {
     private var guidance: String { statistic == .max ? "highest" : "lowest" }
 
-    /// Its name in a form.
+    /// The label in web forms.
     public var title: String {
         statistics.count > 1
             ? "one output for each" : guide.map { "\(guidance) \($0.uppercased())" } ?? statistic.title
     }
 
-    /// What a form says below it.
+    /// The explanation in web forms.
     public var hint: String {
-        guide == nil ? composite?.hint ?? "" : "The scene with the \(title) gives all indices."
+        guide == nil ? composite?.hint ?? "" : "All indices come from the scene with the \(title)."
     }
 
-    /// What the outputs say of it.
+    /// The description in the metadata of output files.
     public var metadata: String {
         let guided = guide.map { ": the scene with the \(guidance) \($0) gives all outputs" }
         return rawValue + (guided ?? composite?.metadata ?? ": \(title)")
     }
 
-    /// What the rules do whose names say too little: `quartile: …; medoid: …`.
+    /// Help text for the methods whose names are not self-explanatory.
     public static var help: String {
         offered.compactMap { rule in
             let text =
                 rule.guide == nil
-                ? rule.composite?.help : "the scene with the \(rule.title) gives all outputs"
+                ? rule.composite?.help : "all outputs come from the scene with the \(rule.title)"
             return text.map { "\(rule): \($0)" }
         }.joined(separator: "; ")
     }
 
-    /// The indices of `scenes` in the order in which the rule looks at them; ties keep the request's order.
+    /// Returns the indices of `scenes` in compositing order. Ties keep the request's order.
     ///
-    /// - Throws: `PlanError` when the rule needs a date or a cloud figure that a scene lacks.
+    /// - Throws: `PlanError` if the method needs a date or a cloud cover that a scene lacks.
     public func order(_ scenes: [Scene]) throws -> [Int] {
         let indices = Array(scenes.indices)
         let clouds =
@@ -135,7 +137,7 @@ extension SelectionRule {
     private func require(_ value: Double?, of scene: Scene, _ what: String) throws -> Double {
         guard let value else {
             throw PlanError(
-                "cannot select \(rawValue): scene \(scene.id) has no \(what); list the scenes "
+                "cannot use `select=\(rawValue)`: scene \(scene.id) has no \(what); list the scenes "
                     + "in order and use `select=first`")
         }
         return value

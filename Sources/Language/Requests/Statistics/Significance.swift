@@ -1,5 +1,6 @@
 import CKernels
 
+/// Defines the significance tests: the Mann-Kendall trend test and Welch's t-test.
 extension Statistic {
     static let kendall = Statistic(
         name: "kendall", title: "p of Mann and Kendall's test", usesDates: true, unit: .probability,
@@ -30,7 +31,8 @@ extension Statistic {
 /// Two-sided p-values with the same bits on every processor. Equations are those of NIST's Digital Library of
 /// Mathematical Functions.
 enum Significance {
-    /// Of a standard normal score that is not negative (7.6.2, 7.9.1).
+    /// Returns the p-value of a non-negative standard normal score, by a series below 4 (7.6.2) and by
+    /// a continued fraction above (7.9.1). The constant is √(2 / π).
     static func normal(_ score: Double) -> Double {
         let density = 0.797_884_560_802_865_4 * Power.exp(-score * score / 2)
         guard score < 4 else {
@@ -46,13 +48,15 @@ enum Significance {
 
     static func welch(_ a: arb_moments, _ b: arb_moments) -> Double {
         guard a.count > 1, b.count > 1 else { return .nan }
-        let (u, v, gap) = (a.variance / a.count, b.variance / b.count, a.mean - b.mean)
-        guard u + v > 0 else { return gap == 0 ? .nan : 0 }
+        let (u, v, meanDifference) = (a.variance / a.count, b.variance / b.count, a.mean - b.mean)
+        guard u + v > 0 else { return meanDifference == 0 ? .nan : 0 }
         let spread: Double = u * u / (a.count - 1) + v * v / (b.count - 1)
-        let (freedom, square) = ((u + v) * (u + v) / spread, gap * gap / (u + v))
-        return square > 1
-            ? beta(freedom / (freedom + square), freedom / 2, 0.5)
-            : 1 - beta(square / (freedom + square), 0.5, freedom / 2)
+        let (degreesOfFreedom, tSquared) = (
+            (u + v) * (u + v) / spread, meanDifference * meanDifference / (u + v)
+        )
+        return tSquared > 1
+            ? beta(degreesOfFreedom / (degreesOfFreedom + tSquared), degreesOfFreedom / 2, 0.5)
+            : 1 - beta(tSquared / (degreesOfFreedom + tSquared), 0.5, degreesOfFreedom / 2)
     }
 
     /// The regularised incomplete beta function, by its continued fraction (8.17.22).
@@ -67,11 +71,11 @@ enum Significance {
             fraction *= upper * lower
             if abs(upper * lower - 1) < 1e-13 { break }
         }
-        let size: Double = logGamma(a + b) - logGamma(a) - logGamma(b)
-        return Power.exp(size + a * Power.log(x) + b * Power.log(1 - x)) / (a * fraction)
+        let logNormalisation: Double = logGamma(a + b) - logGamma(a) - logGamma(b)
+        return Power.exp(logNormalisation + a * Power.log(x) + b * Power.log(1 - x)) / (a * fraction)
     }
 
-    /// By Stirling's series (5.11.1).
+    /// Computes the log-gamma function by Stirling's series (5.11.1).
     private static func logGamma(_ value: Double) -> Double {
         var (x, product) = (value, 1.0)
         while x < 12 { (x, product) = (x + 1, product * x) }

@@ -1,7 +1,8 @@
 import CKernels
 
+/// Defines the built-in statistics over time and binds them to their kernels.
 extension Statistic {
-    /// Those of one series but the percentiles, in the order of the help.
+    /// The statistics of a single series, except percentiles, in the order of the help.
     static let all = [
         first, last, newest, leastCloud, mean, median, quartile, medoid, min, max, count, sum, std, earliest,
         latest, slope, sen, kendall, geomedian, mode,
@@ -17,14 +18,16 @@ extension Statistic {
         return percentile(percent)
     }
 
-    // MARK: One of the values
+    // MARK: Statistics that pick one observation
 
-    static let first = uppermost("first", "first in the list", .planned, hint: "Other scenes fill its gaps.")
-    static let last = uppermost("last", "last in the list", .reversed, hint: "Other scenes fill its gaps.")
-    static let newest = uppermost("newest", "newest", .newest, hint: "Older scenes fill its gaps.")
-    static let leastCloud = uppermost(
+    static let first = firstValid("first", "first in the list", .planned, hint: "Other scenes fill its gaps.")
+    static let last = firstValid("last", "last in the list", .reversed, hint: "Other scenes fill its gaps.")
+    static let newest = firstValid("newest", "newest", .newest, hint: "Older scenes fill its gaps.")
+    static let leastCloud = firstValid(
         "least-cloud", "least cloud", .leastCloud, hint: "The clearest scene; others fill its gaps.")
 
+    // `best` keeps the value for which sign · value is lowest, so a sign of 0 keeps the first. `running` is
+    // the incremental form of a kernel.
     static let earliest = Statistic(
         name: "earliest", title: "earliest value", usesDates: true, unit: .input, running: .best(sign: 0),
         kernel: best(sign: 0))
@@ -37,7 +40,7 @@ extension Statistic {
 
     /// The observation with the least sum of distances to the others. Reflectances and distances are rounded
     /// to 10⁻⁵, a thousandth of a good sensor's noise, so that equal sums are equal in floating point, too.
-    /// Of equal ones, and so always of two, the first in plan order gives the value.
+    /// The first in plan order wins a tie, which always occurs with two observations.
     static let medoid = Statistic(
         name: "medoid", title: "medoid (the most typical scene)", isFunction: false,
         composite: Composite(
@@ -45,7 +48,8 @@ extension Statistic {
             hint: "One real scene for each pixel, the closest to all others. Suits true colour.",
             help: "the scene closest to all others in the bands of the index",
             metadata: ": the scene whose bands are nearest to those of the others"),
-        order: .planned, unit: .input, scratchBytes: { $0 * ($1 + 2) * 64 }, cost: { $0 * $0 / 2 * $1 },
+        order: .planned, unit: .input, scratchBytes: spectrumBytes,
+        cost: { dates, bands in dates * dates / 2 * bands },
         kernel: {
             arb_medoid(
                 $0.values, $0.others, $0.dates, $0.bands, 1e5, $0.results[0], $0.chosen, $0.pixels, $0.scratch
@@ -54,16 +58,18 @@ extension Statistic {
 
     // MARK: Sums, in float64
 
-    static let count = Statistic(
+    package static let count = Statistic(
         name: "count", title: "number of scenes",
         composite: Composite(
-            countsPasses: true, hint: "How many scenes have a value.", metadata: ": scenes with a value"),
+            countsPasses: true, hint: "The number of scenes with a valid value.",
+            metadata: ": scenes with a value"),
         unit: .count, empty: 0,
         running: Running(
-            start: 0, stateBytes: 0, isOrdered: false, add: { arb_count($0, $2.result, $2.pixels) }),
+            start: 0, stateBytes: 0, isOrdered: false,
+            add: { values, _, memory in arb_count(values, memory.result, memory.pixels) }),
         kernel: summary(ARB_COUNT))
 
-    static let sum = Statistic(
+    package static let sum = Statistic(
         name: "sum", title: "sum", unit: .sum, running: .sum(isMean: false), kernel: summary(ARB_SUM))
 
     static let mean = Statistic(
@@ -81,19 +87,19 @@ extension Statistic {
 
     // MARK: Ranks
 
-    static let median = Statistic(
+    package static let median = Statistic(
         name: "median", title: "median",
         composite: Composite(
             countsPasses: true, hint: "The middle value of all scenes, which single clouds do not change."),
         unit: .input, percent: 50, scratchBytes: selectionBytes, cost: sortCost,
         kernel: { arb_median($0.values, $0.dates, $0.results[0], $0.pixels, $0.scratch) })
 
-    /// Of n values in ascending order the one at place ⌊n / 4⌋, as Sentinel Hub's cloudless mosaics take it.
+    /// Takes index ⌊n / 4⌋ of n sorted values, as Sentinel Hub's cloudless mosaics do.
     static let quartile = Statistic(
         name: "quartile", title: "first quartile", isFunction: false,
         composite: Composite(
             countsPasses: true, hint: "A quarter of the scenes have lower values.",
-            help: "the first quartile of their values",
+            help: "the first quartile of the scenes' values",
             metadata: ": the first quartile of the index of each scene"),
         unit: .input, scratchBytes: selectionBytes,
         kernel: { arb_quartile($0.values, $0.dates, $0.results[0], $0.pixels, $0.scratch) })
@@ -107,13 +113,13 @@ extension Statistic {
             for pixel in 0..<call.pixels {
                 var count = 0
                 for case let plane? in call.values where !plane[pixel].isNaN {
-                    values[count] = plane[pixel] + 0
+                    values[count] = plane[pixel] + 0  // Adding 0 turns −0 into 0.
                     count += 1
                 }
                 var sorted = UnsafeMutableBufferPointer(start: values, count: count)
                 sorted.sort()
                 var (best, length) = (Float.nan, 0)
-                // A value that equals the one `length` places earlier has a longer run than any before it.
+                // If a value equals the one `length` positions earlier, its run is the longest so far.
                 for place in 0..<count where values[place] == values[place - length] {
                     (best, length) = (values[place], length + 1)
                 }
@@ -121,7 +127,7 @@ extension Statistic {
             }
         })
 
-    static func percentile(_ percent: Int) -> Statistic {
+    package static func percentile(_ percent: Int) -> Statistic {
         Statistic(
             name: "p\(percent)", title: "percentile \(percent)", unit: .input, percent: percent,
             scratchBytes: selectionBytes, cost: sortCost,
@@ -142,12 +148,12 @@ extension Statistic {
 
     static let geomedian = Statistic(
         name: "geomedian", title: "geometric median of the bands", isFunction: false, unit: .input,
-        givesBands: true, scratchBytes: { $0 * ($1 + 2) * 64 }, cost: { 50 * $0 * $1 },
+        givesBands: true, scratchBytes: spectrumBytes, cost: { dates, bands in 50 * dates * bands },
         kernel: { arb_geomedian($0.others, $0.dates, $0.results.count, $0.results, $0.pixels, $0.scratch) })
 
-    // MARK: What several share
+    // MARK: Shared constructors
 
-    private static func uppermost(_ name: String, _ title: String, _ order: Order, hint: String) -> Statistic
+    private static func firstValid(_ name: String, _ title: String, _ order: Order, hint: String) -> Statistic
     {
         Statistic(
             name: name, title: title, isFunction: false,
@@ -161,7 +167,7 @@ extension Statistic {
             name: name, title: title,
             composite: Composite(
                 pick: .byValue(worst: sign * .greatestFiniteMagnitude),
-                hint: "The \(word) value of all scenes, for each index alone."),
+                hint: "The \(word) value of all scenes, computed separately for each index."),
             unit: .input, running: .best(sign: sign), kernel: best(sign: sign))
     }
 
@@ -177,27 +183,32 @@ extension Statistic {
         { arb_summarise(kind, $0.values, $0.years, $0.dates, $0.results[0], $0.pixels) }
     }
 
+    /// Each date needs 16 floats (64 bytes) for each band, and for up to two working values.
+    private static func spectrumBytes(dates: Int, bands: Int) -> Int { dates * (bands + 2) * 64 }
     private static func selectionBytes(dates: Int, _: Int) -> Int { dates * Int(ARB_SELECTION_BYTES) }
 
     private static func sortCost(dates: Int, _: Int) -> Int { 8 * dates }
 }
 
 extension Statistic.Running {
-    /// Its state is the rank of each pixel's best date so far, as a float.
+    /// Keeps the best value. The state is the rank of each pixel's best date so far, as a float.
     fileprivate static func best(sign: Float) -> Self {
         Self(
             start: .nan, stateBytes: 4, isOrdered: false,
-            add: {
-                arb_keep_best(
-                    $0, $1, sign, $2.result, $2.state.assumingMemoryBound(to: Float.self), $2.pixels)
+            add: { values, rank, memory in
+                let bestRanks = memory.state.assumingMemoryBound(to: Float.self)
+                arb_keep_best(values, rank, sign, memory.result, bestRanks, memory.pixels)
             })
     }
 
-    /// Its result counts the values until the last date.
+    /// Accumulates a sum. The result plane holds the count until `finish`.
     fileprivate static func sum(isMean: Bool) -> Self {
         Self(
             start: 0, stateBytes: 8, isOrdered: true,
-            add: { arb_accumulate($0, $2.state.assumingMemoryBound(to: Double.self), $2.result, $2.pixels) },
+            add: { values, _, memory in
+                let sums = memory.state.assumingMemoryBound(to: Double.self)
+                arb_accumulate(values, sums, memory.result, memory.pixels)
+            },
             finish: {
                 arb_finish_sums(
                     $0.state.assumingMemoryBound(to: Double.self), isMean ? 1 : 0, $0.result, $0.pixels)

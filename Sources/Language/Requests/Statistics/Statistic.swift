@@ -1,57 +1,73 @@
-/// How many values of a pixel become one. This is all that the language, the planner, the renderer and the
-/// metadata know of a statistic (HowToChange.md, A statistic).
+/// Describes a reduction of a pixel's time series to one value, such as the median. The parser, planner,
+/// renderer and metadata all work from this description (HowToChange.md, A statistic).
 public struct Statistic: Sendable {
-    /// The order in which a kernel gets its values; ties keep the order of the plan.
-    enum Order: Sendable { case time, planned, reversed, newest, leastCloud }
+    /// The order in which a kernel gets its values. `planned` is the job's order of scenes, which also breaks
+    /// ties.
+    package enum Order: Sendable { case time, planned, reversed, newest, leastCloud }
 
-    /// What the result's numbers are; colours and units follow from it.
+    /// The kind of quantity that results, which decides colours and units.
     enum Unit: Sendable { case input, mean, sum, count, spread, perYear, probability }
 
-    /// How a composite finds the one scene that gives a pixel.
+    /// How a composite selects the one scene that supplies a pixel.
     public enum Pick: Hashable, Sendable {
         /// The first scene with a value. Later scenes are not read once each pixel has one.
         case first
-        /// By comparing values. A scene without one counts as `worst` where it may still give other outputs.
+        /// Compares values. Nodata counts as `worst` if the scene may still supply other outputs.
         case byValue(worst: Float)
-        /// By comparing the reflectances of the bands that the value is made of.
+        /// Compares the reflectances of the output's bands.
         case bySpectrum
     }
 
-    /// What a rule does as `select` of an output without steps (Compositing.md, Rules).
-    struct Composite: Sendable {
-        /// nil: the value is made of all scenes.
+    /// The statistic's behaviour as a compositing method, without temporal resampling (Compositing.md,
+    /// Rules).
+    package struct Composite: Sendable {
+        /// Is nil if the value combines all scenes.
         var pick: Pick?
         /// Whether overlapping scenes of one pass count once. Outside composites they always do.
         var countsPasses = false
-        /// A form shows it below the rule.
+        /// The explanation in web forms.
         let hint: String
-        /// The help shows it where the name says too little.
+        /// Help text, if the name is not self-explanatory.
         var help: String?
-        /// The outputs have it behind the name.
+        /// The text that follows the name in the metadata of output files.
         var metadata = " of the index of each scene"
     }
 
-    /// The memory of one call of a kernel. NaN is no value.
-    struct Call {
+    /// The buffers of one kernel call. NaN means nodata.
+    package struct Call {
         /// A plane for each date.
-        let values: [UnsafePointer<Float>?]
-        /// The planes of a guide or of bands, those of a date side by side.
-        let others: [UnsafePointer<Float>?]
-        /// The time of each date.
-        let years: [Double]
+        package let values: [UnsafePointer<Float>?]
+        /// The planes of an index that ranks scenes, or of bands, grouped by date.
+        package let others: [UnsafePointer<Float>?]
+        /// The time of each date, in years.
+        package let years: [Double]
         /// One plane, or one for each band where the statistic `givesBands`.
-        let results: [UnsafeMutablePointer<Float>?]
-        /// A kernel that picks writes the place of its date here, from 1.
-        let chosen: UnsafeMutablePointer<UInt16>
-        let scratch: UnsafeMutableRawPointer
-        /// A multiple of 16.
-        let pixels: Int
+        package let results: [UnsafeMutablePointer<Float>?]
+        /// A kernel that selects a date writes that date's position here, counted from 1.
+        package let chosen: UnsafeMutablePointer<UInt16>
+        package let scratch: UnsafeMutableRawPointer
+        /// The number of pixels, a multiple of 16.
+        package let pixels: Int
+
+        package init(
+            values: [UnsafePointer<Float>?], others: [UnsafePointer<Float>?], years: [Double],
+            results: [UnsafeMutablePointer<Float>?], chosen: UnsafeMutablePointer<UInt16>,
+            scratch: UnsafeMutableRawPointer, pixels: Int
+        ) {
+            self.values = values
+            self.others = others
+            self.years = years
+            self.results = results
+            self.chosen = chosen
+            self.scratch = scratch
+            self.pixels = pixels
+        }
 
         var dates: Int { values.count }
         var bands: Int { others.count / Swift.max(1, dates) }
     }
 
-    /// A way to the kernel's bits that takes one date after the other, and so keeps no series.
+    /// An incremental form of the kernel, which gives identical results without storing the series.
     public struct Running: Sendable {
         /// A plane of results, and `stateBytes` for each of its pixels.
         public typealias Memory = (
@@ -61,41 +77,42 @@ public struct Statistic: Sendable {
         /// The result before the first date. The state begins as zeros.
         public let start: Float
         public let stateBytes: Int
-        /// Whether dates must come in the kernel's order. Otherwise `rank` tells their place in it, from 1.
+        /// Whether dates must be added in the kernel's order. Otherwise `rank` gives each date's position in
+        /// that order, from 1.
         public let isOrdered: Bool
         public let add: @Sendable (_ values: UnsafePointer<Float>, _ rank: Float, Memory) -> Void
         public var finish: @Sendable (Memory) -> Void = { _ in }
     }
 
-    /// Requests and the keys of tasks have it.
-    let name: String
+    /// The name in requests and task keys.
+    package let name: String
     let title: String
     /// Whether expressions can call it.
     var isFunction = true
     /// How many series it takes. The second is in `Call.others`.
-    var arguments = 1
-    /// nil: as `select`, too, it is a statistic over time.
+    package var arguments = 1
+    /// Is nil if it is computed as a statistic over time even when `select` names it.
     var composite: Composite?
-    var order = Order.time
+    package var order = Order.time
     /// Whether every scene must have a date.
     var usesDates = false
     let unit: Unit
-    /// The result of no values.
-    var empty = Float.nan
-    /// With fewer values it has no result.
-    var minValues = 1
-    var maxValues = Int.max
+    /// The result for a pixel without valid values.
+    package var empty = Float.nan
+    /// The minimum number of values that gives a result.
+    package var minValues = 1
+    package var maxValues = Int.max
     /// Whether all operands are bands, each of which gets a result.
-    var givesBands = false
-    /// Percentiles of one series share a sort.
+    package var givesBands = false
+    /// Is set if the statistic is a percentile. Percentiles of one series share a sort.
     var percent: Int?
-    var scratchBytes: @Sendable (_ dates: Int, _ operands: Int) -> Int = { _, _ in 0 }
-    /// Steps of arithmetic for a pixel, roughly.
-    var cost: @Sendable (_ dates: Int, _ operands: Int) -> Int = { dates, _ in dates }
-    /// nil: it needs all values of a pixel together.
-    var running: Running?
+    package var scratchBytes: @Sendable (_ dates: Int, _ operands: Int) -> Int = { _, _ in 0 }
+    /// The approximate number of arithmetic operations per pixel.
+    package var cost: @Sendable (_ dates: Int, _ operands: Int) -> Int = { dates, _ in dates }
+    /// Is nil if the statistic needs all values of a pixel at once.
+    package var running: Running?
     /// A pixel's result may depend on that pixel's values alone. Several threads call it at once.
-    let kernel: @Sendable (Call) -> Void
+    package let kernel: @Sendable (Call) -> Void
 }
 
 extension Statistic: Hashable {
