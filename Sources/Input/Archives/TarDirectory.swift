@@ -1,67 +1,70 @@
+import Basics
 import CGDAL
-public import Raster
+public import Files
 
-/// The headers in a tar (POSIX.1-2017, pax, "ustar Interchange Format"). GDAL leaves out, without a word,
-/// what lies behind the end of a file that was downloaded in part: a scene would lose bands.
+/// Checks that a tar file is complete by following its headers (POSIX.1-2017, pax, "ustar Interchange
+/// Format"). GDAL silently omits the missing members of a truncated download, so a scene would lose bands.
 public enum TarDirectory {
-    private static let block = 512
+    private static let blockBytes = 512
 
-    /// Walks from member to member up to the end. Of a packed tar only the beginning is read: the rest would
-    /// take as long as to unpack it.
+    /// Follows the member headers to the end of the file. A gzipped tar is checked only at its start, because
+    /// checking the rest would take as long as decompressing it.
     ///
     /// - Throws: `RasterError` when the file cannot be read, is no tar, or ends too early.
     public static func check(_ archive: String, called address: String? = nil) throws {
-        let shown = (address ?? archive).onOneLine
+        let name = (address ?? archive).onOneLine
         let size = VirtualFile.status(archive)?.size ?? 0
         let file = try VirtualFile.open(archive, called: address)
         defer { GDALFileClose(file) }
-        let isPacked = VirtualFile.piece(of: file, bytes: 2) == [0x1F, 0x8B]
-        let isCalledPacked = !archive.lowercased().hasSuffix(".tar")
-        // GDAL goes by the name. Some browsers unpack what they download, and keep the name.
-        if isPacked, !isCalledPacked {
+        let isGzipped = VirtualFile.piece(of: file, bytes: 2) == [0x1F, 0x8B]
+        let hasGzipName = !archive.lowercased().hasSuffix(".tar")
+        // GDAL picks the format by the extension. Some browsers decompress downloads but keep the name.
+        if isGzipped, !hasGzipName {
             throw RasterError(
-                "cannot read \(shown): the tar file is packed with gzip; rename it to \(shown).gz")
+                "cannot read \(name): the tar file is compressed with gzip; rename it to \(name).gz")
         }
-        if isPacked { return }
-        guard let isWhole = isWhole(file, bytes: size) else {
-            throw FileFault.error(of: archive, called: shown, expected: "a tar file")
+        if isGzipped { return }
+        guard let isComplete = isComplete(file, bytes: size) else {
+            throw FileDiagnosis.error(of: archive, called: name, expected: "a tar file")
         }
-        guard isWhole else {
+        guard isComplete else {
             throw RasterError(
-                "cannot read \(shown): the tar file is incomplete or damaged; download it again, or "
+                "cannot read \(name): the tar file is incomplete or damaged; download it again, or "
                     + "remove it from the job")
         }
-        guard !isCalledPacked else {
+        guard !hasGzipName else {
             throw RasterError(
-                "cannot read \(shown): the tar file is not packed, although its name says so; rename "
-                    + "it to end in .tar")
+                "cannot read \(name): the tar file is not compressed, although its name says so; rename it "
+                    + "to end in .tar"
+            )
         }
     }
 
-    /// Whether headers lead to the end; nil where not even the first one is any.
-    private static func isWhole(_ file: GDALFile, bytes size: Int) -> Bool? {
-        var place = 0
-        while place < size {
-            guard GDALFileSeek(file, vsi_l_offset(place)) == 0 else { return false }
-            let header = VirtualFile.piece(of: file, bytes: block)
+    /// Returns whether the headers reach the end of the file, or nil if the first header is invalid.
+    private static func isComplete(_ file: GDALFile, bytes size: Int) -> Bool? {
+        var offset = 0
+        while offset < size {
+            guard GDALFileSeek(file, vsi_l_offset(offset)) == 0 else { return false }
+            let header = VirtualFile.piece(of: file, bytes: blockBytes)
             // Blocks of zeros mark the end. Some programs leave them out.
-            if header.count == block, header.allSatisfy({ $0 == 0 }) { return true }
-            guard header.count == block, let length = length(of: header) else {
-                return place == 0 ? nil : false
+            if header.count == blockBytes, header.allSatisfy({ $0 == 0 }) { return true }
+            guard header.count == blockBytes, let length = length(of: header) else {
+                return offset == 0 ? nil : false
             }
-            place += block + (length + block - 1) / block * block
+            offset += blockBytes + (length + blockBytes - 1) / blockBytes * blockBytes
         }
-        return size == 0 ? nil : place == size
+        return size == 0 ? nil : offset == size
     }
 
-    /// Bytes of the member behind a header; nil when it is none.
+    /// Returns the size in bytes of the member that follows a header, or nil for an invalid header.
     private static func length(of header: [UInt8]) -> Int? {
+        // Bytes 148 to 155 hold the sum of all header bytes, in which they themselves count as spaces.
         guard let sum = octal(header[148..<156]) else { return nil }
-        let own = header.enumerated().reduce(0) {
+        let checksum = header.enumerated().reduce(0) {
             $0 + ((148..<156).contains($1.offset) ? 32 : Int($1.element))
         }
-        guard own == sum else { return nil }
-        // Sizes from 8 GiB on are binary.
+        guard checksum == sum else { return nil }
+        // Bytes 124 to 135 hold the size: in octal digits, or from 8 GiB on in binary with the top bit set.
         guard header[124] & 0x80 != 0 else { return octal(header[124..<136]) }
         return header[128..<136].reduce(0) { $0 << 8 & Int.max | Int($1) }
     }
@@ -73,7 +76,7 @@ public enum TarDirectory {
 }
 
 extension TarDirectory {
-    /// The same by the way that this process has to the file.
+    /// Checks a tar file on a local disk, another node or a server.
     ///
     /// - Throws: `RasterError` when the file cannot be read, is no tar, or ends too early.
     public static func check(_ archive: SourceAccess) throws {
