@@ -1,8 +1,8 @@
+import Basics
 import Foundation
-import Raster
 
-/// The files and folders in a folder of this machine's disks. Links are left out: other nodes do not follow
-/// them, and they may lead in circles. So are hidden names.
+/// Lists the files and subfolders of a local folder, except hidden ones. Symbolic links are skipped, because
+/// other nodes do not follow them and they may form cycles.
 struct FolderEntries {
     private(set) var files: [String] = []
     private(set) var folders: [String] = []
@@ -30,11 +30,11 @@ struct FolderEntries {
         folders.sort()
     }
 
-    /// Some file systems do not tell what a name is.
+    /// Looks up the type of an entry, which some file systems do not report in `readdir`.
     private mutating func add(_ name: String, in folder: String) {
-        var facts = stat()
-        guard lstat("\(folder)/\(name)", &facts) == 0 else { return }
-        switch facts.st_mode & S_IFMT {
+        var status = stat()
+        guard lstat("\(folder)/\(name)", &status) == 0 else { return }
+        switch status.st_mode & S_IFMT {
         case S_IFREG: files.append(name)
         case S_IFDIR: folders.append(name)
         default: break

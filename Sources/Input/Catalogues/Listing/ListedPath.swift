@@ -1,23 +1,23 @@
-public import Mosaic
+public import Requests
 
-/// What a node's list of scenes keeps of one folder or file: the scenes there, and where else to look.
+/// Records the scenes found at one folder or file, as an entry in a node's index of its local scenes.
 public struct ListedPath: Codable, Equatable, Sendable {
-    /// Changes with the files and folders that decided the rest; 0: some were still being written.
+    /// A hash that changes when the watched paths change, or 0 if some were still being written.
     public var stamp: UInt64 = 0
-    /// These files and folders, from the place on; the place itself is the empty name.
-    public var witnesses = [""]
+    /// The paths on which this entry depends, relative to its own. The empty string is the path itself.
+    public var watchedPaths = [""]
     public var scenes: [FoundScene] = []
-    /// Why a product gives no scene, as a sentence.
+    /// The error message if the path could not be read as a scene.
     public var problem: String?
-    /// Names in the folder at which scenes of their own may lie.
+    /// The names of the folder's files and subfolders that may contain further scenes.
     public var inner: [String] = []
 
-    /// Nothing is known yet.
+    /// Creates an empty entry.
     public init() {}
 
     enum CodingKeys: String, CodingKey {
         case stamp = "s"
-        case witnesses = "w"
+        case watchedPaths = "w"
         case scenes = "f"
         case problem = "p"
         case inner = "i"

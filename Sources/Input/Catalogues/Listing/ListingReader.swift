@@ -1,119 +1,124 @@
+import Basics
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Products
+import Projection
+import Requests
+import Scenes
 
-/// Finds out which scenes lie at a folder or file, as planning would. Of rasters at most a header is read. A
-/// reader is used by one thread.
+/// Scans local folders and files for a node's index of scenes, by the rules with which a job finds its input.
+/// It reads at most the headers of rasters, and is not thread-safe.
 public final class ListingReader {
     private var transforms: [CRS: CoordinateTransform] = [:]
     private let clock: () -> Double
 
-    /// Folders with more JSON files hold no band folder's item, and reading all of them takes long.
+    /// A folder with more JSON files is unlikely to be one scene, and reading them all would be slow.
     private static let maxItems = 1000
-    /// Rasters of a folder that are opened to see whether they are scenes of their own.
+    /// At most this many rasters per folder are opened to see whether each is a scene.
     private static let maxRasters = 1000
-    /// Folders of a product whose rasters are no images.
-    private static let besideImages = ["AUX_DATA", "QI_DATA"]
+    /// These folders of a SAFE product hold rasters that are not bands.
+    private static let auxiliaryFolders = ["AUX_DATA", "QI_DATA"]
 
-    /// A reader that knows nothing yet.
+    /// Creates a reader.
     ///
-    /// - Parameter clock: seconds since 1970, which tell how long ago a file changed.
+    /// - Parameter clock: returns the current time in seconds since 1970, to detect recent changes.
     public init(clock: @escaping () -> Double) { self.clock = clock }
 
-    /// Whether a place is as it was when it was read.
-    public static func isCurrent(_ place: ListedPath, at path: String) -> Bool {
-        place.stamp != 0 && place.stamp == PathStamp.of(path, place.witnesses)
+    /// Returns whether a path is unchanged since its index entry was made.
+    public static func isCurrent(_ entry: ListedPath, at path: String) -> Bool {
+        entry.stamp != 0 && entry.stamp == PathStamp.of(path, entry.watchedPaths)
     }
 
-    /// The scenes at a path, and the names in it at which there may be more. What cannot be read is told in
-    /// the place's `problem`.
+    /// Returns the scenes at a path, and the files and folders that may hold more. Errors go to `problem`.
     public func read(_ path: String) -> ListedPath {
-        var place = ListedPath()
-        var facts = stat()
-        // A link stands for a folder only where it is a root.
-        let isFolder = stat(path, &facts) == 0 && facts.st_mode & S_IFMT == S_IFDIR
+        var entry = ListedPath()
+        var status = stat()
+        // Following links affects only the configured top folders, because links below them are not listed.
+        let isFolder = stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
         do {
-            if isFolder { try readFolder(path, into: &place) } else { try readFile(path, into: &place) }
+            if isFolder { try readFolder(path, into: &entry) } else { try readFile(path, into: &entry) }
         } catch {
-            place.problem = "\(error)"
+            entry.problem = "\(error)"
         }
-        place.stamp = PathStamp.settled(path, place.witnesses, isReadable: place.problem == nil, now: clock())
-        return place
+        entry.stamp = PathStamp.ifStable(
+            path, entry.watchedPaths, isReadable: entry.problem == nil, now: clock())
+        return entry
     }
 
-    /// A place that is not read, until it changes.
-    public func passedOver(_ path: String, because reason: String) -> ListedPath {
-        var place = ListedPath()
-        place.problem = reason
-        place.stamp = PathStamp.of(path, place.witnesses)
-        return place
+    /// Returns an entry for a path that is skipped until it changes.
+    public func skipped(_ path: String, because reason: String) -> ListedPath {
+        var entry = ListedPath()
+        entry.problem = reason
+        entry.stamp = PathStamp.of(path, entry.watchedPaths)
+        return entry
     }
 
     // MARK: Folders
 
-    private func readFolder(_ path: String, into place: inout ListedPath) throws {
+    private func readFolder(_ path: String, into entry: inout ListedPath) throws {
         let entries = try FolderEntries(path)
         let files = SceneFiles()
         let xml = entries.files.filter(SafeProduct.isProductXML)
         if !xml.isEmpty || entries.folders.contains("GRANULE") {
-            place.witnesses += xml + Self.folders(in: path, from: "GRANULE")
+            entry.watchedPaths += xml + Self.folders(in: path, from: "GRANULE")
             let products = try SafeProduct.find(at: path, called: path, in: files, depth: 0)
             guard products.isEmpty else {
-                return try add(products.flatMap { try $0.drafts() }, files, at: path, to: &place)
+                return try add(products.flatMap { try $0.drafts() }, files, at: path, to: &entry)
             }
         }
         let unpacked = entries.folders.filter { $0.lowercased().hasSuffix(".safe") }
-        place.inner = entries.folders.filter { !Self.besideImages.contains($0) && $0 != "GRANULE" }
-        place.inner += SafeProduct.archives(among: entries.files, unpacked: unpacked)
-        place.inner += SceneArchive.landsat(among: entries.files, unpacked: entries.folders)
-        let tiers = entries.folders.filter { BandFileName.resolution(ofFolder: $0) != nil }
-        let isProduct = ProductFolder.isMeant(SourceAddress.name(of: path)) && entries.folders.isEmpty
-        guard isProduct || !tiers.isEmpty || entries.files.contains(where: BandFileName.isRaster) else {
+        entry.inner = entries.folders.filter { !Self.auxiliaryFolders.contains($0) && $0 != "GRANULE" }
+        entry.inner += SafeProduct.archives(among: entries.files, unpacked: unpacked)
+        entry.inner += SceneArchive.landsat(among: entries.files, unpacked: entries.folders)
+        let resolutionFolders = entries.folders.filter { BandFileName.resolution(ofFolder: $0) != nil }
+        let isProduct = ProductFolder.isProductName(SourceAddress.name(of: path)) && entries.folders.isEmpty
+        guard isProduct || !resolutionFolders.isEmpty || entries.files.contains(where: BandFileName.isRaster)
+        else {
             return
         }
-        try readBands(path, entries, files, isProduct: isProduct, into: &place)
-        if !place.scenes.isEmpty {
-            place.witnesses += tiers
-            place.inner.removeAll(where: tiers.contains)
+        try readBands(path, entries, files, isProduct: isProduct, into: &entry)
+        if !entry.scenes.isEmpty {
+            entry.watchedPaths += resolutionFolders
+            entry.inner.removeAll(where: resolutionFolders.contains)
         }
     }
 
-    /// Looks for a folder of bands, else for rasters that are scenes of their own.
+    /// Reads a folder as one file per band or, failing that, looks for rasters that are each a scene.
     private func readBands(
         _ path: String, _ entries: FolderEntries, _ files: SceneFiles, isProduct: Bool,
-        into place: inout ListedPath
+        into entry: inout ListedPath
     ) throws {
-        let items = entries.files.count { $0.lowercased().hasSuffix("json") }
-        guard items <= Self.maxItems else {
+        let jsonCount = entries.files.count { $0.lowercased().hasSuffix("json") }
+        guard jsonCount <= Self.maxItems else {
             throw SceneError(
-                "\(path.onOneLine) contains rasters and \(items) JSON files, too many to search "
-                    + "for their item; move the scenes to separate folders")
+                "\(path.onOneLine) contains rasters and \(jsonCount) JSON files, too many to search "
+                    + "for the rasters' STAC item; move the scenes to separate folders")
         }
         let rasters = try BandFolder.names(in: path, files).filter(BandFileName.isRaster)
         switch Result(catching: { try FolderScenes.drafts(folder: path, called: path, in: files) }) {
-        case .success(let drafts): return try add(drafts, files, at: path, to: &place)
+        case .success(let drafts): return try add(drafts, files, at: path, to: &entry)
         case .failure(let error):
-            let isMeant = isProduct || rasters.contains(where: Self.saysBand)
-            guard error is NoScene || !isMeant else { throw error }
+            let looksLikeScene = isProduct || rasters.contains(where: Self.isBandFileName)
+            guard error is NotAScene || !looksLikeScene else { throw error }
         }
-        let single = rasters.filter { !$0.contains("/") }
-        guard single.count <= Self.maxRasters else {
+        let topLevelRasters = rasters.filter { !$0.contains("/") }
+        guard topLevelRasters.count <= Self.maxRasters else {
             throw SceneError(
-                "\(path.onOneLine) contains \(single.count) rasters whose names do not say "
-                    + "which bands they are, and at most \(Self.maxRasters) are opened; move the "
+                "\(path.onOneLine) contains \(topLevelRasters.count) rasters whose names do not say "
+                    + "which bands they are (the limit is \(Self.maxRasters) such files); move the "
                     + "scenes to separate folders")
         }
-        place.inner += single
+        entry.inner += topLevelRasters
     }
 
-    /// Whether a file's name is that of a band, of whichever satellite.
-    private static func saysBand(_ name: String) -> Bool {
+    /// Returns whether a file is named like a band of any known satellite.
+    private static func isBandFileName(_ name: String) -> Bool {
         [Scene.Sensor.sentinel2, .landsat].contains { BandFileName(name, sensor: $0) != nil }
     }
 
-    /// The folders of a product's images, from the product's own on.
+    /// Lists a product's image folders recursively, relative to the product.
     private static func folders(in path: String, from name: String) -> [String] {
-        guard !besideImages.contains(SourceAddress.name(of: name)),
+        guard !auxiliaryFolders.contains(SourceAddress.name(of: name)),
             let entries = try? FolderEntries("\(path)/\(name)")
         else { return [] }
         return [name] + entries.folders.flatMap { folders(in: path, from: "\(name)/\($0)") }
@@ -121,23 +126,23 @@ public final class ListingReader {
 
     // MARK: Files
 
-    private func readFile(_ path: String, into place: inout ListedPath) throws {
+    private func readFile(_ path: String, into entry: inout ListedPath) throws {
         let files = SceneFiles()
         let finder = SceneFinder(bands: [:], files: files)
         switch Result(catching: { try finder.drafts(path, called: path) }) {
-        case .success(let found): try add(found.drafts, files, at: path, to: &place)
+        case .success(let found): try add(found.drafts, files, at: path, to: &entry)
         case .failure(let error):
-            // Most rasters are no scenes: nothing names their bands.
-            let isArchive = SceneArchive.isNamed(path)
-            let isDamaged = error is RasterError && ProductFolder.isMeant(SourceAddress.name(of: path))
-            if !(error is NoScene), isArchive || isDamaged { throw error }
+            // Most rasters are not scenes, because nothing names their bands.
+            let isArchive = SceneArchive.hasArchiveExtension(path)
+            let isDamaged = error is RasterError && ProductFolder.isProductName(SourceAddress.name(of: path))
+            if !(error is NotAScene), isArchive || isDamaged { throw error }
         }
     }
 
     // MARK: Scenes
 
     private func add(
-        _ drafts: [SceneDraft], _ files: SceneFiles, at path: String, to place: inout ListedPath
+        _ drafts: [SceneDraft], _ files: SceneFiles, at path: String, to entry: inout ListedPath
     ) throws {
         guard path.allSatisfy({ $0.unicodeScalars.allSatisfy(\.isPrintable) }) else {
             throw SceneError("the name of \(path.onOneLine) contains control characters; rename it")
@@ -150,16 +155,16 @@ public final class ListingReader {
             scene.bandNames = bands.keys.sorted()
             scene.footprint = draft.footprint
             if scene.footprint == nil, let band = bands.min(by: { $0.key < $1.key })?.value {
-                if let file = PeerAddress.file(band.address), file.hasPrefix(path + "/") {
-                    place.witnesses.append(String(file.dropFirst(path.count + 1)))
+                if let file = Location(fileOf: band.address).localFile, file.hasPrefix(path + "/") {
+                    entry.watchedPaths.append(String(file.dropFirst(path.count + 1)))
                 }
                 scene.footprint = try footprint(of: band.address, files)
             }
-            place.scenes.append(scene)
+            entry.scenes.append(scene)
         }
     }
 
-    /// The rectangle of a raster, by its header; nil when PROJ finds no place for it.
+    /// Returns a raster's footprint from its header, or nil if PROJ cannot transform it.
     private func footprint(of address: String, _ files: SceneFiles) throws -> Footprint? {
         let grid = try files.info(address).grid
         let transform = try transforms[grid.crs] ?? CoordinateTransform(from: grid.crs, to: .wgs84)
@@ -174,7 +179,7 @@ public final class ListingReader {
 }
 
 extension FoundScene {
-    /// What names and metadata tell of a scene on a disk.
+    /// Creates the index record of a local scene from its metadata.
     fileprivate init(_ about: Acquisition) {
         self.init(id: about.id, collection: ListedCollection(about).rawValue, sensor: about.sensor)
         name(about.product)

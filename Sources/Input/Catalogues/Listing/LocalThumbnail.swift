@@ -1,15 +1,19 @@
+import Basics
+import Formats
 import Foundation
-public import Mosaic
-import Raster
+import Products
+public import Requests
+import Scenes
+import Writers
 
-/// Small pictures of scenes on this machine's disks.
-public enum ListedPicture {
-    /// Pixels of the longer side.
+/// Renders thumbnails of the scenes on this machine's disks.
+public enum LocalThumbnail {
+    /// The length of the longer side in pixels.
     private static let side = 256
-    /// Reflectance that is shown white; clouds and snow are beyond it.
+    /// The reflectance that is drawn as white. Clouds and snow exceed it.
     private static let white = 0.35
 
-    /// A scene as the eye would see it; in grey when it lacks a colour.
+    /// Renders a scene in true colour, or in grey if it lacks red, green or blue.
     ///
     /// - Throws: `SceneError` or `RasterError` when it cannot be read.
     public static func draw(_ scene: FoundScene) throws -> QuickLook {
@@ -19,29 +23,29 @@ public enum ListedPicture {
         var request = MosaicRequest()
         request.scenes = [scene.address ?? ""]
         let resolver = SceneResolver(request: request, needed: Set(wanted))
-        guard let own = try resolver.resolve().first(where: { $0.id == scene.id }) else {
+        guard let resolved = try resolver.resolve().first(where: { $0.id == scene.id }) else {
             throw SceneError("the scene \(scene.id.onOneLine) no longer exists")
         }
-        let bands = wanted.compactMap { own.bands[$0] }
+        let bands = wanted.compactMap { resolved.bands[$0] }
         let samples = try bands.map {
             try resolver.sources.sampled($0.file).sample(band: $0.number, side: side, isWhole: true)
         }
         guard let first = samples.first,
             samples.allSatisfy({ ($0.columns, $0.rows) == (first.columns, first.rows) }),
-            let picture = QuickLook(
+            let image = QuickLook(
                 Data(
-                    try SmallPicture.png(
+                    try SmallImage.png(
                         columns: first.columns, rows: first.rows, planes: planes(samples, bands))))
-        else { throw SceneError("the bands of \(scene.id.onOneLine) cannot be shown as a picture") }
-        return picture
+        else { throw SceneError("the bands of \(scene.id.onOneLine) cannot be shown as an image") }
+        return image
     }
 
-    /// Three colours and opacity; one band stands for all three.
+    /// Returns the red, green, blue and alpha planes. A single band is used for all three colours.
     private static func planes(_ samples: [BandSample], _ bands: [Band]) -> [UInt8] {
         var opacity = [UInt8](repeating: 0, count: samples[0].values.count)
         let shades = zip(samples, bands).map { sample, band in
             sample.values.enumerated().map { place, value -> UInt8 in
-                guard value.isFinite, value != band.nodata, value != 0 else { return 0 }
+                guard value.isFinite, value != band.nodata.value, value != 0 else { return 0 }
                 opacity[place] = 255
                 let reflectance = band.radiometry.scale * (value + band.radiometry.offset)
                 // The eye tells dark shades apart better than bright ones.

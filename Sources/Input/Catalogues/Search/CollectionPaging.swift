@@ -1,72 +1,69 @@
+import Basics
 public import Foundation
-import Mosaic
-import Raster
+public import Products
 
-/// Asks for the names of all collections of a STAC API, page by page. Pure, as `ItemPaging` is.
+/// Pages through the collections of a STAC API. It does no I/O: the caller sends each `request`, and reports
+/// the response.
 public struct CollectionPaging {
-    /// Those that came so far, in their order.
+    /// The collection names received so far, in order.
     public private(set) var names: [String] = []
 
     private let root: APIRoot
     private let service: String
-    private var way: PageWay?
-    private var spares: [PageWay] = []
+    private var current: PageQuery?
+    private var fallbacks: [PageQuery] = []
     private var pages = 0
 
-    /// Pages that are asked for, at most: who links to more of them goes round in a circle.
+    /// More pages than this are taken for a cycle of links.
     private static let maxPages = 100
-    /// Sizes of the first page, the last one being the server's own.
+    /// The page sizes to try in turn. nil uses the server's default.
     private var sizes: [Int?] = [1000, 100, nil]
 
     /// - Parameters:
     ///   - root: the API's landing page.
-    ///   - service: what messages call it.
-    /// - Throws: `SceneError` for an address that is none.
+    ///   - service: the service's name in messages.
+    /// - Throws: `SceneError` for an invalid address.
     public init(at root: String, of service: String) throws {
         (self.root, self.service) = (try APIRoot(root), service)
-        begin()
+        startWithNextPageSize()
     }
 
-    private mutating func begin() {
-        way = PageWay(url: root.place("/collections"))
-        if let size = sizes.removeFirst() { way?.limit(to: size) }
+    private mutating func startWithNextPageSize() {
+        current = PageQuery(url: root.place("/collections"))
+        if let size = sizes.removeFirst() { current?.limit(to: size) }
     }
 
-    /// The next request; nil when all names are there.
-    public var request: PageRequest? { way?.request }
+    /// The next request, or nil once all names have been received.
+    public var request: PageRequest? { current?.request }
 
-    /// Takes a page.
+    /// Processes the response with a page.
     ///
-    /// - Throws: `SceneError` when it is no list of collections.
+    /// - Throws: `SceneError` when it is not a list of collections.
     public mutating func take(_ bytes: Data) throws {
-        let json = try Json(
-            parsing: Array(bytes), called: "the collections of \(service)",
-            remedy: "check that the address is that of a STAC API")
+        let json = try Json(stacResponse: bytes, called: "the collections of \(service)")
         guard let collections = json["collections"]?.array else {
             throw SceneError(
-                "\(service.onOneLine) has no list of collections; check that the address is that of a STAC "
-                    + "API")
+                "\(service.onOneLine) has no list of collections; check that the URL points to a STAC API")
         }
         let known = Set(names)
         let new = collections.compactMap { $0["id"]?.string }.filter { !known.contains($0) }
         names += new
         pages += 1
-        let ways = way.map { root.next(after: json, by: $0) } ?? []
-        way = new.isEmpty || pages == Self.maxPages ? nil : ways.first
-        spares = Array(ways.dropFirst())
+        let candidates = current.map { root.next(after: json, by: $0) } ?? []
+        current = new.isEmpty || pages == Self.maxPages ? nil : candidates.first
+        fallbacks = Array(candidates.dropFirst())
     }
 
-    /// Takes a refusal of the current page.
+    /// Handles a rejection of the current request.
     ///
-    /// - Returns: false when there is no other way to ask for it. Names of earlier pages are good all the
-    ///   same.
-    public mutating func refused() -> Bool {
-        if !spares.isEmpty {
-            way = spares.removeFirst()
+    /// - Returns: false if no alternative is left and no page was received. Earlier pages remain valid.
+    public mutating func handleRejection() -> Bool {
+        if !fallbacks.isEmpty {
+            current = fallbacks.removeFirst()
         } else if pages == 0, !sizes.isEmpty {
-            begin()
+            startWithNextPageSize()
         } else {
-            way = nil
+            current = nil
             return pages > 0
         }
         return true

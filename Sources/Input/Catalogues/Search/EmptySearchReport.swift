@@ -1,25 +1,26 @@
-public import Mosaic
+public import Basics
+public import Requests
 
 /// Says why a search found nothing, and which dates and cloud limits would find something.
-public struct SceneAbsence: Sendable {
-    /// What was asked for.
+public struct EmptySearchReport: Sendable {
+    /// The criteria of the search.
     public var filter: SceneFilter
-    /// Who was asked, and for what: `earth-search has no sentinel-2-l2a`.
+    /// The start of the message, such as `earth-search has no sentinel-2-l2a`.
     public var subject: String
-    /// Scenes of the place from the same dates, with any clouds.
+    /// The scenes that match the area and dates, with any cloud cover.
     public var cloudier: [FoundScene] = []
-    /// Scenes of the place from other dates, within the cloud limit.
-    public var others: [FoundScene] = []
-    /// What helps where neither dates nor clouds do.
+    /// The scenes that match the area and cloud limit, on other dates.
+    public var onOtherDates: [FoundScene] = []
+    /// The advice to give if neither other dates nor a higher cloud limit would help.
     public var remedy = "check the area, or use other dates"
 
-    /// Nothing was found for `filter`.
+    /// Starts the explanation for a `filter` that matched nothing.
     public init(_ filter: SceneFilter, subject: String) { (self.filter, self.subject) = (filter, subject) }
 
-    /// Days before and after the period in which it is worth to look, near ones first.
-    public static let reach = [20.0, 120, 1100]
+    /// The margins in days by which the period is widened, in turn, to find the nearest dates.
+    public static let marginDays = [20.0, 120, 1100]
 
-    /// The days before or after the period that was asked for; nil where it is open.
+    /// Returns the periods just before and after the requested dates, except at an open end.
     public static func periods(around dates: DateRange?, within days: Double, now: Double) -> [DateRange] {
         let before = dates?.start.map { DateRange(from: $0 - days * 86_400, to: $0 - 1) }
         let after = dates?.end.flatMap { end in
@@ -28,7 +29,7 @@ public struct SceneAbsence: Sendable {
         return [before, after].compactMap { $0 }
     }
 
-    /// The sentence, with remedies in numbers.
+    /// The error message, with the cloud limit and dates that would find scenes.
     public var sentence: String {
         var text = subject
         if let area = filter.area { text += " in the area (\(area.sentence))" }
@@ -43,23 +44,25 @@ public struct SceneAbsence: Sendable {
         guard !cloudier.isEmpty else { return nil }
         let count = SceneFilter.acquisitions(in: cloudier)
         guard let least = cloudier.compactMap(\.cloudCover).min() else {
-            return "nothing says how cloudy the \(count == 1 ? "acquisition" : "\(count) acquisitions") then "
-                + "\(count == 1 ? "is" : "are"); search without a cloud limit"
+            return
+                "the cloud cover of the \(count == 1 ? "acquisition" : "\(count) acquisitions") in "
+                + "that period is unknown; search without a cloud limit"
         }
-        return "the clearest of \(count) acquisition\(count == 1 ? "" : "s") then has "
-            + "\(Self.percent(least)) clouds; use a limit of \(Int(least.rounded(.up)))"
+        return
+            "the clearest of \(count) acquisition\(count == 1 ? "" : "s") in that period has "
+            + "\(Self.percent(least)) clouds; use a cloud limit of \(Int(least.rounded(.up)))"
     }
 
     private var dateRemedy: String? {
         let (start, end) = (filter.dates?.start ?? -.infinity, filter.dates?.end ?? .infinity)
-        let before = latest(of: others) { $0 < start }
-        let after = latest(of: others, isReversed: true) { $0 > end }
+        let before = latest(of: onOtherDates) { $0 < start }
+        let after = latest(of: onOtherDates, isReversed: true) { $0 > end }
         let near = [before, after].compactMap { $0 }
         return near.isEmpty ? nil : "the nearest dates are " + near.joined(separator: " and ")
     }
 
-    /// The last day on which scenes were acquired at a time that `isWanted`, with its clouds; the first one,
-    /// when the order is reversed.
+    /// Formats the day and cloud cover of the latest scene whose time satisfies `isWanted`, or of the
+    /// earliest if `isReversed` is set.
     private func latest(
         of scenes: [FoundScene], isReversed: Bool = false, _ isWanted: (Double) -> Bool
     ) -> String? {

@@ -1,14 +1,15 @@
+import Basics
 import Foundation
-public import Mosaic
+public import Requests
 
-/// Found scenes as GeoJSON: STAC items with what was kept of them, for maps and other programs, and for
-/// `arbutus run FILE`.
+/// Writes search results as a GeoJSON collection of STAC items, for maps, other programs and `arbutus run
+/// FILE`.
 public enum FoundItems {
     /// A collection of features as text, indented, with sorted keys.
     ///
     /// - Parameters:
-    ///   - names: what nodes are called, by their ids.
-    ///   - others: further members of the collection, values of JSON.
+    ///   - names: the display names of nodes, by id.
+    ///   - others: further JSON members of the collection.
     /// - Throws: when a number is not finite; no item has one.
     public static func geoJSON(
         _ scenes: [FoundScene], nodes names: [String: String] = [:], others: [String: Any] = [:]
@@ -26,7 +27,7 @@ public enum FoundItems {
         var assets = Dictionary(scene.bands.map { ($0.value.asset, asset($0.key, $0.value)) }) { first, _ in
             first
         }
-        // Which files it has, is known to who reads it.
+        // A scene on a node's disk has only a path. Its files are found when it is read.
         if let address = scene.address { assets["scene"] = ["href": address, "roles": ["data"]] }
         var properties = properties(scene)
         if let nodes = scene.nodes { properties["arbutus:nodes"] = nodes.map { names[$0] ?? $0 } }
@@ -37,8 +38,8 @@ public enum FoundItems {
         ]
         guard let rings = scene.footprint?.rings, !rings.isEmpty else { return feature }
         let polygons = rings.map { ring -> [[[Double]]] in
-            let corners = stride(from: 0, to: ring.count - 1, by: 2).map { [ring[$0], ring[$0 + 1]] }
-            return [corners.first == corners.last ? corners : corners + corners.prefix(1)]
+            let vertices = stride(from: 0, to: ring.count - 1, by: 2).map { [ring[$0], ring[$0 + 1]] }
+            return [vertices.first == vertices.last ? vertices : vertices + vertices.prefix(1)]
         }
         feature["geometry"] = ["type": "MultiPolygon", "coordinates": polygons]
         let (x, y) = (polygons.joined().joined().map { $0[0] }, polygons.joined().joined().map { $0[1] })
@@ -46,7 +47,7 @@ public enum FoundItems {
         return feature
     }
 
-    /// What an item says of a scene beside its place and files: texts, numbers, and `true` or `false`.
+    /// Returns a scene's STAC properties as strings, numbers and booleans.
     public static func properties(_ scene: FoundScene) -> [String: Any] {
         let constellation: [Scene.Sensor: String] = [.sentinel2: "sentinel-2", .landsat: "landsat"]
         let satellites: [String: String] = ["landsat7": "landsat-7", "landsat8": "landsat-8"]

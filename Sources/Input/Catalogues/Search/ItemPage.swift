@@ -1,33 +1,38 @@
-public import Mosaic
+import Basics
+import Products
+public import Requests
+public import Scenes
 
-/// The items of a page that were on none before it. Reading them takes longer than fetching them, and may
-/// happen while the next page is on its way.
+/// Holds the new items on one page of STAC search results. Converting them to scenes takes longer than
+/// fetching them, so it can run while the next page is downloaded.
 public struct ItemPage: Sendable {
     private let features: [Json]
     private let reader: ItemReader
 
     init(_ features: [Json], _ reader: ItemReader) { (self.features, self.reader) = (features, reader) }
 
-    /// What the items give.
+    /// The result of converting the items.
     public struct Contents: Sendable {
         public var scenes: [FoundScene] = []
-        /// Items that give no scene, each with the reason: `"S2A_…" has no red`.
+        /// A message for each unusable item, such as `"S2A_…" has no red`.
         public var leftOut: [String] = []
-        /// What the items that the filter rejects have in its properties.
+        /// The filtered properties of the items that the filter rejected.
         public var rejected: [[String: ItemFilter.Value]] = []
-        /// Those of the scenes' items, where the reader keeps them.
+        /// All properties of the accepted items, if the reader keeps them.
         public var properties: [[String: ItemFilter.Value]] = []
 
-        /// Nothing.
+        /// Creates an empty result.
         public init() {}
     }
 
     /// Reads the items.
     public func read() -> Contents {
         features.reduce(into: Contents()) { contents, feature in
-            if let filter = reader.wishes.filter {
-                let own = StacItem.properties(of: feature, filter.names)
-                guard filter.holds(for: own) == true else { return contents.rejected.append(own) }
+            if let filter = reader.readOptions.filter {
+                let properties = StacItem.properties(of: feature, filter.names)
+                guard filter.holds(for: properties) == true else {
+                    return contents.rejected.append(properties)
+                }
             }
             do {
                 contents.scenes.append(try reader.scene(feature))
@@ -40,13 +45,13 @@ public struct ItemPage: Sendable {
         }
     }
 
-    /// Whether there are items, and the first ones are of no use.
-    var givesNothing: Bool {
+    /// Whether the first three items yield no scene, and at least one of them is unusable.
+    var startsWithUnusableItems: Bool {
         let first = ItemPage(Array(features.prefix(3)), reader).read()
         return first.scenes.isEmpty && !first.leftOut.isEmpty
     }
 }
 
 extension ItemReader.LeftOut: CustomStringConvertible {
-    var description: String { "\(id) \(reason)" }
+    package var description: String { "\(id) \(reason)" }
 }

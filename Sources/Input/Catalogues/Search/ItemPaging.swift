@@ -1,97 +1,100 @@
+import Basics
 public import Foundation
-import Mosaic
+public import Products
+import Requests
+public import Scenes
 
-/// Asks for all items of one search, page by page, also where a server loses its way. Pure: send `request`,
-/// hand over what came with `take` or `refused`, and go on until there is no request.
+/// Pages through the results of a STAC search, and works around servers with faulty pagination. It does no
+/// I/O: send `request`, report the response (`take`, `handleRejection`), and repeat until it is nil.
 public struct ItemPaging {
     private let search: ItemSearch
     private let reader: ItemReader
     private let root: APIRoot
     private var pageSize: Int
-    /// That of the last page that came.
-    private var goodSize: Int
+    /// The page size of the last successful request.
+    private var lastAcceptedSize: Int
+    /// Whether requests omit the STAC `query` and `fields` extensions, which some servers reject.
     private var isPlain = false
-    /// Whether the server knows `GET` alone.
-    private var isQuery = false
-    /// How the current page is asked for.
-    private var way: PageWay
-    /// Others that may give the same page: what a link means is not always what it says.
-    private var spares: [PageWay] = []
-    private var isLinked = false
-    private var isOver = false
+    /// Whether the server supports only `GET`.
+    private var usesGET = false
+    private var current: PageQuery
+    /// Alternative requests for the same page, because `next` links are sometimes wrong.
+    private var fallbacks: [PageQuery] = []
+    /// Whether the current request comes from a `next` link.
+    private var followsLink = false
+    private var isFinished = false
 
-    private var seen: Set<String> = []
-    /// How many items there are, as the first page says.
-    private var matched: Int?
-    /// Whether there ever was a link to another page.
+    private var seenIDs: Set<String> = []
+    /// The total number of matching items, as the first page reports it.
+    private var reportedCount: Int?
+    /// Whether any response so far had a `next` link.
     private var hasLinks = false
-    /// Pages without an item since the last one with some.
+    /// The number of consecutive empty pages.
     private var emptyPages = 0
-    /// The time of the last item that had one.
+    /// The acquisition time of the last item that had a date.
     private var lastTime: Double?
     private var order = TimeOrder.unknown
     private enum TimeOrder { case unknown, newestFirst, oldestFirst, none }
 
     /// - Parameter root: the API's landing page.
-    /// - Throws: `SceneError` for an address that is none.
+    /// - Throws: `SceneError` for an invalid address.
     public init(_ search: ItemSearch, at root: String, reader: ItemReader) throws {
         self.root = try APIRoot(root)
         var (reader, search) = (reader, search)
-        search.properties = reader.keepsProperties ? nil : reader.wishes.filter?.names ?? []
+        search.properties = reader.keepsProperties ? nil : reader.readOptions.filter?.names ?? []
         reader.root = self.root
         (self.search, self.reader) = (search, reader)
-        (pageSize, goodSize) = (search.pageSize, search.pageSize)
-        way = PageWay(url: self.root.place("/search"), body: search.members(isPlain: false))
+        (pageSize, lastAcceptedSize) = (search.pageSize, search.pageSize)
+        current = PageQuery(url: self.root.place("/search"), body: search.members(isPlain: false))
     }
 
-    /// The next request; nil when all items are there.
-    public var request: PageRequest? { isOver ? nil : way.request }
+    /// The next request, or nil once all items have been received.
+    public var request: PageRequest? { isFinished ? nil : current.request }
 
-    /// Items that the server counted and did not give.
-    public var shortfall: Int { max(0, (matched ?? 0) - seen.count) }
+    /// The number of items that the server reported but did not return.
+    public var shortfall: Int { max(0, (reportedCount ?? 0) - seenIDs.count) }
 
-    // MARK: What came
+    // MARK: Responses
 
-    /// Takes a page.
+    /// Processes the response with a page, and returns its new items.
     ///
-    /// - Throws: `SceneError` when it is no list of items.
+    /// - Throws: `SceneError` when it is not a list of items.
     public mutating func take(_ bytes: Data) throws -> ItemPage {
         let host = root.address.host ?? "the server"
-        let json = try Json(
-            parsing: Array(bytes), called: "the response of \(host)",
-            remedy: "check that the address is that of a STAC API")
+        let json = try Json(stacResponse: bytes, called: "the response of \(host)")
         guard let features = json["features"]?.array else {
             throw SceneError(
-                "the response of \(host) is not a list of items; check that the address is that of a "
-                    + "STAC API")
+                "the response of \(host) is not a list of items; check that the URL points to a STAC API")
         }
-        if matched == nil {
-            matched = (json["numberMatched"] ?? json["context"]?["matched"])?.number.map { Int(max(0, $0)) }
+        if reportedCount == nil {
+            reportedCount = (json["numberMatched"] ?? json["context"]?["matched"])?.number.map {
+                Int(max(0, $0))
+            }
         }
-        goodSize = pageSize
-        let known = seen.count
-        // A link may have lost the search, and then leads through all that the server has.
-        let wanted = isLinked ? features.filter { search.fits($0) } : features
+        lastAcceptedSize = pageSize
+        let countBefore = seenIDs.count
+        // A link may omit the search parameters, and then pages through the whole catalogue.
+        let wanted = followsLink ? features.filter { search.fits($0) } : features
         let page = ItemPage(wanted.filter { isNew($0) }, reader)
-        if known == 0, !isPlain, page.givesNothing {
-            // The assets have other names than those that were asked for.
+        if countBefore == 0, !isPlain, page.startsWithUnusableItems {
+            // The requested asset keys may not exist on this server, so search again for complete items.
             restart()
             return ItemPage([], reader)
         }
-        advance(json, count: features.count, isNew: seen.count > known)
+        advance(json, count: features.count, isNew: seenIDs.count > countBefore)
         return page
     }
 
-    /// Whether an item was on no page before.
+    /// Records an item's id, and returns whether no earlier page had the item.
     private mutating func isNew(_ feature: Json) -> Bool {
         let name = "\(feature["collection"]?.string ?? "")/\(feature["id"]?.string ?? "")"
-        guard seen.insert(name).inserted else { return false }
+        guard seenIDs.insert(name).inserted else { return false }
         let time = feature["properties"]?[first: "datetime", "start_datetime"]?.string
-        if let seconds = time.flatMap(Timestamp.seconds) { note(seconds) }
+        if let seconds = time.flatMap(Timestamp.seconds) { updateOrder(seconds) }
         return true
     }
 
-    private mutating func note(_ time: Double) {
+    private mutating func updateOrder(_ time: Double) {
         defer { lastTime = time }
         guard let last = lastTime else { return }
         switch order {
@@ -104,33 +107,34 @@ public struct ItemPaging {
 
     /// Chooses the next request after a page.
     private mutating func advance(_ json: Json, count: Int, isNew: Bool) {
-        let before = request
+        let previousRequest = request
         emptyPages = count == 0 ? emptyPages + 1 : 0
-        let ways = root.next(after: json, by: way)
-        hasLinks = hasLinks || !ways.isEmpty
-        // Who filters after paging gives pages without items, and others link to them for ever.
-        let isWorthIt = isNew || (1...2).contains(emptyPages) && seen.count < matched ?? .max
-        if isWorthIt, let next = ways.first {
-            (way, spares, isLinked) = (next, Array(ways.dropFirst()), true)
-            if next.body != nil || pageSize < search.pageSize { way.limit(to: pageSize) }
-            if request != before { return }
+        let candidates = root.next(after: json, by: current)
+        hasLinks = hasLinks || !candidates.isEmpty
+        // Servers that filter after paging return empty pages, while others link to empty pages for ever.
+        let shouldFollow = isNew || (1...2).contains(emptyPages) && seenIDs.count < reportedCount ?? .max
+        if shouldFollow, let next = candidates.first {
+            (current, fallbacks, followsLink) = (next, Array(candidates.dropFirst()), true)
+            if next.body != nil || pageSize < search.pageSize { current.limit(to: pageSize) }
+            if request != previousRequest { return }
         }
         // Some servers give no link to the last page, or none after a number of pages, or one that leads
         // back to the first.
-        let mayHaveMore = matched.map { seen.count < $0 } ?? (isNew && isFull(count))
-        guard mayHaveMore, continueByDate(), request != before else {
-            isOver = true
+        let mayHaveMore = reportedCount.map { seenIDs.count < $0 } ?? (isNew && isFull(count))
+        guard mayHaveMore, continueByDate(), request != previousRequest else {
+            isFinished = true
             return
         }
     }
 
-    /// Whether a page has as many items as the server gives: that may be fewer than were asked for, and is a
-    /// round number then.
+    /// Returns whether a page of `count` items seems full. A server may cap pages below the requested size,
+    /// usually at a round number.
     private func isFull(_ count: Int) -> Bool {
         count >= pageSize || !hasLinks && count >= 10 && count.isMultiple(of: 10)
     }
 
-    /// Asks for what is older than the last item, or newer, as the order is.
+    /// Requests the items that are older than the last one, or newer if the results are sorted oldest first.
+    /// Returns false if the order or the date is unknown.
     private mutating func continueByDate() -> Bool {
         guard let last = lastTime else { return false }
         var rest = search
@@ -139,100 +143,100 @@ public struct ItemPaging {
         case .oldestFirst: rest.dates = DateRange(from: last.rounded(.down), to: search.dates?.end)
         case .unknown, .none: return false
         }
-        ask(for: rest)
+        requestFirstPage(for: rest)
         return true
     }
 
     /// Asks for the first page of a search.
-    private mutating func ask(for search: ItemSearch) {
+    private mutating func requestFirstPage(for search: ItemSearch) {
         var search = search
         search.pageSize = pageSize
-        way =
-            isQuery
-            ? byQuery(search)
-            : PageWay(url: root.place("/search"), body: search.members(isPlain: isPlain))
-        (spares, isLinked) = ([], false)
+        current =
+            usesGET
+            ? getRequest(search)
+            : PageQuery(url: root.place("/search"), body: search.members(isPlain: isPlain))
+        (fallbacks, followsLink) = ([], false)
     }
 
-    // MARK: What did not
+    // MARK: Failures
 
-    /// Pages that every server gives, the larger ones first.
-    private static let modestPages = [100, 50, 20, 10]
+    /// Page sizes that servers commonly accept, largest first.
+    private static let fallbackPageSizes = [100, 50, 20, 10]
 
-    /// Takes a refusal: asks for less, or in plainer words.
+    /// Handles a failed request by choosing a smaller page or a simpler query.
     ///
     /// - Parameters:
-    ///   - status: of HTTP; nil when the answer took too long or broke off.
-    ///   - words: what the server said.
-    /// - Returns: false when the same request would be all that is left.
-    public mutating func refused(_ status: Int?, _ words: String = "") -> Bool {
-        // What 401, 407, 408, 425 and 429 say is no matter of words.
-        let isDisliked = status.map {
+    ///   - status: the HTTP status, or nil if the response timed out or was cut off.
+    ///   - message: the server's error message.
+    /// - Returns: false if no alternative request is left.
+    public mutating func handleRejection(_ status: Int?, _ message: String = "") -> Bool {
+        // Rephrasing the query does not help with 401, 407, 408, 425 and 429.
+        let isBadRequest = status.map {
             $0 == 501 || (400..<500).contains($0) && ![401, 407, 408, 413, 425, 429].contains($0)
         }
-        if isDisliked == true, !spares.isEmpty {
-            way = spares.removeFirst()
-            if way.body != nil || pageSize < search.pageSize { way.limit(to: pageSize) }
+        if isBadRequest == true, !fallbacks.isEmpty {
+            current = fallbacks.removeFirst()
+            if current.body != nil || pageSize < search.pageSize { current.limit(to: pageSize) }
             return true
         }
         switch status {
         case nil, 413, 500, 502, 504:
             guard pageSize <= 10 else {
                 pageSize /= 2
-                way.limit(to: pageSize)
+                current.limit(to: pageSize)
                 return true
             }
         case 503:
-            // Servers behind a gateway say so, too, when a page takes too long.
+            // Servers behind a gateway also return 503 when a page takes too long.
             guard pageSize <= 50 else {
                 pageSize = 50
-                way.limit(to: pageSize)
+                current.limit(to: pageSize)
                 return true
             }
             return false
         default:
-            guard isDisliked == true else { return false }
-            if seen.isEmpty { return status != 403 && beginOtherwise(status, words.lowercased()) }
+            guard isBadRequest == true else { return false }
+            if seenIDs.isEmpty { return status != 403 && retryFirstPage(status, message.lowercased()) }
         }
-        // A link that leads nowhere is no reason to lose what lies behind it.
-        guard isLinked else { return false }
-        pageSize = goodSize
+        // After a broken link, the remaining items can still be requested by date.
+        guard followsLink else { return false }
+        pageSize = lastAcceptedSize
         return continueByDate()
     }
 
     /// Asks for the first page in another way.
-    private mutating func beginOtherwise(_ status: Int?, _ words: String) -> Bool {
-        let smaller = Self.modestPages.first { $0 < pageSize }
-        if let smaller, ["limit", "page size", "page_size", "pagesize"].contains(where: words.contains) {
+    private mutating func retryFirstPage(_ status: Int?, _ message: String) -> Bool {
+        let smaller = Self.fallbackPageSizes.first { $0 < pageSize }
+        if let smaller, ["limit", "page size", "page_size", "pagesize"].contains(where: message.contains) {
             pageSize = smaller
-            way.limit(to: smaller)
+            current.limit(to: smaller)
             return true
         }
-        if !isPlain, way.body != nil {
+        if !isPlain, current.body != nil {
             restart()
             return true
         }
-        if way.body != nil, [404, 405, 501].contains(status) {
-            isQuery = true
-            ask(for: search)
+        if current.body != nil, [404, 405, 501].contains(status) {
+            usesGET = true
+            requestFirstPage(for: search)
             return true
         }
-        // It does not say what it minds.
+        // The server gave no usable reason, so try a smaller page.
         guard let smaller = smaller, smaller >= 20 else { return false }
         pageSize = smaller
-        way.limit(to: smaller)
+        current.limit(to: smaller)
         return true
     }
 
-    /// From the beginning, without extensions.
+    /// Restarts the search without STAC API extensions.
     private mutating func restart() {
         isPlain = true
-        (seen, matched, lastTime, order) = ([], nil, nil, .unknown)
-        ask(for: search)
+        (seenIDs, reportedCount, lastTime, order) = ([], nil, nil, .unknown)
+        requestFirstPage(for: search)
     }
 
-    /// A search as a `GET`, which every STAC API knows.
-    private func byQuery(_ search: ItemSearch) -> PageWay {
+    /// Expresses a search as a `GET` request, which every STAC API supports.
+    private func getRequest(_ search: ItemSearch) -> PageQuery {
         var items = [
             URLQueryItem(name: "bbox", value: search.area.numbers),
             URLQueryItem(name: "limit", value: "\(pageSize)"),
@@ -243,8 +247,8 @@ public struct ItemPaging {
         if let dates = search.dates {
             items.append(URLQueryItem(name: "datetime", value: dates.closedInterval))
         }
-        var way = PageWay(url: root.place("/search"))
-        way.url.queryItems = items
-        return way
+        var query = PageQuery(url: root.place("/search"))
+        query.url.queryItems = items
+        return query
     }
 }

@@ -1,22 +1,24 @@
+public import Basics
 import Foundation
-public import Mosaic
+import Products
+public import Requests
 
-/// What one search asks a STAC API for (STAC API 1.0, Item Search; the `query` and `fields` extensions).
+/// Holds the parameters of a STAC search (STAC API 1.0, Item Search; the `query` and `fields` extensions).
 public struct ItemSearch: Hashable, Sendable {
     public var collections: [String]
-    /// One that does not cross 180°: not every server knows better.
+    /// The bounding box. It never crosses the antimeridian, which some servers cannot handle.
     public var area: Area
     public var dates: DateRange?
-    /// Percent.
+    /// The maximum cloud cover in percent.
     public var maxCloud: Double?
-    /// Keys of the assets that are wanted; empty: all.
+    /// The keys of the assets to request. An empty list requests all assets.
     public var assets: [String] = []
-    /// Those that are wanted beside the usual ones; nil: all.
+    /// The properties to request in addition to the usual ones, or nil for all.
     var properties: [String]? = []
-    /// Items of a page.
+    /// The number of items per page.
     public var pageSize = Self.largestPage
 
-    /// What `StacItem` reads. Whole items have ten times the bytes.
+    /// The fields that `StacItem` reads. Complete items are ten times as large.
     private static let fields =
         ["id", "type", "collection", "geometry", "bbox"]
         + [
@@ -28,32 +30,32 @@ public struct ItemSearch: Hashable, Sendable {
             "storage:requester_pays", "storage:schemes",
         ].map { "properties.\($0)" }
 
-    /// More items make pages that servers cannot send.
+    /// Servers fail to send pages with more items than this.
     public static let largestPage = 500
 
-    /// Searches for a filter, one a rectangle: an area across 180° is two.
+    /// Returns one search for a filter, or two if its area crosses the antimeridian.
     public static func all(_ filter: SceneFilter, collections: [String], assets: [String] = [])
         -> [ItemSearch]
     {
         let area = filter.area ?? Area(west: -180, south: -90, east: 180, north: 90)
-        var parts = [area]
+        var areas = [area]
         if area.crossesAntimeridian {
-            parts = [
+            areas = [
                 Area(west: area.west, south: area.south, east: 180, north: area.north),
                 Area(west: -180, south: area.south, east: area.east, north: area.north),
             ].filter { $0.west < $0.east }
         }
-        return parts.map {
+        return areas.map {
             ItemSearch(
                 collections: collections, area: $0, dates: filter.dates, maxCloud: filter.maxCloud,
                 assets: assets)
         }
     }
 
-    /// The search as the members of a JSON body.
+    /// Returns the search as the members of a JSON body.
     ///
-    /// - Parameter isPlain: leave out the extensions, which some servers refuse. Clouds are looked at again
-    ///   when items arrive.
+    /// - Parameter isPlain: whether to omit the STAC API extensions, which some servers reject. The cloud
+    ///   limit is checked again when the items arrive.
     func members(isPlain: Bool) -> [String: Any] {
         var members: [String: Any] = [
             "bbox": [area.west, area.south, area.east, area.north], "limit": pageSize,
@@ -63,12 +65,12 @@ public struct ItemSearch: Hashable, Sendable {
         guard !isPlain else { return members }
         if let maxCloud { members["query"] = ["eo:cloud_cover": ["lte": maxCloud]] }
         guard let properties else { return members }
-        let parts = [
+        let assetFields = [
             "href", "alternate", "raster:bands", "bands", "data_type", "storage:requester_pays",
-            "storage:refs",
+            "storage:refs", "raster:scale", "raster:offset", "nodata",
         ]
-        let files = assets.flatMap { asset in parts.map { "assets.\(asset).\($0)" } }
-        // Whose assets are not known, may name files relative to the item.
+        let files = assets.flatMap { asset in assetFields.map { "assets.\(asset).\($0)" } }
+        // Unknown assets may have relative hrefs, which need the item's links.
         members["fields"] = [
             "include": Self.fields + properties.map { "properties.\($0)" }
                 + (assets.isEmpty ? ["assets", "links"] : files)
@@ -76,15 +78,16 @@ public struct ItemSearch: Hashable, Sendable {
         return members
     }
 
-    /// Whether an item can be an answer, by its rectangle and its dates.
+    /// Returns whether an item's bounding box and dates match the search.
     func fits(_ item: Json) -> Bool {
         let box = item["bbox"]?.array?.compactMap(\.number) ?? []
         if box.count == 4 || box.count == 6, box[0] <= box[box.count / 2] {
             let (east, north) = (box[box.count / 2], box[box.count / 2 + 1])
-            // Corners are rounded.
-            let edge = 0.01
-            guard box[0] <= area.east + edge, east >= area.west - edge, box[1] <= area.north + edge,
-                north >= area.south - edge
+            // Allow for rounded coordinates.
+            let tolerance = 0.01
+            guard box[0] <= area.east + tolerance, east >= area.west - tolerance,
+                box[1] <= area.north + tolerance,
+                north >= area.south - tolerance
             else { return false }
         }
         guard let dates, let time = DateRange(of: item) else { return true }

@@ -1,7 +1,8 @@
-import Mosaic
+import Requests
+import Scenes
 
-/// Kinds of scenes on the nodes' disks, called as services call their collections. The first that there is
-/// in an area is taken where nobody chooses.
+/// Groups the scenes on the nodes' disks into collections named like those of STAC services. By default, a
+/// search uses the first collection that has scenes in its area.
 enum ListedCollection: String, CaseIterable {
     case sentinel2 = "sentinel-2-l2a"
     case sentinel2TopOfAtmosphere = "sentinel-2-l1c"

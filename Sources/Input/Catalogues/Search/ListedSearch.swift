@@ -1,34 +1,39 @@
-public import Mosaic
+public import Basics
+public import Requests
+import Scenes
 
-/// Chooses among the scenes on the nodes' disks for a request, by the rules that hold for services.
+/// Searches the scenes on the nodes' disks, with the same selection rules as a catalogue search.
 public struct ListedSearch: Sendable {
     private let scenes: [FoundScene]
 
-    /// - Parameter scenes: all that the nodes list.
+    /// - Parameter scenes: all scenes that the nodes have indexed.
     public init(_ scenes: [FoundScene]) { self.scenes = scenes }
 
-    /// A request with the scenes that were found, and what its user should know of them.
+    /// A request with the scenes that were found, and notes for the user.
     public struct Outcome: Sendable {
         public var request: MosaicRequest
         public var notes: [String] = []
     }
 
-    /// Looks for a request's scenes, unless that was done. Without dates all are looked through.
+    /// Searches for a request's scenes, unless it already has results. Without dates, any date matches.
     ///
     /// - Parameters:
-    ///   - area: the request's, or that of its clip.
-    ///   - bands: common names of what the job reads; nil: any.
-    /// - Throws: `RequestError` when there is none, with what would find some.
+    ///   - area: the bounding box of the request or of its clip polygons.
+    ///   - bands: common names of the bands that the job reads; nil: any.
+    /// - Throws: `RequestError` with suggestions if no scene matches.
     public func find(_ request: MosaicRequest, in area: Area, bands: Set<String>?) throws -> Outcome {
         guard let query = request.search, request.found == nil else { return Outcome(request: request) }
         var filter = SceneFilter(query, in: area)
         if request.select == .leastCloud { filter.order = .leastCloud }
-        let stored = try bands.map { _ in try request.reading(own: request.namedWords()).neededBands() }
+        // A name such as `ndvi` may also be a band that a scene stores, instead of an index to compute.
+        let stored = try bands.map { _ in
+            try request.reading(storedBands: request.bandIdentifiers()).neededBands()
+        }
         let usable = scenes.filter { $0.has(bands ?? []) || $0.has(stored ?? []) }
         filter.collections = try collections(query, filter, usable)
         let candidates = usable.filter { filter.collections.contains($0.collection) }
         let chosen = filter.choose(candidates)
-        guard !chosen.isEmpty else { throw absence(filter, candidates, bands ?? []) }
+        guard !chosen.isEmpty else { throw emptySearchError(filter, candidates, bands ?? []) }
         var outcome = Outcome(request: request)
         outcome.request.found = chosen.map { scene in
             var scene = scene
@@ -45,17 +50,18 @@ public struct ListedSearch: Sendable {
             "\(SceneQuery.nodes): \(count) acquisition\(count == 1 ? "" : "s") "
                 + "(\(used.sorted().joined(separator: ", ")))\(period.map { ", \($0.sentence)" } ?? "")")
         if request.filter != nil {
-            outcome.notes.append("`filter` chooses among these scenes when a job is planned")
+            outcome.notes.append("`filter` is applied to these scenes later, when a job is planned")
         }
-        outcome.notes += others(besides: used, filter, usable, isChosen: !query.collections.isEmpty)
+        outcome.notes += unusedCollectionNotes(
+            besides: used, filter, usable, isChosen: !query.collections.isEmpty)
         return outcome
     }
 
-    /// All scenes that a query asks for, the newest first, also several processings of one acquisition; with
-    /// a limit those that a job would take.
+    /// Returns all scenes that match a query, newest first, including several processings of one acquisition.
+    /// If the query has a limit, only the scenes that a job would select are returned.
     ///
-    /// - Parameter area: nil: anywhere.
-    /// - Throws: `RequestError` for a collection that there is not.
+    /// - Parameter area: the area to search, or nil for the whole world.
+    /// - Throws: `RequestError` for an unknown collection.
     public func list(_ query: SceneQuery, in area: Area?) throws -> [FoundScene] {
         let filter = SceneFilter(query, in: area)
         let wanted = query.collections.isEmpty ? [] : Set(try collections(query, filter, []))
@@ -63,35 +69,35 @@ public struct ListedSearch: Sendable {
         return query.limit == nil ? scenes.filter(filter.admits) : filter.choose(scenes)
     }
 
-    /// The collections that were asked for, else the usual one of those that have a scene there.
+    /// Returns the requested collections, or else the first collection with a matching scene, or else all.
     private func collections(
         _ query: SceneQuery, _ filter: SceneFilter, _ usable: [FoundScene]
     ) throws -> [String] {
         let known = ListedCollection.allCases.map(\.rawValue)
-        if let complaint = CollectionNames.complaint(
+        if let error = CollectionNames.unknownCollectionError(
             about: query.collections, among: known, at: SceneQuery.nodes)
         {
-            throw complaint
+            throw error
         }
         guard query.collections.isEmpty else { return query.collections }
-        let there = Set(usable.filter(filter.admits).map(\.collection))
-        return known.first(where: there.contains).map { [$0] } ?? known
+        let available = Set(usable.filter(filter.admits).map(\.collection))
+        return known.first(where: available.contains).map { [$0] } ?? known
     }
 
-    /// Says that scenes of other satellites are there, too.
-    private func others(
+    /// Returns a note about unused collections with matching scenes, unless the user chose the collections.
+    private func unusedCollectionNotes(
         besides used: Set<String>, _ filter: SceneFilter, _ usable: [FoundScene], isChosen: Bool
     ) -> [String] {
         guard !isChosen else { return [] }
-        let left = Set(usable.filter(filter.admits).map(\.collection)).subtracting(used).sorted()
-        guard !left.isEmpty else { return [] }
+        let unused = Set(usable.filter(filter.admits).map(\.collection)).subtracting(used).sorted()
+        guard !unused.isEmpty else { return [] }
         return [
-            "not used, but also available: \(left.joined(separator: ", ")); to use them, name the "
+            "not used, but also available: \(unused.joined(separator: ", ")); to use them, name the "
                 + "collections"
         ]
     }
 
-    private func absence(
+    private func emptySearchError(
         _ filter: SceneFilter, _ candidates: [FoundScene], _ bands: Set<String>
     ) -> RequestError {
         guard !scenes.isEmpty else {
@@ -99,33 +105,33 @@ public struct ListedSearch: Sendable {
                 "the nodes have no scenes; add folders with scenes to work.scene_roots of the "
                     + "nodes, or wait for a new node to read its folders")
         }
-        // Scenes of the place and the time are there: what they lack is what counts, and not where to look.
-        let lacks = scenes.filter(filter.admits).map { $0.lacked(bands) }.min { $0.count < $1.count } ?? []
-        let lack = lacks.isEmpty ? "" : " with \(lacks.joined(separator: ", "))"
-        var absence = SceneAbsence(filter, subject: "the nodes have no scene\(lack)")
-        if !lacks.isEmpty { absence.remedy = "add files of the missing bands, or choose another index" }
+        // If scenes match the area and dates, report their missing bands instead of suggesting another area.
+        let missing =
+            scenes.filter(filter.admits).map { $0.missingBands(bands) }.min { $0.count < $1.count } ?? []
+        let missingText = missing.isEmpty ? "" : " with \(missing.joined(separator: ", "))"
+        var report = EmptySearchReport(filter, subject: "the nodes have no scene\(missingText)")
+        if !missing.isEmpty { report.remedy = "add files of the missing bands, or choose another index" }
         var wider = filter
         if filter.maxCloud != nil {
             wider.maxCloud = nil
-            absence.cloudier = wider.choose(candidates)
+            report.cloudier = wider.choose(candidates)
             wider.maxCloud = filter.maxCloud
         }
         wider.dates = nil
-        absence.others = wider.choose(candidates)
-        return RequestError(absence.sentence)
+        report.onOtherDates = wider.choose(candidates)
+        return RequestError(report.sentence)
     }
 }
 
 extension FoundScene {
-    /// Whether it has these bands, or what replaces them.
-    fileprivate func has(_ bands: Set<String>) -> Bool { lacked(bands).isEmpty }
+    /// Returns whether the scene has these bands, or substitutes for them.
+    fileprivate func has(_ bands: Set<String>) -> Bool { missingBands(bands).isEmpty }
 
-    /// Those of these bands that it has not.
-    fileprivate func lacked(_ bands: Set<String>) -> [String] {
+    fileprivate func missingBands(_ bands: Set<String>) -> [String] {
         guard let bandNames else { return [] }
         let about = about()
         return bands.filter { name in
-            about.band(meant: name, bandNames.contains) == nil
+            about.band(for: name, bandNames.contains) == nil
         }.sorted()
     }
 }

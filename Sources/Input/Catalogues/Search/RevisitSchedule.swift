@@ -1,71 +1,75 @@
+public import Basics
 import Foundation
-public import Mosaic
+import Products
+public import Requests
+import Scenes
 
-/// How many passes a place must have had, by the rhythm of a product's orbits: each satellite flies the same
-/// track once in a cycle, on its own day. Catalogues lack some, and nobody notices until the mosaic has
-/// holes.
-public struct PassRhythm: Sendable {
-    /// A month with fewer passes than there were.
-    public struct Hole: Hashable, Sendable {
-        /// `2024-04`
+/// Predicts the satellite passes over a location from the orbit's repeat cycle, in which each satellite has
+/// its own day. This reveals passes that a catalogue lacks, before they show up as gaps in a mosaic.
+public struct RevisitSchedule: Sendable {
+    /// A month in which the catalogue has fewer passes than expected.
+    public struct IncompleteMonth: Hashable, Sendable {
+        /// The month, such as `2024-04`.
         public let month: String
         public let found: Int
         public let expected: Int
     }
 
     private static let day = 86_400.0
-    /// A catalogue with fewer passes is a collection of single scenes, and has no rhythm.
-    private static let fewest = 3
-    /// Passes of less than this are one.
-    private static let onePass = 1_000.0
-    /// It takes days until a catalogue has a scene.
-    private static let delay = 5 * day
+    /// A catalogue with fewer passes is taken for a selection of scenes, and is not checked.
+    private static let minPasses = 3
+    /// Scenes within this interval belong to one pass.
+    private static let maxPassSeconds = 1_000.0
+    /// A scene takes days to appear in a catalogue, so passes this recent are not expected yet.
+    private static let publicationDelay = 5 * day
 
     /// The first second of each pass, ascending.
     private let passes: [Double]
-    private let rhythm: Product.Passes?
-    /// The days of the cycle on which satellites pass, each for some time.
+    private let schedule: Product.Passes?
+    /// The days of the cycle on which a satellite passes, each with its period of operation.
     private var slots: [(phase: Int, slot: Product.Passes.Slot)] = []
-    /// Degrees; nil where no scene says it.
+    /// The latitude in degrees, or nil without a footprint.
     private let latitude: Double?
-    /// Makes passes fall into the middle of a day, wherever on the globe they are.
-    private let shift: Double
+    /// A time offset that moves passes to the middle of a day, at any longitude.
+    private let middayShift: Double
 
-    /// - Parameter scenes: all that a catalogue lists of one place, whatever their clouds; those of products
-    ///   without a cycle are left out.
+    /// - Parameter scenes: all of a catalogue's scenes at one location, with any cloud cover. Products
+    ///   without a repeat cycle are ignored.
     public init(_ scenes: [FoundScene]) {
-        let known = scenes.filter { $0.period == nil && $0.about().profile.passes?.cycle ?? 0 > 0 }
-        let product = known.first?.about().profile
-        let own = known.filter { $0.about().profile == product }.compactMap { scene in
+        let cyclicScenes = scenes.filter { $0.period == nil && $0.about().profile.passes?.cycle ?? 0 > 0 }
+        let product = cyclicScenes.first?.about().profile
+        let acquisitions = cyclicScenes.filter { $0.about().profile == product }.compactMap { scene in
             scene.acquired.map { (time: $0, id: scene.id) }
         }.sorted { $0.time < $1.time }
         let latitudes =
-            known.first?.footprint?.rings.joined().enumerated().filter { $0.offset % 2 == 1 }.map(\.element)
+            cyclicScenes.first?.footprint?.rings.joined().enumerated().filter { $0.offset % 2 == 1 }.map(
+                \.element)
             ?? []
         latitude = latitudes.isEmpty ? nil : latitudes.reduce(0, +) / Double(latitudes.count)
-        rhythm = product?.passes
-        shift = own.first.map { Self.day / 2 - $0.time.truncatingRemainder(dividingBy: Self.day) } ?? 0
+        schedule = product?.passes
+        middayShift =
+            acquisitions.first.map { Self.day / 2 - $0.time.truncatingRemainder(dividingBy: Self.day) } ?? 0
         var passes: [Double] = []
-        for scene in own where scene.time - (passes.last ?? -.infinity) > Self.onePass {
+        for scene in acquisitions where scene.time - (passes.last ?? -.infinity) > Self.maxPassSeconds {
             passes.append(scene.time)
         }
         self.passes = passes
-        guard let rhythm else { return }
+        guard let schedule else { return }
         var seen: Set<[Int]> = []
-        for scene in own {
-            // A scene that names no satellite is taken for one of those that come everywhere.
-            let all = rhythm.slots
-            let place = all.firstIndex { scene.id.hasPrefix($0.satellite) && scene.time < $0.until } ?? 0
-            guard all.indices.contains(place) else { continue }
-            for other in all.indices where !all[other].isOptional || other == place {
-                let phase = phase(scene.time + Double(all[other].day - all[place].day) * Self.day)
-                if seen.insert([phase, other]).inserted { slots.append((phase, all[other])) }
+        for scene in acquisitions {
+            // A scene that names no satellite is attributed to one with global coverage.
+            let allSlots = schedule.slots
+            let place = allSlots.firstIndex { scene.id.hasPrefix($0.satellite) && scene.time < $0.until } ?? 0
+            guard allSlots.indices.contains(place) else { continue }
+            for other in allSlots.indices where !allSlots[other].isOptional || other == place {
+                let phase = phase(scene.time + Double(allSlots[other].day - allSlots[place].day) * Self.day)
+                if seen.insert([phase, other]).inserted { slots.append((phase, allSlots[other])) }
             }
         }
     }
 
     private func phase(_ time: Double) -> Int {
-        Int(((time + shift) / Self.day).rounded(.down)) % (rhythm?.cycle ?? 1)
+        Int(((time + middayShift) / Self.day).rounded(.down)) % (schedule?.cycle ?? 1)
     }
 
     /// Whether a satellite passes at this time, and the sun is high enough at noon.
@@ -75,28 +79,29 @@ public struct PassRhythm: Sendable {
         else {
             return false
         }
+        // The sun's declination is lowest at the December solstice, ten days before the year begins.
         let declination =
             -23.44 * cos(2 * Double.pi * (Double(DateNumbers(secondsSince1970: time).day) + 10) / 365.25)
-        return latitude.map { 90 - abs($0 - declination) >= rhythm?.leastSun ?? 0 } ?? true
+        return latitude.map { 90 - abs($0 - declination) >= schedule?.minSunElevation ?? 0 } ?? true
     }
 
     /// How many passes there are in a period.
     public func count(in dates: DateRange) -> Int { passes.count(where: dates.contains) }
 
-    /// The months of a period of which a third of the passes is missing, or more.
+    /// Returns the months in which at least a third of the passes are missing.
     ///
     /// - Parameters:
     ///   - now: seconds since 1970.
     ///   - isArchive: the catalogue is meant to hold all passes, however few it has.
-    public func holes(in dates: DateRange, now: Double, isArchive: Bool) -> [Hole] {
-        guard let start = dates.start, isArchive || passes.count >= Self.fewest else { return [] }
-        let end = min(dates.end ?? now, now - Self.delay)
+    public func incompleteMonths(in dates: DateRange, now: Double, isArchive: Bool) -> [IncompleteMonth] {
+        guard let start = dates.start, isArchive || passes.count >= Self.minPasses else { return [] }
+        let end = min(dates.end ?? now, now - Self.publicationDelay)
         func month(_ time: Double) -> String { String(Timestamp.day(time).prefix(7)) }
         var expected: [String: Int] = [:]
         // The first time in the period at which a satellite could pass.
         var time =
-            ((max(start, slots.map(\.slot.from).min() ?? end) + shift) / Self.day - 0.5).rounded(.up)
-            * Self.day + Self.day / 2 - shift
+            ((max(start, slots.map(\.slot.from).min() ?? end) + middayShift) / Self.day - 0.5).rounded(.up)
+            * Self.day + Self.day / 2 - middayShift
         while time < end {
             if isExpected(at: time) {
                 expected[month(time), default: 0] += 1
@@ -105,17 +110,17 @@ public struct PassRhythm: Sendable {
         }
         let found = Dictionary(grouping: passes.filter(dates.contains).map(month)) { $0 }
         return expected.sorted { $0.key < $1.key }.compactMap { name, count in
-            let there = found[name]?.count ?? 0
-            return count >= 3 && there * 3 <= count * 2
-                ? Hole(month: name, found: there, expected: count) : nil
+            let foundCount = found[name]?.count ?? 0
+            return count >= 3 && foundCount * 3 <= count * 2
+                ? IncompleteMonth(month: name, found: foundCount, expected: count) : nil
         }
     }
 
-    /// `2024-04: 3 of 12 expected passes`
-    public static func sentence(_ holes: [Hole]) -> String {
-        let shown = holes.prefix(3).map { "\($0.month): \($0.found) of \($0.expected) expected passes" }
-        guard holes.count > 3 else { return shown.joined(separator: ", ") }
-        let more = holes.count == 4 ? "1 more month" : "\(holes.count - 3) more months"
+    /// Formats the months for a message, as in `2024-04: 3 of 12 expected passes`.
+    public static func sentence(_ months: [IncompleteMonth]) -> String {
+        let shown = months.prefix(3).map { "\($0.month): \($0.found) of \($0.expected) expected passes" }
+        guard months.count > 3 else { return shown.joined(separator: ", ") }
+        let more = months.count == 4 ? "1 more month" : "\(months.count - 3) more months"
         return shown.joined(separator: ", ") + ", and \(more)"
     }
 }

@@ -1,29 +1,28 @@
 public import Foundation
-import Mosaic
 
-/// What a node shows of services to people who choose scenes. May wait for the network.
+/// Provides the status of catalogue services and scene thumbnails to a node. Calls may block on the network.
 public protocol SceneCatalogues: Sendable {
     /// The services that this machine knows.
     var states: [SceneServiceState] { get }
 
-    /// The small picture of a scene.
+    /// Fetches the thumbnail of a scene.
     ///
-    /// - Throws: `CredentialsMissing`; else a sentence: there is no such scene, or no picture.
+    /// - Throws: `CredentialsMissing`, or another error if the scene or its thumbnail does not exist.
     func quickLook(of scene: SceneName) throws -> QuickLook
 }
 
-/// A service as this machine can use it.
+/// Reports whether this machine can use a catalogue service.
 public struct SceneServiceState: Codable, Hashable, Sendable {
-    /// What requests call it.
+    /// The service's name in requests.
     public var name: String
-    /// Those that are searched when a request names none.
+    /// The collections that are searched when a request names none.
     public var collections: [String] = []
-    /// Whether it asks for a login or keys.
+    /// Whether the service requires a login or access keys.
     public var needsCredentials = false
-    /// Why jobs cannot read its scenes now, and what to do; nil: they can.
+    /// The reason why jobs cannot read the service's scenes, with a remedy, or nil if they can.
     public var obstacle: String?
 
-    /// An open service.
+    /// Creates the status of a service that needs no credentials.
     public init(name: String) { self.name = name }
 
     enum CodingKeys: String, CodingKey {
@@ -33,26 +32,26 @@ public struct SceneServiceState: Codable, Hashable, Sendable {
     }
 }
 
-/// Names a scene to its service.
+/// Identifies a scene in a catalogue service.
 public struct SceneName: Codable, Hashable, Sendable {
-    /// The service's name; an address names none.
+    /// The name of a configured service. A URL is not accepted.
     public var service: String
     public var collection: String
     public var id: String
 
-    /// An item of a service.
+    /// Creates the name of the STAC item `id` in a collection of a service.
     public init(service: String, collection: String, id: String) {
         (self.service, self.collection, self.id) = (service, collection, id)
     }
 }
 
-/// A small picture of a scene.
+/// An encoded thumbnail of a scene.
 public struct QuickLook: Sendable {
     /// `image/png`, `image/jpeg` or `image/webp`.
     public let type: String
     public let bytes: Data
 
-    /// nil for bytes that do not begin like a picture of these formats.
+    /// Returns nil unless the bytes start with the signature of PNG, JPEG or WebP.
     public init?(_ bytes: Data) {
         let start = [UInt8](bytes.prefix(12))
         if start.starts(with: [0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A]) {
