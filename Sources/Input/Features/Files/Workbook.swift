@@ -1,53 +1,55 @@
+import Basics
 import Foundation
-import Mosaic
 
-/// A workbook of Excel (ECMA-376, SpreadsheetML), as far as it is a table of places.
+/// Converts the sheet with coordinates in an Excel workbook (ECMA-376, SpreadsheetML) to CSV.
 struct Workbook {
-    /// How a style shows numbers, where that changes what they say.
+    /// The number format of a cell style, where it changes the meaning of the value.
     private enum Format {
         case plain, date
-        /// With leading zeros, to so many digits.
+        /// A time that may exceed 24 hours.
+        case duration
+        /// A number padded with leading zeros to this many digits.
         case padded(Int)
     }
 
-    private let file: (String) throws -> XmlElement?
+    private let parseMember: (String) throws -> XmlElement?
     private var strings: [String] = []
     private var formats: [Format] = []
-    /// Days from its first one to 1970.
-    private var epoch = 25_569.0
-    /// Those that are not hidden.
+    /// The number of days from the workbook's day zero to 1970.
+    private var epochDays = 25_569.0
+    /// The visible sheets.
     private var sheets: [(name: String, path: String)] = []
 
-    /// - Parameter member: unpacks a file of the archive; nil where there is none.
+    /// - Parameter member: unpacks the archive's file at a path, and returns nil if it is missing.
     init(member: @escaping (String) throws -> [UInt8]?) throws {
-        file = { try member($0).map { try XmlDocument(FileBytes($0).text).root } }
-        let links = try file("xl/_rels/workbook.xml.rels").map { Array($0.children) } ?? []
+        parseMember = { try member($0).map { try XmlDocument(DecodedText($0).text).root } }
+        let links = try parseMember("xl/_rels/workbook.xml.rels").map { Array($0.children) } ?? []
         func path(where isWanted: (XmlElement) -> Bool) -> String? {
             links.first(where: isWanted)?.attribute("Target").map {
                 $0.hasPrefix("/") ? String($0.dropFirst()) : "xl/" + $0
             }
         }
-        let book = try file("xl/workbook.xml")
-        if ["1", "true"].contains(book?["workbookPr"]?.attribute("date1904")) { epoch -= 1462 }
-        for sheet in book?["sheets"].map({ Array($0.children) }) ?? [] {
+        let workbook = try parseMember("xl/workbook.xml")
+        if ["1", "true"].contains(workbook?["workbookPr"]?.attribute("date1904")) { epochDays -= 1462 }
+        for sheet in workbook?["sheets"].map({ Array($0.children) }) ?? [] {
             guard sheet.attribute("state") ?? "visible" == "visible",
                 let path = path(where: { $0.attribute("Id") == sheet.attribute("id") })
             else { continue }
             sheets.append((sheet.attribute("name") ?? "", path))
         }
         let shared = path { $0.attribute("Type")?.hasSuffix("/sharedStrings") == true }
-        strings = try file(shared ?? "xl/sharedStrings.xml")?.children.map(Self.text) ?? []
-        formats = try file("xl/styles.xml").map(Self.formats) ?? []
+        strings = try parseMember(shared ?? "xl/sharedStrings.xml")?.children.map(Self.text) ?? []
+        formats = try parseMember("xl/styles.xml").map(Self.formats) ?? []
     }
 
     /// The first sheet with coordinates, as CSV.
     ///
     /// - Throws: `FeatureError` with the first sheet's reason when there is none.
-    func content(limit: Int, choice: FeatureChoice) throws -> FeatureFile.Content {
+    func content(limit: Int, choice: FeatureReadOptions) throws -> FeatureFile.Content {
         var (found, names): ([UInt8]?, [String]) = (nil, [])
         var reason: String?
         for sheet in try choice.layers(of: sheets, name: \.name) {
-            guard let data = try file(sheet.path)?["sheetData"] else { continue }
+            guard let data = try parseMember(sheet.path)?["sheetData"] else { continue }
             let text = try table(data, limit: limit)
             guard text.contains(where: { $0 > 0x20 }) else { continue }
             do { _ = try TableHeader(text, choice) } catch {
@@ -63,7 +65,7 @@ struct Workbook {
         return .text(found, warnings: others.isEmpty ? [] : [warning])
     }
 
-    /// Rows and cells that a sheet leaves out are empty.
+    /// Converts a sheet's data to CSV. Rows and cells that the sheet omits become empty.
     private func table(_ data: XmlElement, limit: Int) throws -> [UInt8] {
         var (text, line) = ([UInt8](), 1)
         for row in data.children {
@@ -101,19 +103,22 @@ struct Workbook {
         guard let number = Double(value), number.isFinite else { return value }
         let style = cell.attribute("s").flatMap { Int($0) } ?? 0
         // Excel shows 15 digits, and stores 17.
-        let text = Int(value) != nil ? value : (Double(String(format: "%.15g", number)) ?? number).written
+        let text = Int(value) != nil ? value : (Double(String(format: "%.15g", number)) ?? number).decimalText
         switch formats.indices.contains(style) ? formats[style] : .plain {
         case .date where (0..<2_900_000).contains(number):
-            let moment = Timestamp.text(((number - epoch) * 86_400).rounded())
+            let moment = Timestamp.text(((number - epochDays) * 86_400).rounded())
             let (day, time) = (moment.prefix(10), moment.dropFirst(11).prefix(8))
             return number < 1 ? String(time) : time == "00:00:00" ? String(day) : "\(day) \(time)"
+        case .duration where (0..<2_900_000).contains(number):
+            let seconds = Int((number * 86_400).rounded())
+            return String(format: "%02d:%02d:%02d", seconds / 3600, seconds / 60 % 60, seconds % 60)
         case .padded(let digits) where UInt(text) != nil:
             return String(repeating: "0", count: max(0, digits - text.count)) + text
         default: return text
         }
     }
 
-    /// A text of one or several runs, without the phonetic guide of Japanese.
+    /// Joins the text runs of a string item, without the phonetic guides that Japanese text may have.
     private static func text(_ item: XmlElement) -> String {
         let runs = item.children.compactMap { $0.isNamed("t") ? $0 : $0.isNamed("r") ? $0["t"] : nil }
         return runs.map(\.wholeText).joined().replacing("_x000D_", with: "")
@@ -127,14 +132,22 @@ struct Workbook {
         }
         return styles["cellXfs"]?.children.map { style -> Format in
             let id = style.attribute("numFmtId") ?? "0"
+            if codes[id].map({ $0.lowercased().contains(/\[(h+|m+|s+)\]/) }) ?? (id == "46") {
+                return .duration
+            }
+            // These built-in formats are dates or times (ECMA-376, 18.8.30).
             guard let code = codes[id] else {
                 return [14...22, 27...36, 45...47, 50...58].contains { $0.contains(Int(id) ?? 0) }
                     ? .date : .plain
             }
             if code.allSatisfy({ $0 == "0" }) { return .padded(min(code.count, 30)) }
-            // Units are in quotes or behind backslashes, colours and languages in brackets.
-            let bare = code.replacing(/"[^"]*"|\\.|\[[^\]]*\]/, with: "").lowercased()
-            return bare.contains { "dyh".contains($0) } ? .date : .plain
+            // Units are in quotes or behind backslashes, colours and languages in brackets. The character
+            // after _ or * only pads the cell.
+            let withoutLiterals = code.replacing(/"[^"]*"|[\\_*].|\[[^\]]*\]/, with: "").lowercased()
+            let hasDigits = withoutLiterals.replacing(/s[.,]0+/, with: "s").prefix { $0 != ";" }.contains {
+                "#0?".contains($0)
+            }
+            return !hasDigits && withoutLiterals.contains { "dyhms".contains($0) } ? .date : .plain
         } ?? []
     }
 }

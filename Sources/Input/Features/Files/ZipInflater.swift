@@ -26,7 +26,7 @@ enum ZipInflater {
                     let status = isal_inflate(state)
                     return (status, output.count - Int(state.pointee.avail_out))
                 }
-                // Without an end, nothing comes any more.
+                // A truncated stream stops producing output before it finishes.
                 guard status == ISAL_DECOMP_OK, count > 0 || state.pointee.block_state == ISAL_BLOCK_FINISH
                 else {
                     throw FeatureError("the archive is damaged")

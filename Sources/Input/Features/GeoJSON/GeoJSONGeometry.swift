@@ -1,9 +1,10 @@
-package import Mosaic
+package import Basics
 
+/// Converts between `FeatureShape` and GeoJSON geometries.
 extension FeatureShape {
-    /// A GeoJSON geometry (RFC 7946).
+    /// Parses a GeoJSON geometry (RFC 7946).
     ///
-    /// - Throws: `FeatureError` with the reason alone.
+    /// - Throws: `FeatureError` with the reason, but not the position in the file.
     package init(geoJSON json: Json, depth: Int = 0) throws {
         guard let type = json["type"]?.string else { throw FeatureError("the geometry has no type") }
         if type == "GeometryCollection" {
@@ -17,7 +18,7 @@ extension FeatureShape {
             throw FeatureError("the \(type.prefix(40)) has no coordinates")
         }
         func list(_ json: Json) throws -> [Json] {
-            guard let array = json.array else { throw FeatureError("the coordinates do not make a \(type)") }
+            guard let array = json.array else { throw FeatureError("invalid coordinates for a \(type)") }
             return array
         }
         func line(_ json: Json) throws -> [Position] { try list(json).map(Self.position) }
@@ -29,7 +30,7 @@ extension FeatureShape {
         case "multipoint": self = .several(try line(values).map(Self.point))
         case "multilinestring": self = .several(try list(values).map { .line(try line($0)) })
         case "multipolygon": self = .several(try list(values).map(area))
-        default: throw FeatureError("GeoJSON has no geometry “\(type.tidyLine.prefix(40))”")
+        default: throw FeatureError("unknown GeoJSON geometry type “\(type.tidyLine.prefix(40))”")
         }
     }
 
@@ -76,7 +77,7 @@ extension [UInt8] {
     }
 
     private mutating func write(_ position: Position) {
-        write("[\(position.longitude.written),\(position.latitude.written)]")
+        write("[\(position.longitude.decimalText),\(position.latitude.decimalText)]")
     }
 
     private mutating func write(_ positions: [Position]) { list(positions) { $0.write($1) } }

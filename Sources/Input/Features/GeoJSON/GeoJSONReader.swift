@@ -1,40 +1,41 @@
+import Basics
 import Foundation
-import Mosaic
 
-/// Reads GeoJSON: collections, single features, bare geometries, and a feature a line.
+/// Reads GeoJSON: collections, single features, bare geometries, and sequences with one feature per line.
 enum GeoJSONReader {
-    /// Bytes of an attribute that is a list or an object.
-    private static let longestValue = 10_000
+    /// An attribute that is a list or an object is truncated to this length.
+    private static let maxValueBytes = 10_000
 
     static func read(_ text: [UInt8], limit: Int) throws -> FeatureFile {
         var layers: [FeatureLayer] = []
-        var room = limit
-        for json in try documents(text) where room >= 0 {
-            let system = try system(of: json)
-            if layers.last.map({ $0.system != system }) ?? true {
+        var remaining = limit
+        for json in try documents(text) where remaining >= 0 {
+            let crs = try declaredCRS(of: json)
+            if layers.last.map({ $0.crs != crs }) ?? true {
                 var layer = FeatureLayer()
-                (layer.system, layer.fractional) = (system, [])
+                // `fractional` collects the names of the columns that hold non-integer numbers.
+                (layer.crs, layer.fractional) = (crs, [])
                 layers.append(layer)
             }
             let (last, features) = (layers.count - 1, json["features"]?.array ?? json.array)
             if features == nil { layers[last].isTable = false }
-            for (index, feature) in (features ?? [json]).enumerated() where room >= 0 {
+            for (index, feature) in (features ?? [json]).enumerated() where remaining >= 0 {
                 add(feature, at: features == nil ? "the feature" : "feature \(index + 1)", to: &layers[last])
-                room -= 1
+                remaining -= 1
             }
-            // Our own programs write all values as text, and what they were here.
-            if let told = json["arbutus:kinds"]?.fields {
-                layers[last].kinds = told.reduce(into: [:]) { $0[$1.0] = $1.1.string }
+            // Arbutus writes all values as text, and records their original types in this member.
+            if let declaredTypes = json["arbutus:kinds"]?.fields {
+                layers[last].kinds = declaredTypes.reduce(into: [:]) { $0[$1.0] = $1.1.string }
             }
         }
         return try FeatureFile(.geoJSON, layers, else: "it has no features")
     }
 
-    /// The text as one document, or as one each line (RFC 8142 and newline-delimited).
+    /// Parses the text as one document, or as one per line (RFC 8142 and newline-delimited).
     private static func documents(_ text: [UInt8]) throws -> [Json] {
-        do { return [try Json(text)] } catch let fault as JsonFault {
+        do { return [try Json(text)] } catch let fault as JsonSyntaxError {
             let lines = text.split { $0 == 0x0A || $0 == 0x0D || $0 == 0x1E }
-            // Only whole lines make a sequence; otherwise the first fault is the one to tell.
+            // The text is a sequence only if its first line is valid JSON. Otherwise report the first error.
             guard let first = lines.first, (try? Json(Array(first))) != nil
             else { throw located(fault, text) }
             return try lines.enumerated().compactMap { index, line -> Json? in
@@ -46,13 +47,13 @@ enum GeoJSONReader {
         }
     }
 
-    private static func located(_ fault: JsonFault, _ text: [UInt8]) -> FeatureError {
+    private static func located(_ fault: JsonSyntaxError, _ text: [UInt8]) -> FeatureError {
         let line = text.prefix(fault.byte).count(where: { $0 == 0x0A }) + 1
         return FeatureError("line \(line) is not valid JSON: \(fault.reason)")
     }
 
-    /// What the member `crs` of older files names (GeoJSON 2008, section 3); nil: degrees.
-    private static func system(of json: Json) throws -> String? {
+    /// Returns the CRS in the `crs` member of older files (GeoJSON 2008, section 3), or nil for WGS 84.
+    private static func declaredCRS(of json: Json) throws -> String? {
         if json["type"]?.string == "Topology" { throw FeatureError("it is TopoJSON; save it as GeoJSON") }
         if json["geometryType"] != nil, json["features"] != nil {
             throw FeatureError("it is Esri JSON; save it as GeoJSON (f=geojson)")
@@ -60,10 +61,12 @@ enum GeoJSONReader {
         guard let named = json["crs"]?["properties"]?[first: "name", "code", "urn"] else { return nil }
         let name = named.string ?? String(decoding: named.text, as: UTF8.self)
         guard !name.contains("["), !name.hasPrefix("+") else { return name }
-        let words = name.uppercased().split { $0 == ":" || $0 == "/" }.map(String.init)
-        guard let code = words.last, !["CRS84", "4326", "CRS84H", "4979"].contains(code) else { return nil }
+        let components = name.uppercased().split { $0 == ":" || $0 == "/" }.map(String.init)
+        guard let code = components.last, !["CRS84", "4326", "CRS84H", "4979"].contains(code) else {
+            return nil
+        }
         if ["900913", "102100"].contains(code) { return "EPSG:3857" }
-        let authority = ["EPSG", "ESRI", "IGNF", "OGC"].first(where: words.contains) ?? "EPSG"
+        let authority = ["EPSG", "ESRI", "IGNF", "OGC"].first(where: components.contains) ?? "EPSG"
         return "\(authority):\(code)"
     }
 
@@ -92,11 +95,10 @@ enum GeoJSONReader {
         layer.features.append(feature)
     }
 
-    /// A property as people read it.
     private static func text(_ json: Json) -> String? {
         if json.isNull { return nil }
         if let text = json.string { return text }
-        let written = String(decoding: json.text.prefix(longestValue), as: UTF8.self)
-        return written.asWholeNumber ?? written
+        let written = String(decoding: json.text.prefix(maxValueBytes), as: UTF8.self)
+        return written.asIntegerText ?? written
     }
 }

@@ -50,7 +50,7 @@ struct GpxReader {
         return Position(longitude, latitude)
     }
 
-    /// The points of each segment. Across the date line longitudes go on instead of jumping back.
+    /// Returns the points of each segment. Longitudes stay continuous across the antimeridian.
     private mutating func lines(
         _ segments: [XmlElement], _ fields: inout [Feature.Attribute]
     ) throws -> [[Position]] {

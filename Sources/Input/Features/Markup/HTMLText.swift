@@ -1,16 +1,16 @@
-/// Descriptions in KML are HTML (OGC KML 2.3, `kml:description`); notes are plain text.
-package enum WebText {
+/// Converts between plain text and the HTML of KML descriptions (OGC KML 2.3, `kml:description`).
+package enum HTMLText {
     private static let blocks: Set<String> = [
         "br", "p", "div", "tr", "li", "table", "ul", "ol", "h1", "h2", "h3", "h4", "h5", "h6", "hr",
     ]
 
-    /// HTML that shows as this text.
+    /// Escapes text where needed, so that it displays unchanged as HTML.
     package static func html(_ text: String) -> String {
         if plain(text) == text { return text }
         return text.replacing("&", with: "&amp;").replacing("<", with: "&lt;")
     }
 
-    /// What people read where HTML is shown. Text without tags keeps its lines.
+    /// Returns the visible text of HTML. Text without tags keeps its line breaks.
     static func plain(_ html: String) -> String {
         guard html.utf8.contains(where: { $0 == UInt8(ascii: "<") || $0 == UInt8(ascii: "&") }) else {
             return html
@@ -28,7 +28,7 @@ package enum WebText {
                 if blocks.contains(tag.name) { text.append(0x0A) }
                 if tag.name == "td" || tag.name == "th" { text.append(0x20) }
                 rest = rest[tag.end...]
-                // What scripts and styles hold is no text.
+                // The content of scripts and styles is not visible.
                 if tag.name == "script" || tag.name == "style", !tag.isEnd {
                     rest =
                         rest[
@@ -44,7 +44,7 @@ package enum WebText {
         return hasTags ? collapsed(result) : result
     }
 
-    /// The tag at the beginning of a text.
+    /// Parses the HTML tag at the start of a text, or returns nil if there is none.
     private static func tag(_ text: ArraySlice<UInt8>) -> (name: String, isEnd: Bool, end: Int)? {
         var inside = text.dropFirst()
         let isEnd = inside.first == UInt8(ascii: "/")
@@ -56,7 +56,7 @@ package enum WebText {
         return (String(decoding: name, as: UTF8.self).lowercased(), isEnd, end + 1)
     }
 
-    /// One space between words, no empty lines.
+    /// Collapses runs of whitespace and removes empty lines.
     private static func collapsed(_ text: String) -> String {
         text.split(separator: "\n").map { line in
             line.split(whereSeparator: \.isWhitespace).joined(separator: " ")

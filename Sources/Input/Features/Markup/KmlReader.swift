@@ -14,14 +14,14 @@ struct KmlReader {
 
     private init(limit: Int) { self.limit = limit }
 
-    /// Reads an element with features in it, or one that is a feature.
+    /// Reads a KML element that is a feature or contains features.
     private mutating func read(_ element: XmlElement) {
         switch element.name {
         case "Placemark" where layer.features.count <= limit: placemark(element)
         case "kml", "Document", "Folder", "Create", "Change", "Update":
             for child in element.children { read(child) }
         case "GroundOverlay", "PhotoOverlay":
-            warnings.insert("Pictures on the map (\(element.name)) were left out; upload them as overlays.")
+            warnings.insert("Images on the map (\(element.name)) were left out; upload them as overlays.")
         case "NetworkLink":
             warnings.insert("Linked files (NetworkLink) were left out; save them as KML first.")
         default: return
@@ -34,7 +34,7 @@ struct KmlReader {
         for child in element.children {
             switch child.name {
             case "name": fields.append(("name", child.text))
-            case "description": fields.append(("description", WebText.plain(child.text)))
+            case "description": fields.append(("description", HTMLText.plain(child.text)))
             case "address", "phoneNumber": fields.append((child.name, child.text))
             case "author": fields.append(("author", child["name"]?.text ?? ""))
             case "TimeStamp": fields.append(("date", child["when"]?.text ?? ""))
@@ -65,7 +65,7 @@ struct KmlReader {
         }
     }
 
-    /// A geometry; nil for elements that are none.
+    /// Parses a geometry element. Returns nil for other elements.
     private func shape(_ element: XmlElement, _ fields: inout [Feature.Attribute]) throws -> FeatureShape? {
         switch element.name {
         case "Point":
@@ -100,7 +100,7 @@ struct KmlReader {
         }
     }
 
-    /// `15.44,47.07,350 15.45,47.08,351`, also with spaces after the commas.
+    /// Parses coordinates such as `15.44,47.07,350 15.45,47.08,351`, also with spaces after the commas.
     private func positions(_ element: XmlElement) throws -> [Position] {
         var reader = TextReader(element["coordinates"]?.text ?? "")
         var positions: [Position] = []
@@ -111,24 +111,25 @@ struct KmlReader {
             }
             var numbers = [longitude, latitude]
             while reader.take(",") { if let number = reader.number() { numbers.append(number) } }
-            positions += numbers.count <= 4 ? [Position(longitude, latitude)] : try Self.corners(numbers)
+            positions += numbers.count <= 4 ? [Position(longitude, latitude)] : try Self.vertices(numbers)
         }
         return positions
     }
 
-    /// Some programs write commas between the corners, too. With heights or without, the shorter way is
-    /// meant.
-    private static func corners(_ numbers: [Double]) throws -> [Position] {
+    /// Some programs also write commas between vertices. The numbers are read with or without heights,
+    /// whichever gives the shorter line.
+    private static func vertices(_ numbers: [Double]) throws -> [Position] {
         func length(_ line: [Position]) -> Double {
             zip(line, line.dropFirst()).map {
                 abs($0.longitude - $1.longitude) + abs($0.latitude - $1.latitude)
             }.reduce(0, +)
         }
-        let ways = [3, 2].filter(numbers.count.isMultiple).map { step in
+        let candidates = [3, 2].filter(numbers.count.isMultiple).map { step in
             stride(from: 0, to: numbers.count, by: step).map { Position(numbers[$0], numbers[$0 + 1]) }
         }
-        guard let best = ways.min(by: { length($0) < length($1) }) else {
-            throw FeatureError("its coordinates have commas between the corners; separate these by spaces")
+        guard let best = candidates.min(by: { length($0) < length($1) }) else {
+            throw FeatureError(
+                "its coordinates have commas between the vertices; separate vertices with spaces")
         }
         return best
     }

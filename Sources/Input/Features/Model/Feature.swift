@@ -1,28 +1,29 @@
-/// A place in degrees; in a layer that names another system, its easting and northing.
+/// A position holds a longitude and a latitude in degrees, or an easting and a northing if its layer has a
+/// projected CRS.
 public struct Position: Hashable, Sendable {
     public var longitude: Double
     public var latitude: Double
 
-    /// A place; the order is GeoJSON's.
+    /// Creates a position. The order of the coordinates is GeoJSON's.
     public init(_ longitude: Double, _ latitude: Double) {
         (self.longitude, self.latitude) = (longitude, latitude)
     }
 }
 
-/// Where a feature is.
+/// The geometry of a vector feature.
 public indirect enum FeatureShape: Hashable, Sendable {
     case point(Position)
     case line([Position])
-    /// An outline, then its holes.
+    /// A polygon, as its outer ring followed by its holes.
     case area([[Position]])
     case several([FeatureShape])
 
-    /// Its points, lines and areas, each by itself.
+    /// The single points, lines and polygons, with nested collections flattened.
     public var parts: [FeatureShape] {
         if case .several(let parts) = self { parts.flatMap(\.parts) } else { [self] }
     }
 
-    /// The same shape with other positions.
+    /// Returns the shape with its positions transformed by `move`.
     public func moved(_ move: ([Position]) throws -> [Position]) rethrows -> FeatureShape {
         switch self {
         case .point(let position): .point(try move([position])[0])
@@ -38,33 +39,33 @@ public struct Feature {
     /// A column's name and value, as the file has them.
     public typealias Attribute = (name: String, value: String)
 
-    /// What the file says of its place.
+    /// The result of reading a feature's geometry.
     public enum Geometry {
         case shape(FeatureShape)
-        /// Nothing, as in `line 12 has no coordinates`.
+        /// The feature has no geometry. The message is like `line 12 has no coordinates`.
         case missing(String)
-        /// What cannot be read, as in `line 12: latitude “x” is not a coordinate`.
+        /// The geometry is invalid. The message is like `line 12: latitude “x” is not a coordinate`.
         case broken(String)
     }
 
-    /// Where the file has it, as `line 12`.
+    /// The feature's position in its file, such as `line 12`.
     public let place: String
     public var geometry: Geometry
     public var attributes: [Attribute]
     /// The identifier that the format keeps beside the columns.
     public var id: String?
 
-    /// A feature with the shape that `read` gives; nil: it has none, and what is thrown says why it is
-    /// broken.
+    /// Creates a feature with the shape that `read` returns. The geometry is missing if `read` returns nil,
+    /// and broken if it throws.
     ///
-    /// - Parameter lack: what the file calls a shape.
+    /// - Parameter geometryTerm: the word for a geometry in messages about this format.
     public init(
-        at place: String, _ attributes: [Attribute], lacking lack: String = "geometry",
+        at place: String, _ attributes: [Attribute], lacking geometryTerm: String = "geometry",
         read: () throws -> FeatureShape?
     ) {
         (self.place, self.attributes) = (place, attributes)
         do {
-            geometry = try read().map(Geometry.shape) ?? .missing("\(place) has no \(lack)")
+            geometry = try read().map(Geometry.shape) ?? .missing("\(place) has no \(geometryTerm)")
         } catch { geometry = .broken("\(place): \(error)") }
     }
 }
@@ -72,24 +73,24 @@ public struct Feature {
 /// Features with the same columns, in one coordinate system.
 public struct FeatureLayer {
     public var features: [Feature] = []
-    /// `EPSG:n` or WKT; nil: longitude and latitude.
-    public var system: String?
-    /// Whether its features are the rows of a table, and no single drawings.
+    /// The CRS as `EPSG:n` or WKT, or nil for longitude and latitude.
+    public var crs: String?
+    /// Whether the features are the rows of a table rather than independent drawings.
     public var isTable = true
-    /// The columns that hold a number with a fraction; nil where the format has text alone.
+    /// The columns that hold a non-integer number, or nil if the format stores all values as text.
     public var fractional: Set<String>?
-    /// What its columns hold, where the format tells (`FieldColumn.Kind`).
+    /// The type of each column, if the format states it (`FieldColumn.Kind`).
     public var kinds: [String: String] = [:]
-    /// Whether the ids of its features are numbers, as programs count them.
+    /// Whether the feature ids are numbers, such as programs assign automatically.
     public var hasNumberedIDs = true
 
-    /// A layer in degrees.
+    /// Creates a layer whose coordinates are longitudes and latitudes.
     public init(_ features: [Feature] = []) { self.features = features }
 }
 
 extension String {
-    /// A whole number that is written with a point or an exponent, without them; nil for other texts.
-    public var asWholeNumber: String? {
+    /// The plain form of an integer that is written with a point or an exponent, or nil for other text.
+    public var asIntegerText: String? {
         guard let mark = firstIndex(where: { ".eE".contains($0) }), let number = Double(self) else {
             return nil
         }

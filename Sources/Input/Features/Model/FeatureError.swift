@@ -1,7 +1,7 @@
-/// Something that is no shape, or no file with shapes, as a sentence: what is wrong, where, what to do.
+/// Reports an invalid geometry or vector file. The message says what is wrong, where, and what to do.
 public struct FeatureError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 
-    /// An error with its whole sentence.
+    /// Creates an error with its complete message.
     public init(_ description: String) { self.description = description }
 }

@@ -1,18 +1,18 @@
-/// What the user says of a file that leaves something open.
-public struct FeatureChoice: Sendable {
+/// Holds the user's options for reading a vector file: the layer, the coordinate columns and the CRS.
+public struct FeatureReadOptions: Sendable {
     /// A layer, a sheet of a workbook, or a file of an archive.
     public var layer: String?
-    /// The columns of a table with x and y, or the one with shapes.
-    public var place: [String]?
-    /// The coordinate system, in place of the file's own.
-    public var system: String?
-    /// Points count where the file has polygons, too.
+    /// The names of a table's x and y columns, or of its geometry column.
+    public var coordinateColumns: [String]?
+    /// A CRS that overrides the file's.
+    public var crs: String?
+    /// Whether to read the points of a table that also has polygons.
     public var prefersPoints = false
 
-    /// Leaves all to the file.
+    /// Creates options with which everything is detected from the file.
     public init() {}
 
-    /// The one that `layer` names, in any case, and with or without folder and ending; all without it.
+    /// Returns the layers that `layer` names, ignoring case, folder and extension, or all if it is nil.
     ///
     /// - Throws: `FeatureError` that lists the names.
     public func layers<Layer>(of all: [Layer], name: (Layer) -> String) throws -> [Layer] {

@@ -1,17 +1,18 @@
 import Foundation
 
+/// Normalises text from users' files: line breaks, control characters and Unicode composition.
 extension String {
-    /// Text on one line, as names are: spaces for ends of lines, without control characters.
+    /// The text on a single line, with spaces for line breaks and without control characters.
     package var tidyLine: String {
         tidy { $0 == "\n" ? " " : $0 }.trimmingCharacters(in: .whitespaces)
     }
 
-    /// Text of several lines, as notes are: `\n` ends a line, without other control characters.
+    /// The text with `\n` for every line break, and without other control characters.
     package var tidyLines: String {
         tidy { $0 }.trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
-    /// The name of a column as lists of such names have it: small letters and digits alone.
+    /// The text reduced to lower-case letters and digits, for comparing column names.
     package var columnKey: String { lowercased().filter { $0.isLetter || $0.isNumber } }
 
     private func tidy(_ newline: (Unicode.Scalar) -> Unicode.Scalar) -> String {
@@ -28,7 +29,7 @@ extension String {
             }
             last = scalar
         }
-        // A Mac writes é as two characters, for which searches by bytes look in vain.
+        // macOS writes é as two code points, which a byte-wise search would not find.
         return String(result).precomposedStringWithCanonicalMapping
     }
 }

@@ -1,21 +1,21 @@
-/// What the title of a column says of coordinates: `Latitude (decimal degrees)`, `location-long`, `Lat (°S)`,
-/// `GPSLatitudeRef`.
+/// Parses the title of a table column that may hold a coordinate, such as `Latitude (decimal degrees)`,
+/// `location-long`, `Lat (°S)` or `GPSLatitudeRef`.
 struct ColumnTitle {
-    /// What of a coordinate the column holds.
+    /// The component of a coordinate that the column holds.
     enum Part {
         case degrees, minutes, seconds, hemisphere
-        /// Something else about it, such as its error.
+        /// A related value, such as the coordinate's error.
         case other
     }
 
     let axis: AngleText.Axis
-    /// Of several titles the lower one counts: `latitude` before `y`.
+    /// The title with the lowest rank is preferred: `latitude` before `y`.
     let rank: Int
     private(set) var part = Part.degrees
-    /// It names south or west alone.
-    private(set) var countsBackwards = false
-    /// Words that say whose coordinate it is: `start` of `start_lat`.
-    private(set) var owner: [String] = []
+    /// Whether the title names only south or west, so that the values must be negated.
+    private(set) var isNegated = false
+    /// The remaining words of the title, such as `start` in `start_lat`.
+    private(set) var qualifiers: [String] = []
 
     private static let latitudes = [
         "latitude", "lat", "latitud", "latitudine", "breitengrad", "geographischebreite", "breite", "y",
@@ -36,7 +36,7 @@ struct ColumnTitle {
         (.seconds, ["sec", "second", "seconds", "sek", "sekunden"]),
     ]
 
-    /// nil for a title that names no coordinate.
+    /// Returns nil for a title that names no coordinate.
     init?(_ title: String) {
         var words = Self.words(title).filter { !Self.fillers.contains($0) }
         let key = Self.key(title)
@@ -52,19 +52,19 @@ struct ColumnTitle {
         (axis, rank) = (best.axis, best.rank)
         let rest = words.filter { word in !found.contains { $0.word == word } }
         let sides = rest.compactMap(AngleText.side).filter { $0.axis == best.axis }
-        countsBackwards = !sides.isEmpty && sides.allSatisfy(\.isNegative)
-        // `Latitude (degrees minutes seconds)` holds all of them.
+        isNegated = !sides.isEmpty && sides.allSatisfy(\.isNegative)
+        // A column such as `Latitude (degrees minutes seconds)` holds the whole angle.
         let isWhole = Self.words(title).contains { $0.hasPrefix("deg") }
         let named = Self.parts.first { !$0.1.isDisjoint(with: rest) }?.0 ?? .degrees
         part = isWhole && (named == .minutes || named == .seconds) ? .degrees : named
-        owner = rest.filter { word in
+        qualifiers = rest.filter { word in
             AngleText.side(word)?.axis != best.axis && !Self.parts.contains { $0.1.contains(word) }
         }
-        // `x` and `Länge` mean other things beside other words.
-        if !owner.isEmpty, ["x", "y", "breite", "länge"].contains(best.word) { return nil }
+        // Next to other words, `x`, `y` and the German `Breite` and `Länge` do not mean coordinates.
+        if !qualifiers.isEmpty, ["x", "y", "breite", "länge"].contains(best.word) { return nil }
     }
 
-    /// Its words in small letters, also those of `decimalLatitude` and `GPSLatitude`; numbers are none.
+    /// Splits a title into lower-case words, also `decimalLatitude` and `GPSLatitude`. Digits are dropped.
     private static func words(_ title: String) -> [String] {
         let letters = Array(title.prefix(100))
         var words = [""]
@@ -77,7 +77,7 @@ struct ColumnTitle {
         return words.filter { !$0.isEmpty }
     }
 
-    /// `gpslatitude`, `POINT_Y` and `latwgs84` without what they have around the word.
+    /// Strips common prefixes and suffixes, as in `gpslatitude`, `POINT_Y` and `latwgs84`.
     static func key(_ title: String) -> String {
         var key = title.columnKey
         for start in ["gps", "decimal", "point"] where key.count > start.count && key.hasPrefix(start) {

@@ -1,23 +1,23 @@
-import Mosaic
+import Basics
 
-/// The columns of a table that say where a feature is.
-enum PlaceColumns: Equatable {
+/// Identifies the columns of a table that hold a feature's coordinates or geometry.
+enum CoordinateColumns: Equatable {
     /// The columns of a latitude or a longitude.
     struct Angle: Equatable {
         let degrees: Int
-        /// Minutes and seconds, where they have columns of their own.
+        /// The indices of the columns with minutes and seconds, if the table has any.
         let fractions: [Int]
-        /// Its title says that positive numbers are south or west.
-        let countsBackwards: Bool
+        /// Whether the column's title says that positive numbers are south or west.
+        let isNegated: Bool
     }
 
     case pair(latitude: Angle, longitude: Angle)
-    /// Both in one, as `47.07, 15.44`.
+    /// One column holds both coordinates, as in `47.07, 15.44`.
     case together(Int, isLongitudeFirst: Bool)
     /// Well-known text, or a GeoJSON geometry.
     case geometry(Int)
 
-    /// Finds them by their names in a header; nil when there are none.
+    /// Finds the columns by their names in a header. Returns nil if there are none.
     init?(_ header: [String]) {
         let keys = header.map(ColumnTitle.key)
         func first(_ words: String) -> Int? {
@@ -28,11 +28,12 @@ enum PlaceColumns: Equatable {
         }
         let titles = header.map(ColumnTitle.init)
         let (latitude, longitude) = (Self.angle(.latitude, titles), Self.angle(.longitude, titles))
-        let geometry = first(Self.geometries)
-        let owners = [latitude, longitude].map { $0.flatMap { titles[$0.degrees]?.owner } }
-        if let geometry, owners != [[], []] || keys[geometry] == "wkt" {
+        let geometry = first(Self.geometryTitles)
+        // A qualifier is an extra word in a title, such as `start` in `start_lat`.
+        let qualifierLists = [latitude, longitude].map { $0.flatMap { titles[$0.degrees]?.qualifiers } }
+        if let geometry, qualifierLists != [[], []] || keys[geometry] == "wkt" {
             self = .geometry(geometry)
-        } else if let latitude, let longitude, owners[0] == owners[1] {
+        } else if let latitude, let longitude, qualifierLists[0] == qualifierLists[1] {
             self = .pair(latitude: latitude, longitude: longitude)
         } else if let x = first("easting rechtswert utmx utme xutm"),
             let y = first("northing hochwert utmy utmn yutm")
@@ -50,16 +51,17 @@ enum PlaceColumns: Equatable {
         }
     }
 
-    /// The columns that the user names; nil when the header lacks one.
+    /// Finds the columns that the user has named. Returns nil if the header lacks one of them.
     init?(_ names: [String], in header: [String]) {
         let found = names.compactMap { name in
             header.firstIndex(of: name) ?? header.firstIndex { $0.lowercased() == name.lowercased() }
         }
         guard found.count == names.count, let first = found.first, let last = found.last else { return nil }
-        if let known = PlaceColumns(header.indices.map { found.contains($0) ? header[$0] : "" }),
+        if let known = CoordinateColumns(header.indices.map { found.contains($0) ? header[$0] : "" }),
             found.count == 1 || ColumnTitle.key(header[first]) != "y" && known.indices.count == 2
         {
-            // Titles such as latitude count in any order. Surveyors call the easting Y.
+            // Recognised titles such as `latitude` may be given in any order. A leading `Y` is an exception,
+            // because surveyors use it for the easting.
             self = known
         } else {
             self = found.count == 1 ? .together(first, isLongitudeFirst: false) : Self(x: first, y: last)
@@ -68,41 +70,40 @@ enum PlaceColumns: Equatable {
 
     private init(x: Int, y: Int) {
         self = .pair(
-            latitude: Angle(degrees: y, fractions: [], countsBackwards: false),
-            longitude: Angle(degrees: x, fractions: [], countsBackwards: false))
+            latitude: Angle(degrees: y, fractions: [], isNegated: false),
+            longitude: Angle(degrees: x, fractions: [], isNegated: false))
     }
 
-    /// A cell with well-known text, or with a GeoJSON geometry.
+    /// Parses a cell with well-known text or a GeoJSON geometry.
     static func shape(_ text: String) throws -> FeatureShape {
         text.hasPrefix("{") ? try FeatureShape(geoJSON: Json(Array(text.utf8))) : try WellKnownText.read(text)
     }
 
-    private static let geometries = "wkt ewkt geom geometry thegeom wkbgeometry geo wktgeom geojson"
+    private static let geometryTitles = "wkt ewkt geom geometry thegeom wkbgeometry geo wktgeom geojson"
 
     /// Whether a column of this name has shapes.
     static func isGeometry(_ name: String) -> Bool {
-        geometries.split(separator: " ").contains { $0 == ColumnTitle.key(name) }
+        geometryTitles.split(separator: " ").contains { $0 == ColumnTitle.key(name) }
     }
 
-    /// The best of the plain titles, else the only one with other words.
+    /// Chooses the best-ranked column without qualifiers, or else the only qualified one.
     private static func angle(_ axis: AngleText.Axis, _ titles: [ColumnTitle?]) -> Angle? {
-        let own = titles.enumerated().compactMap { place, title in
+        let axisColumns = titles.enumerated().compactMap { place, title in
             title.flatMap { $0.axis == axis ? (place: place, title: $0) : nil }
         }
-        let all = own.filter { $0.title.part == .degrees }
-        let plain = all.filter(\.title.owner.isEmpty).min { $0.title.rank < $1.title.rank }
-        guard let best = plain ?? (all.count == 1 ? all[0] : nil) else { return nil }
-        // Elsewhere than behind the degrees, `lat_min` is a minimum.
+        let degreeColumns = axisColumns.filter { $0.title.part == .degrees }
+        let plain = degreeColumns.filter(\.title.qualifiers.isEmpty).min { $0.title.rank < $1.title.rank }
+        guard let best = plain ?? (degreeColumns.count == 1 ? degreeColumns[0] : nil) else { return nil }
+        // `lat_min` means minutes only directly after the degrees. Elsewhere it is a minimum.
         let fractions = zip(1..., [ColumnTitle.Part.minutes, .seconds]).prefix { step, part in
-            own.contains { $0.place == best.place + step && $0.title.part == part }
+            axisColumns.contains { $0.place == best.place + step && $0.title.part == part }
         }
-        let isRange = own.contains { $0.title.part == .other } && fractions.count == 1
+        let isRange = axisColumns.contains { $0.title.part == .other } && fractions.count == 1
         return Angle(
             degrees: best.place, fractions: isRange ? [] : fractions.map { best.place + $0.0 },
-            countsBackwards: best.title.countsBackwards)
+            isNegated: best.title.isNegated)
     }
 
-    /// The columns themselves.
     var indices: [Int] {
         switch self {
         case .pair(let latitude, let longitude):

@@ -1,55 +1,55 @@
-import Mosaic
+import Basics
 
-/// A table's column names, and how its cells are separated.
+/// Finds the header row of a CSV table, and detects its separator and coordinate columns.
 struct TableHeader {
     private(set) var names: [String]
-    private(set) var place: PlaceColumns
-    /// The rows below.
+    /// The columns that hold the coordinates or the geometry.
+    private(set) var place: CoordinateColumns
+    /// The data rows below the header.
     private(set) var rows: TableRows
-    private(set) var isByCommas: Bool
+    private(set) var isCommaSeparated: Bool
     /// Columns that say north or south, east or west.
     private(set) var hemispheres: [Int] = []
-    /// Sentences about columns that may do so.
+    /// Warnings about ambiguous columns.
     private(set) var warnings: [String] = []
-    /// Columns that say something else than the place.
-    private var others: [Int] = []
+    /// The columns that are not part of the geometry.
+    private var attributeColumns: [Int] = []
 
     /// Finds the first row that names columns with coordinates, as there may be a title above it.
     ///
     /// - Throws: `FeatureError` when there is none.
-    init(_ text: [UInt8], _ choice: FeatureChoice) throws {
+    init(_ text: [UInt8], _ choice: FeatureReadOptions) throws {
         let firstLine = text.prefix { $0 != 0x0A && $0 != 0x0D }
-        // Excel's own hint: sep=;
+        // Excel may declare the separator in the first line, as `sep=;`.
         let hasHint = firstLine.count == 5 && firstLine.starts(with: Array("sep=".utf8))
         var (best, bestLine): (Self?, Int) = (nil, .max)
         var widest: [String] = []
-        // Shapes tell themselves, under any title.
+        // A geometry column can be recognised by its content, whatever its title.
         var untitled: Self?
         for separator in hasHint ? [firstLine[4]] : Array(",;\t|".utf8) {
             var rows = TableRows(text, separator: separator)
             for _ in 0..<20 {
-                // A mark that does not separate here may leave a quotation open.
+                // With the wrong separator, a quotation mark may appear to be unclosed.
                 guard let row = try? rows.next() else { break }
                 if row.cells.count > widest.count { widest = row.cells }
-
                 guard
-                    let place = choice.place.map({ PlaceColumns($0, in: row.cells) })
-                        ?? PlaceColumns(row.cells)
+                    let place = choice.coordinateColumns.map({ CoordinateColumns($0, in: row.cells) })
+                        ?? CoordinateColumns(row.cells)
                 else {
-
                     var below = rows
-                    if choice.place == nil, let cells = try? below.next()?.cells,
+                    if choice.coordinateColumns == nil, let cells = try? below.next()?.cells,
                         cells.count == row.cells.count, cells.count > untitled?.names.count ?? 0,
-                        let column = cells.firstIndex(where: { (try? PlaceColumns.shape($0)) != nil }),
-                        (try? PlaceColumns.shape(row.cells[column])) == nil
+                        let column = cells.firstIndex(where: { (try? CoordinateColumns.shape($0)) != nil }),
+                        (try? CoordinateColumns.shape(row.cells[column])) == nil
                     {
                         untitled = Self(
-                            row.cells, .geometry(column), rows, isByCommas: separator == UInt8(ascii: ","))
+                            row.cells, .geometry(column), rows,
+                            isCommaSeparated: separator == UInt8(ascii: ","))
                     }
                     continue
                 }
                 if row.line < bestLine || row.line == bestLine && row.cells.count > best?.names.count ?? 0 {
-                    best = Self(row.cells, place, rows, isByCommas: separator == UInt8(ascii: ","))
+                    best = Self(row.cells, place, rows, isCommaSeparated: separator == UInt8(ascii: ","))
                     bestLine = row.line
                 }
                 break
@@ -57,8 +57,9 @@ struct TableHeader {
         }
         guard let best = best ?? untitled else {
             let names = widest.prefix(8).map { String($0.tidyLine.prefix(30)) }.joined(separator: ", ")
-            guard choice.place == nil else {
-                throw FeatureError("it lacks a column of `field_place`; its first columns are \(names)")
+            guard choice.coordinateColumns == nil else {
+                throw FeatureError(
+                    "a column named in `field_place` is missing; the first columns are \(names)")
             }
             let latitudes = widest.filter {
                 ColumnTitle($0).map { ($0.axis, $0.part) == (.latitude, .degrees) } == true
@@ -66,74 +67,82 @@ struct TableHeader {
             guard latitudes.count < 2 else {
                 throw FeatureError(
                     "several columns have latitudes "
-                        + "(\(latitudes.prefix(4).joined(separator: ", ").tidyLine)); "
-                        + "name the two that count latitude and longitude")
+                        + "(\(latitudes.prefix(4).joined(separator: ", ").tidyLine)); rename the two columns "
+                        + "that you want to “latitude” and “longitude”"
+                )
             }
             throw FeatureError(
                 "no column has coordinates (\(names)); name two columns latitude and longitude"
             )
         }
         self = best
-        if choice.place == nil, !choice.prefersPoints { preferPolygons(inDegrees: choice.system == nil) }
+        if choice.coordinateColumns == nil, !choice.prefersPoints {
+            preferPolygons(inDegrees: choice.crs == nil)
+        }
     }
 
-    /// Coordinates beside a column of polygons are their centres.
+    /// Switches to a column of polygons if there is one, because coordinates beside it are usually centroids.
     private mutating func preferPolygons(inDegrees: Bool) {
         if case .geometry = place { return }
         for cells in firstRows(20) {
             for column in cells.indices where !place.indices.contains(column) {
-                guard case .area(let rings)? = (try? PlaceColumns.shape(cells[column]))?.parts.first,
-                    let corner = rings.first?.first
+                guard case .area(let rings)? = (try? CoordinateColumns.shape(cells[column]))?.parts.first,
+                    let vertex = rings.first?.first
                 else { continue }
-                // Lists of occurrences have the footprint of a survey beside the place itself.
-                guard PlaceColumns.isGeometry(names[column]), !inDegrees || abs(corner.latitude) <= 90 else {
+                // Species occurrence lists have the footprint of a survey beside the actual position.
+                guard CoordinateColumns.isGeometry(names[column]), !inDegrees || abs(vertex.latitude) <= 90
+                else {
                     return warnings.append(
-                        "The points were read, and not the polygons in the column "
+                        "The points were read instead of the polygons in the column "
                             + "“\(names[column].tidyLine.prefix(40))”.")
                 }
-                self = Self(names, .geometry(column), rows, isByCommas: isByCommas)
+                self = Self(names, .geometry(column), rows, isCommaSeparated: isCommaSeparated)
                 return
             }
         }
     }
 
-    private init(_ names: [String], _ place: PlaceColumns, _ rows: TableRows, isByCommas: Bool) {
-        (self.names, self.place, self.rows, self.isByCommas) = (names, place, rows, isByCommas)
+    private init(_ names: [String], _ place: CoordinateColumns, _ rows: TableRows, isCommaSeparated: Bool) {
+        (self.names, self.place, self.rows, self.isCommaSeparated) = (names, place, rows, isCommaSeparated)
         self.rows.width = names.count
         findHemispheres()
-        let taken = place.indices + hemispheres
-        others = names.indices.filter { !taken.contains($0) && !PlaceColumns.isGeometry(names[$0]) }
+        let geometryColumns = place.indices + hemispheres
+        attributeColumns = names.indices.filter {
+            !geometryColumns.contains($0) && !CoordinateColumns.isGeometry(names[$0])
+        }
     }
 
-    /// A column of letters alone says nothing: the aspect of a slope has the same. Its title must say so, or
-    /// each coordinate has such a column behind it.
+    /// Compass letters alone do not make a hemisphere column, because slope aspects use them too. Either the
+    /// title must say so, or both coordinates must be followed by such a column.
     private mutating func findHemispheres() {
         guard case .pair(let latitude, let longitude) = place else { return }
         let rows = firstRows(500)
-        func holds(_ column: Int, _ axis: AngleText.Axis?) -> Bool {
+        func hasCompassLetters(_ column: Int, _ axis: AngleText.Axis?) -> Bool {
             let cells = rows.compactMap { column < $0.count && !$0[column].isEmpty ? $0[column] : nil }
             return !cells.isEmpty
                 && cells.allSatisfy { AngleText.side($0).map { axis == nil || $0.axis == axis } ?? false }
         }
-        let free = names.indices.filter { !place.indices.contains($0) }
-        hemispheres = free.filter { column in
+        let otherColumns = names.indices.filter { !place.indices.contains($0) }
+        hemispheres = otherColumns.filter { column in
             let key = names[column].columnKey
             if Self.hemisphereTitles.contains(key) || key.hasPrefix("hemisph") { return true }
-            return ColumnTitle(names[column]).map { $0.part == .hemisphere || holds(column, $0.axis) }
+            return ColumnTitle(names[column]).map {
+                $0.part == .hemisphere || hasCompassLetters(column, $0.axis)
+            }
                 ?? false
         }
-        let behind = zip([latitude, longitude], [AngleText.Axis.latitude, .longitude]).compactMap {
+        let followingColumns = zip([latitude, longitude], [AngleText.Axis.latitude, .longitude]).compactMap {
             angle, axis in
             let next = (angle.fractions.last ?? angle.degrees) + 1
-            return free.contains(next) && holds(next, axis) ? next : nil
+            return otherColumns.contains(next) && hasCompassLetters(next, axis) ? next : nil
         }
-        let unnamed = behind.filter { !hemispheres.contains($0) }
-        if behind.count == 2 {
+        let unnamed = followingColumns.filter { !hemispheres.contains($0) }
+        if followingColumns.count == 2 {
             hemispheres += unnamed
         } else if let column = unnamed.first, hemispheres.isEmpty {
             warnings.append(
-                "The column “\(names[column].tidyLine.prefix(40))” was not read as the hemisphere. If it is "
-                    + "that, name it hemisphere.")
+                "The column “\(names[column].tidyLine.prefix(40))” was not read as the hemisphere. If it "
+                    + "holds the hemisphere, rename it to “hemisphere”.")
         }
     }
 
@@ -147,14 +156,16 @@ struct TableHeader {
         var rows = rows
         var found: [[String]] = []
         while found.count < count, let row = try? rows.next() {
-            if !row.isEmpty, row.cells.count <= names.count { found.append(row.cells.map(CellText.plain)) }
+            if !row.isEmpty, row.cells.count <= names.count {
+                found.append(row.cells.map(CellText.unescaped))
+            }
         }
         return found
     }
 
-    /// What a row says besides its place.
+    /// Returns the attributes of a row, without its coordinates.
     func fields(_ cells: [String]) -> [Feature.Attribute] {
-        others.compactMap { index in
+        attributeColumns.compactMap { index in
             guard index < cells.count else { return nil }
             return (names[index].isEmpty ? "column \(index + 1)" : names[index], cells[index])
         }

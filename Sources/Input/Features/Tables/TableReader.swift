@@ -1,29 +1,32 @@
-import Mosaic
+import Basics
 
-/// Reads CSV with coordinates: commas, semicolons or tabs, decimal points or commas, a title above the
-/// header.
+/// Reads features from CSV with coordinates. It accepts commas, semicolons or tabs as separators, decimal
+/// points or commas, and a title above the header.
 enum TableReader {
-    static func read(_ text: [UInt8], limit: Int, choice: FeatureChoice) throws -> FeatureFile {
+    static func read(_ text: [UInt8], limit: Int, choice: FeatureReadOptions) throws -> FeatureFile {
         let header = try TableHeader(text, choice)
         var (rows, layer) = (header.rows, FeatureLayer())
         while layer.features.count <= limit, let row = try rows.next() {
             if row.isEmpty || row.cells.count == 1 && row.cells[0].hasPrefix("#") { continue }
-            let (place, cells) = ("line \(row.line)", row.cells.map(CellText.plain))
+            let (place, cells) = ("line \(row.line)", row.cells.map(CellText.unescaped))
             var feature = Feature(at: place, header.fields(cells), lacking: "coordinates") {
                 try shape(header, cells)
             }
             if !cells.dropFirst(header.names.count).allSatisfy(\.isEmpty) {
-                let remedy = header.isByCommas ? "; with decimal commas, separate columns by semicolons" : ""
+                let remedy =
+                    header.isCommaSeparated ? "; with decimal commas, separate columns by semicolons" : ""
                 feature.geometry = .broken(
                     "\(place) has \(cells.count) values for \(header.names.count) columns\(remedy)")
             }
             layer.features.append(feature)
         }
-        let stray = rows.firstStray.map { "A quotation mark in line \($0) was read as a part of its cell." }
+        let stray = rows.firstStrayQuoteLine.map {
+            "A quotation mark in line \($0) was read as a part of its cell."
+        }
         var file = try FeatureFile(
             .table, [layer], warnings: header.warnings + [stray].compactMap(\.self),
             else: "it has a header but no rows")
-        file.placeColumns = header.place.indices.map { header.names[$0] }
+        file.coordinateColumns = header.place.indices.map { header.names[$0] }
         return file
     }
 
@@ -41,27 +44,27 @@ enum TableReader {
             let text = cell(column)
             if text.isEmpty { return nil }
             if let first = text.unicodeScalars.first, first.properties.isAlphabetic || first == "{" {
-                if let shape = try? PlaceColumns.shape(text) { return shape }
+                if let shape = try? CoordinateColumns.shape(text) { return shape }
             }
-            guard let both = try AngleText.read(text, count: 2) else {
+            guard let angles = try AngleText.read(text, count: 2) else {
                 throw unreadable(text, header.names[column], "47.07, 15.44")
             }
-            let isSwapped = both[0].axis == .longitude || both[1].axis == .latitude
-            // What is more than 90° is no latitude.
-            let isLongitude = both[0].axis == nil && (isLongitudeFirst || abs(both[0].degrees) > 90)
+            let isSwapped = angles[0].axis == .longitude || angles[1].axis == .latitude
+            // A value beyond 90° cannot be a latitude.
+            let isLongitude = angles[0].axis == nil && (isLongitudeFirst || abs(angles[0].degrees) > 90)
             return .point(
                 isSwapped || isLongitude
-                    ? Position(both[0].degrees, both[1].degrees)
-                    : Position(both[1].degrees, both[0].degrees))
+                    ? Position(angles[0].degrees, angles[1].degrees)
+                    : Position(angles[1].degrees, angles[0].degrees))
         case .geometry(let column):
             let text = cell(column)
-            return text.isEmpty ? nil : try PlaceColumns.shape(text)
+            return text.isEmpty ? nil : try CoordinateColumns.shape(text)
         }
     }
 
-    /// - Parameter sides: what the row's columns of hemispheres say.
+    /// - Parameter sides: the values of the row's hemisphere columns.
     private static func angle(
-        _ columns: PlaceColumns.Angle, _ axis: AngleText.Axis, _ cell: (Int) -> String,
+        _ columns: CoordinateColumns.Angle, _ axis: AngleText.Axis, _ cell: (Int) -> String,
         _ sides: [AngleText.Side], _ name: String
     ) throws -> Double {
         let text = ([columns.degrees] + columns.fractions).map(cell).filter { !$0.isEmpty }.joined(
@@ -77,15 +80,16 @@ enum TableReader {
             let isOpposite = side.isNegative ? angle.axis != nil && angle.degrees > 0 : angle.degrees < 0
             guard !isOpposite else {
                 throw FeatureError(
-                    "the \(axis) \(shown) contradicts the column of its hemisphere; correct one")
+                    "the \(axis) \(shown) contradicts the hemisphere column; correct one of them")
             }
             return side.isNegative ? -abs(angle.degrees) : angle.degrees
         }
-        guard columns.countsBackwards, angle.axis == nil else { return angle.degrees }
+        guard columns.isNegated, angle.axis == nil else { return angle.degrees }
         guard angle.degrees >= 0 else {
             throw FeatureError(
-                "\(shown) is negative under “\(name.tidyLine.prefix(40))”, which leaves the hemisphere open; "
-                    + "remove the sign, or call the column \(axis)")
+                "\(shown) is negative in the column “\(name.tidyLine.prefix(40))”, so the hemisphere "
+                    + "is ambiguous; remove the sign, or call the column \(axis)"
+            )
         }
         return -angle.degrees
     }
