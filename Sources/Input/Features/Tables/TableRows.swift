@@ -1,4 +1,4 @@
-/// The rows of a CSV file (RFC 4180, and what spreadsheets make of it).
+/// Splits a CSV file into rows and cells. It follows RFC 4180, and tolerates the deviations of spreadsheets.
 struct TableRows {
     struct Row {
         var line: Int
@@ -9,13 +9,13 @@ struct TableRows {
 
     private let bytes: [UInt8]
     private let separator: UInt8
-    private var at = 0
+    private var offset = 0
     private var line = 1
     private var quoting = Quoting.acrossLines
-    /// Cells of the header, once that is known.
+    /// The number of cells in the header, once that is known.
     var width: Int?
-    /// The first line with a quotation mark that began no quotation.
-    private(set) var firstStray: Int?
+    /// The first line with a quotation mark that was read as a literal character.
+    private(set) var firstStrayQuoteLine: Int?
 
     private enum Quoting { case acrossLines, withinLines, none }
 
@@ -27,35 +27,37 @@ struct TableRows {
     mutating func next() throws -> Row? {
         let start = self
         let read = Result { try row() }
-        let (cells, isByTabs) = ((try? read.get())?.cells, separator == 0x09)
+        let (cells, isTabSeparated) = ((try? read.get())?.cells, separator == 0x09)
         let spansLines = cells?.contains { $0.utf8.contains { $0 == 0x0A || $0 == 0x0D } } == true
-        guard let width, spansLines || isByTabs && cells?.count != width else { return try read.get() }
-        // A quotation is none if the lines that it would swallow are rows of their own.
-        for quoting in isByTabs ? [Quoting.withinLines, .none] : [.withinLines] {
-            var own = start
-            own.quoting = quoting
-            guard let first = try own.row(), first.cells.count == width else { continue }
-            var (rest, areRows) = (own, true)
-            while cells != nil, areRows, rest.at < at, let row = try rest.row() {
-                areRows = row.isEmpty || row.cells.count == width
+        guard let width, spansLines || isTabSeparated && cells?.count != width else { return try read.get() }
+        // A quotation mark is literal if the lines that it would enclose are complete rows.
+        for quoting in isTabSeparated ? [Quoting.withinLines, .none] : [.withinLines] {
+            var retry = start
+            retry.quoting = quoting
+            guard let first = try retry.row(), first.cells.count == width else { continue }
+            var (rest, areCompleteRows) = (retry, true)
+            while cells != nil, areCompleteRows, rest.offset < offset, let row = try rest.row() {
+                areCompleteRows = row.isEmpty || row.cells.count == width
             }
-            guard areRows, width > 1 else { continue }
-            (at, line, firstStray) = (own.at, own.line, firstStray ?? first.line)
+            guard areCompleteRows, width > 1 else { continue }
+            (offset, line, firstStrayQuoteLine) = (
+                retry.offset, retry.line, firstStrayQuoteLine ?? first.line
+            )
             return first
         }
         return try read.get()
     }
 
     private mutating func row() throws -> Row? {
-        guard at < bytes.count else { return nil }
+        guard offset < bytes.count else { return nil }
         var row = Row(line: line, cells: [])
         while true {
             row.cells.append(try cell())
-            guard at < bytes.count else { return row }
-            let mark = bytes[at]
-            at += 1
-            if mark == separator { continue }
-            if mark == 0x0D, at < bytes.count, bytes[at] == 0x0A { at += 1 }
+            guard offset < bytes.count else { return row }
+            let delimiter = bytes[offset]
+            offset += 1
+            if delimiter == separator { continue }
+            if delimiter == 0x0D, offset < bytes.count, bytes[offset] == 0x0A { offset += 1 }
             line += 1
             return row
         }
@@ -66,40 +68,44 @@ struct TableRows {
     /// Reads up to the next separator or end of a line. Spaces around a value are no part of it; within
     /// quotation marks they are.
     private mutating func cell() throws -> String {
-        while at < bytes.count, bytes[at] == 0x20 { at += 1 }
-        guard at < bytes.count, bytes[at] == UInt8(ascii: "\""), quoting != .none else { return plain() }
-        let (first, start) = (line, at)
+        while offset < bytes.count, bytes[offset] == 0x20 { offset += 1 }
+        guard offset < bytes.count, bytes[offset] == UInt8(ascii: "\""), quoting != .none else {
+            return unquotedCell()
+        }
+        let (first, start) = (line, offset)
         var text: [UInt8] = []
-        at += 1
+        offset += 1
         while true {
-            if quoting == .withinLines, at == bytes.count || bytes[at] == 0x0A || bytes[at] == 0x0D {
-                at = start
-                return plain()
+            if quoting == .withinLines,
+                offset == bytes.count || bytes[offset] == 0x0A || bytes[offset] == 0x0D
+            {
+                offset = start
+                return unquotedCell()
             }
-            guard at < bytes.count else {
+            guard offset < bytes.count else {
                 throw FeatureError("line \(first): a quotation mark is not closed")
             }
-            let byte = bytes[at]
-            at += 1
-            if byte == 0x0A || byte == 0x0D && (at == bytes.count || bytes[at] != 0x0A) { line += 1 }
+            let byte = bytes[offset]
+            offset += 1
+            if byte == 0x0A || byte == 0x0D && (offset == bytes.count || bytes[offset] != 0x0A) { line += 1 }
             if byte == UInt8(ascii: "\"") {
-                guard at < bytes.count, bytes[at] == byte else { break }
-                at += 1
+                guard offset < bytes.count, bytes[offset] == byte else { break }
+                offset += 1
             }
             text.append(byte)
         }
-        let rest = plain()
-        // Tables with tabs seldom quote, and `"Old" barn` is a name.
-        let isName = separator == 0x09 && !rest.isEmpty
-        return isName
-            ? String(decoding: bytes[start..<at], as: UTF8.self)
+        let rest = unquotedCell()
+        // Tab-separated tables seldom use quoting, so the quotation marks in `"Old" barn` are kept.
+        let keepsQuotes = separator == 0x09 && !rest.isEmpty
+        return keepsQuotes
+            ? String(decoding: bytes[start..<offset], as: UTF8.self)
             : String(decoding: text, as: UTF8.self) + rest
     }
 
-    private mutating func plain() -> String {
-        let start = at
-        while at < bytes.count, !isEnd(bytes[at]) { at += 1 }
-        var end = at
+    private mutating func unquotedCell() -> String {
+        let start = offset
+        while offset < bytes.count, !isEnd(bytes[offset]) { offset += 1 }
+        var end = offset
         while end > start, bytes[end - 1] == 0x20 { end -= 1 }
         return String(decoding: bytes[start..<end], as: UTF8.self)
     }

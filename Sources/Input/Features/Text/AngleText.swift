@@ -1,32 +1,35 @@
-/// A latitude or a longitude as people write it: `47.0707`, `47,0707° N`, `47°04'14.5"N`, `N 47 04.242`.
+/// Parses a latitude or longitude in notations such as `47.0707`, `47,0707° N`, `47°04'14.5"N` and `N 47
+/// 04.242`.
 struct AngleText: Equatable {
     var degrees: Double
-    /// Which of both it is, when a letter says so.
+    /// Whether this is a latitude or a longitude, if a hemisphere letter says so.
     var axis: Axis?
 
     enum Axis {
         case latitude, longitude
     }
 
-    /// A hemisphere.
+    /// A hemisphere, given by its axis and its sign.
     typealias Side = (axis: Axis, isNegative: Bool)
 
     /// The hemisphere that a word such as `S` or `West` names.
     static func side(_ word: String) -> Side? {
-        if case .hemisphere(let axis, let isNegative) = words[word.uppercased()] {
+        if case .hemisphere(let axis, let isNegative) = hemisphereTokens[word.uppercased()] {
             (axis, isNegative)
         } else {
             nil
         }
     }
 
-    /// The hemispheres in a cell of their own: `S`, `West`, `SW`.
+    /// Parses a cell that holds only hemispheres, such as `S`, `West` or `SW`.
     ///
     /// - Throws: `FeatureError` for anything else.
     static func sides(_ text: String, in column: String) throws -> [Side] {
         if let side = side(text) { return [side] }
         let letters = text.filter { !" /,.".contains($0) }.map(String.init)
-        if letters.contains(where: { $0.uppercased() == "O" }), letters.count <= 2 { throw doubt }
+        if letters.contains(where: { $0.uppercased() == "O" }), letters.count <= 2 {
+            throw ambiguousLetterError
+        }
         let sides = letters.compactMap(side)
         guard sides.count == letters.count, Set(sides.map(\.axis)).count == sides.count else {
             throw FeatureError(
@@ -36,21 +39,22 @@ struct AngleText: Equatable {
         return sides
     }
 
-    private static let doubt = FeatureError("“O” means east in German and west in French; write E or W")
+    private static let ambiguousLetterError = FeatureError(
+        "“O” means east in German and west in French; write E or W")
 
-    /// The coordinates in a text, of which it should have `count`; nil when it has others or none.
+    /// Parses exactly `count` coordinates. Returns nil if the text has more or fewer.
     ///
     /// - Throws: `FeatureError` where a letter has two meanings.
     static func read(_ text: String, count: Int) throws -> [AngleText]? {
         var reader = TextReader(text)
         if count == 1, let plain = reader.number(), reader.isAtEnd { return [AngleText(degrees: plain)] }
-        guard text.utf8.count < 100, let marks = try marks(text, count: count) else { return nil }
-        let angles = groups(marks, count: count).map(angle)
+        guard text.utf8.count < 100, let tokens = try tokens(text, count: count) else { return nil }
+        let angles = groups(tokens, count: count).map(angle)
         guard angles.count == count, !angles.contains(nil) else { return nil }
         return angles.compactMap(\.self)
     }
 
-    private enum Mark: Equatable {
+    private enum Token: Equatable {
         case number(Double, isNegative: Bool, isWhole: Bool)
         case hemisphere(Axis, isNegative: Bool)
         /// `°`, after the degrees.
@@ -58,7 +62,7 @@ struct AngleText: Equatable {
         case separator
     }
 
-    private static let words: [String: Mark] = [
+    private static let hemisphereTokens: [String: Token] = [
         "N": .hemisphere(.latitude, isNegative: false), "NORTH": .hemisphere(.latitude, isNegative: false),
         "NORD": .hemisphere(.latitude, isNegative: false), "S": .hemisphere(.latitude, isNegative: true),
         "SOUTH": .hemisphere(.latitude, isNegative: true), "SÜD": .hemisphere(.latitude, isNegative: true),
@@ -72,11 +76,11 @@ struct AngleText: Equatable {
         "SUL": .hemisphere(.latitude, isNegative: true),
     ]
 
-    private static func marks(_ text: String, count: Int) throws -> [Mark]? {
+    private static func tokens(_ text: String, count: Int) throws -> [Token]? {
         let characters = Array(text)
         // In 47,0707 15,4395 commas are decimal points; in 47.0707,15.4395 they are not.
         let isDecimalComma = !text.contains(".") && (count == 1 || text.contains { " ;/°NS".contains($0) })
-        var (marks, at): ([Mark], Int) = ([], 0)
+        var (tokens, at): ([Token], Int) = ([], 0)
         while at < characters.count {
             let character = characters[at]
             let start = at
@@ -93,9 +97,9 @@ struct AngleText: Equatable {
                 let digits = characters[start..<at].drop { "-−+".contains($0) }
                 guard let number = Double(String(digits).replacing(",", with: ".")) else { return nil }
                 let isWhole = !digits.contains { $0 == "." || $0 == "," }
-                marks.append(.number(number, isNegative: "-−".contains(character), isWhole: isWhole))
-            case "°", "º", "˚": marks.append(.degree)
-            case ",", ";", "/", "|": marks.append(.separator)
+                tokens.append(.number(number, isNegative: "-−".contains(character), isWhole: isWhole))
+            case "°", "º", "˚": tokens.append(.degree)
+            case ",", ";", "/", "|": tokens.append(.separator)
             case "'", "′", "’", "´", "\"", "″", "”", ":": continue
             // Accountants write -15.4 as (15.4).
             case "(" where count == 2, ")" where count == 2, "[", "]": continue
@@ -103,56 +107,56 @@ struct AngleText: Equatable {
             case _ where character.isLetter:
                 while at < characters.count, characters[at].isLetter { at += 1 }
                 let word = String(characters[start..<at]).uppercased()
-                if word == "O" { throw doubt }
-                guard let mark = words[word] else { return nil }
-                marks.append(mark)
+                if word == "O" { throw ambiguousLetterError }
+                guard let token = hemisphereTokens[word] else { return nil }
+                tokens.append(token)
             default: return nil
             }
         }
-        return marks
+        return tokens
     }
 
-    /// The marks of each coordinate.
-    private static func groups(_ marks: [Mark], count: Int) -> [[Mark]] {
-        let numbers = marks.filter { if case .number = $0 { true } else { false } }
-        if count == 1 { return [marks.filter { $0 != .separator }] }
-        if marks.contains(.separator) {
-            return marks.split(separator: .separator).map(Array.init)
+    /// Divides the tokens among the coordinates.
+    private static func groups(_ tokens: [Token], count: Int) -> [[Token]] {
+        let numbers = tokens.filter { if case .number = $0 { true } else { false } }
+        if count == 1 { return [tokens.filter { $0 != .separator }] }
+        if tokens.contains(.separator) {
+            return tokens.split(separator: .separator).map(Array.init)
         }
-        func isHemisphere(_ mark: Mark?) -> Bool { if case .hemisphere = mark { true } else { false } }
-        if isHemisphere(marks.last), let first = marks.firstIndex(where: { isHemisphere($0) }) {
-            return [Array(marks[...first]), Array(marks[(first + 1)...])]
+        func isHemisphere(_ token: Token?) -> Bool { if case .hemisphere = token { true } else { false } }
+        if isHemisphere(tokens.last), let first = tokens.firstIndex(where: { isHemisphere($0) }) {
+            return [Array(tokens[...first]), Array(tokens[(first + 1)...])]
         }
-        if isHemisphere(marks.first), let last = marks.lastIndex(where: { isHemisphere($0) }) {
-            return [Array(marks[..<last]), Array(marks[last...])]
+        if isHemisphere(tokens.first), let last = tokens.lastIndex(where: { isHemisphere($0) }) {
+            return [Array(tokens[..<last]), Array(tokens[last...])]
         }
-        if let degree = marks.lastIndex(of: .degree), degree > 1 {
-            return [Array(marks[..<(degree - 1)]), Array(marks[(degree - 1)...])]
+        if let degree = tokens.lastIndex(of: .degree), degree > 1 {
+            return [Array(tokens[..<(degree - 1)]), Array(tokens[(degree - 1)...])]
         }
         let half = numbers.count / 2
         return [Array(numbers[..<half]), Array(numbers[half...])]
     }
 
     /// Degrees, minutes and seconds as one number.
-    private static func angle(_ marks: [Mark]) -> AngleText? {
-        var (values, wholes, isNegative): ([Double], [Bool], Bool) = ([], [], false)
+    private static func angle(_ tokens: [Token]) -> AngleText? {
+        var (values, areIntegers, isNegative): ([Double], [Bool], Bool) = ([], [], false)
         var axis: Axis?
-        for mark in marks {
-            switch mark {
-            case .number(let value, let isBelow, let isWhole):
-                guard values.isEmpty || !isBelow else { return nil }
+        for token in tokens {
+            switch token {
+            case .number(let value, let hasMinus, let isWhole):
+                guard values.isEmpty || !hasMinus else { return nil }
                 values.append(value)
-                wholes.append(isWhole)
-                isNegative = isNegative || isBelow
-            case .hemisphere(let found, let isBelow):
+                areIntegers.append(isWhole)
+                isNegative = isNegative || hasMinus
+            case .hemisphere(let found, let hasMinus):
                 guard axis == nil else { return nil }
                 axis = found
-                isNegative = isNegative || isBelow
+                isNegative = isNegative || hasMinus
             case .degree, .separator: continue
             }
         }
-        // Only the last of them has a fraction, and sixty minutes are a degree.
-        guard (1...3).contains(values.count), wholes.dropLast().allSatisfy(\.self),
+        // Only the last component may have a fraction, and minutes and seconds must be below 60.
+        guard (1...3).contains(values.count), areIntegers.dropLast().allSatisfy(\.self),
             values.dropFirst().allSatisfy({ $0 < 60 })
         else { return nil }
         let degrees = values.reversed().reduce(0) { $0 / 60 + $1 }

@@ -1,6 +1,7 @@
+/// Formats numbers and escapes text for writing JSON and XML files.
 extension Double {
     /// The shortest decimal that reads back the same, without an exponent, which GPX does not allow.
-    package var written: String {
+    package var decimalText: String {
         let text = description
         if text.hasSuffix(".0") { return String(text.dropLast(2)) }
         guard let mark = text.firstIndex(of: "e"), let power = Int(text[text.index(after: mark)...]) else {
@@ -33,7 +34,7 @@ extension [UInt8] {
         append(UInt8(ascii: "\""))
     }
 
-    /// Appends a text of an XML document. What XML cannot hold is left out.
+    /// Appends text escaped for XML. Characters that XML forbids are omitted.
     package mutating func write(xml text: String) {
         for scalar in text.unicodeScalars {
             switch scalar {

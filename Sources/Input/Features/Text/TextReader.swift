@@ -1,58 +1,57 @@
-/// Takes numbers, words and marks from a text, from its beginning to its end.
+/// Scans numbers, words and punctuation from a string, for small parsers such as the one for WKT.
 package struct TextReader {
     private let bytes: [UInt8]
-    /// Bytes that are read.
-    package var at = 0
+    /// The number of bytes consumed so far.
+    package var offset = 0
 
     package init(_ text: String) { bytes = Array(text.utf8) }
 
-    /// The next byte.
-    package var byte: UInt8? { at < bytes.count ? bytes[at] : nil }
+    package var byte: UInt8? { offset < bytes.count ? bytes[offset] : nil }
 
     /// Whether nothing but spaces is left.
-    package var isAtEnd: Bool { bytes[min(at, bytes.count)...].allSatisfy(Self.isSpace) }
+    package var isAtEnd: Bool { bytes[min(offset, bytes.count)...].allSatisfy(Self.isSpace) }
 
     private static func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || (0x09...0x0D).contains(byte) }
 
     package mutating func skipSpace() {
-        while let byte, Self.isSpace(byte) { at += 1 }
+        while let byte, Self.isSpace(byte) { offset += 1 }
     }
 
-    /// The next bytes, which stay.
+    /// Returns the next bytes without consuming them.
     package func next(_ count: Int) -> String {
-        String(decoding: bytes[min(at, bytes.count)...].prefix(count), as: UTF8.self)
+        String(decoding: bytes[min(offset, bytes.count)...].prefix(count), as: UTF8.self)
     }
 
-    /// Takes a mark and the spaces before it, if it is there.
+    /// Consumes a character and the spaces before it, if it comes next.
     package mutating func take(_ mark: Unicode.Scalar) -> Bool {
-        let start = at
+        let start = offset
         skipSpace()
         if byte == UInt8(ascii: mark) {
-            at += 1
+            offset += 1
             return true
         }
-        at = start
+        offset = start
         return false
     }
 
-    /// Takes digits; empty when there are none.
+    /// Consumes a run of digits, which may be empty.
     package mutating func digits() -> String {
-        let start = at
-        while let byte, (48...57).contains(byte) { at += 1 }
-        return String(decoding: bytes[start..<at], as: UTF8.self)
+        let start = offset
+        while let byte, (48...57).contains(byte) { offset += 1 }
+        return String(decoding: bytes[start..<offset], as: UTF8.self)
     }
 
-    /// Takes a whole number without a sign; nil, too, when it has more than 18 digits.
-    package mutating func whole() -> Int? {
+    /// Consumes an unsigned integer. Returns nil if there is none, or if it has more than 18 digits.
+    package mutating func integer() -> Int? {
         let digits = digits()
         return digits.utf8.count > 18 ? nil : Int(digits)
     }
 
-    /// Takes letters.
+    /// Consumes a run of letters.
     package mutating func word() -> String {
-        let start = at
-        while let byte, byte >= 0x80 || (65...90).contains(byte & 0xDF) { at += 1 }
-        return String(decoding: bytes[start..<at], as: UTF8.self)
+        let start = offset
+        while let byte, byte >= 0x80 || (65...90).contains(byte & 0xDF) { offset += 1 }
+        return String(decoding: bytes[start..<offset], as: UTF8.self)
     }
 
     private static func isOfNumber(_ byte: UInt8) -> Bool {
@@ -62,13 +61,14 @@ package struct TextReader {
         }
     }
 
-    /// Takes a finite number with its sign, fraction and exponent, and the spaces before it.
+    /// Consumes a finite number with its sign, fraction and exponent, and the spaces before it.
     package mutating func number() -> Double? {
         skipSpace()
-        let start = at
-        while let byte, Self.isOfNumber(byte) { at += 1 }
-        guard let number = Double(String(decoding: bytes[start..<at], as: UTF8.self)), number.isFinite else {
-            at = start
+        let start = offset
+        while let byte, Self.isOfNumber(byte) { offset += 1 }
+        guard let number = Double(String(decoding: bytes[start..<offset], as: UTF8.self)), number.isFinite
+        else {
+            offset = start
             return nil
         }
         return number

@@ -1,11 +1,11 @@
-/// Shapes as databases and QGIS write them in tables: `POINT (15.44 47.07)`.
+/// Reads and writes geometries as well-known text (WKT), such as `POINT (15.44 47.07)`.
 package enum WellKnownText {
-    /// - Throws: `FeatureError` with the reason alone.
+    /// - Throws: `FeatureError` with the reason, but not the position in the file.
     static func read(_ text: String) throws -> FeatureShape {
         var reader = TextReader(text)
         reader.skipSpace()
         if reader.next(5).uppercased() == "SRID=" {
-            reader.at += 5
+            reader.offset += 5
             let code = reader.digits()
             guard code == "4326", reader.take(";") else {
                 throw FeatureError("the geometry is in EPSG:\(code); save it in WGS 84 (EPSG:4326)")
@@ -20,9 +20,9 @@ package enum WellKnownText {
         reader.skipSpace()
         let word = reader.word().uppercased()
         reader.skipSpace()
-        // POINT Z, POINTZ, POINT ZM
-        let start = reader.at
-        if !["Z", "M", "ZM"].contains(reader.word().uppercased()) { reader.at = start }
+        // The type may have a dimension suffix, as in POINT Z, POINTZ and POINT ZM.
+        let start = reader.offset
+        if !["Z", "M", "ZM"].contains(reader.word().uppercased()) { reader.offset = start }
         let suffix = ["ZM", "Z", "M"].first { word.hasSuffix($0) } ?? ""
         switch word.dropLast(suffix.count) {
         case "POINT": return .point(try list(&reader, position)[0])
@@ -64,7 +64,7 @@ package enum WellKnownText {
         guard let longitude = reader.number(), let latitude = reader.number() else {
             throw FeatureError("each position of the geometry needs two numbers")
         }
-        // Height and measure.
+        // Skip the Z and M coordinates.
         while reader.number() != nil { continue }
         return Position(longitude, latitude)
     }
@@ -74,7 +74,7 @@ package enum WellKnownText {
             "(" + values.map(text).joined(separator: ", ") + ")"
         }
         func position(_ position: Position) -> String {
-            "\(position.longitude.written) \(position.latitude.written)"
+            "\(position.longitude.decimalText) \(position.latitude.decimalText)"
         }
         func line(_ positions: [Position]) -> String { list(positions, position) }
         switch shape {
