@@ -1,30 +1,32 @@
+import Basics
 import Blobs
 import Foundation
 import Threads
 
-/// What this process has of one remote file. Nothing that is here or on its way is asked for again.
-final class Download: Sendable {
-    static let chunk = DownloadFolder.chunk
-    /// Bytes of one request, at most.
+/// Downloads and caches byte ranges of one remote file. Bytes that are cached or in flight are not requested
+/// again.
+package final class Download: Sendable {
+    package static let chunk = DownloadFolder.chunk
+    /// The maximum size of a request in bytes.
     static let maxRequest = 8 << 20
 
     private struct State {
-        /// Those of the latest answer.
-        var facts: RemoteFile.Facts?
+        /// The file's metadata from the latest response.
+        var metadata: RemoteFile.FileMetadata?
         var isOpening = false
-        /// GDAL tries a file several times before it gives up.
-        var failure: (file: RemoteFile, error: RasterError, time: ContinuousClock.Instant)?
+        /// The last failure is cached briefly, because GDAL tries a file several times before it gives up.
+        var failure: (file: RemoteFile, error: RasterError, until: ContinuousClock.Instant)?
         var pieces = PieceMap()
-        var coming = RangeSet<Int>()
+        var inFlight = RangeSet<Int>()
         var location: String?
     }
 
     let began = ContinuousClock.now
     private let state = Monitor(State())
     private let folder: DownloadFolder?
-    /// The pieces in memory that an earlier job has left.
+    /// The downloaded byte ranges that an earlier job has left in memory.
     private let inherited: [DownloadedPiece]
-    /// Stands for the version where the server tells none, so that no other job takes these pieces.
+    /// Replaces the version if the server reports none, so that no other job reuses these pieces.
     private let nonce = UUID().uuidString
 
     init(in folder: DownloadFolder?, after former: Download? = nil) {
@@ -33,91 +35,96 @@ final class Download: Sendable {
     }
 
     private var pieces: [DownloadedPiece] {
-        state.withLock { $0.facts == nil ? inherited : $0.pieces.parts.map(\.piece) }
+        state.withLock { $0.metadata == nil ? inherited : $0.pieces.parts.map(\.piece) }
     }
 
-    /// nil when the server was not asked yet.
-    var known: RemoteFile.Facts? { state.withLock { $0.facts } }
+    /// The file's metadata, or nil before the first response.
+    var cachedMetadata: RemoteFile.FileMetadata? { state.withLock { $0.metadata } }
 
     func has(_ bytes: Range<Int>) -> Bool { state.withLock { $0.pieces.missing(bytes).isEmpty } }
 
-    /// Deletes all pieces: they are whole, but the server may have sent nonsense.
+    /// Deletes all pieces, for when the server may have sent corrupt data.
     func discard() { for piece in pieces { piece.remove() } }
 
     // MARK: Opening
 
-    /// What the server says of the file. The first caller asks it.
+    /// Returns the file's metadata. Only the first caller sends a request.
     ///
-    /// - Parameter count: bytes that are fetched along.
-    func facts(_ file: RemoteFile, fetching count: Int = chunk) throws(RasterError) -> RemoteFile.Facts {
-        if let peer = file.peer { return peer.facts }
-        let found = state.wait { state -> Result<RemoteFile.Facts?, RasterError>? in
-            if let facts = state.facts { return .success(facts) }
+    /// - Parameters:
+    ///   - count: the number of leading bytes to fetch with that request.
+    ///   - isAhead: whether this is a prefetch. A missing file is then remembered longer, for the later read.
+    func metadata(_ file: RemoteFile, fetching count: Int = chunk, isAhead: Bool = false) throws(RasterError)
+        -> RemoteFile.FileMetadata
+    {
+        if let peer = file.peer { return peer.metadata }
+        let found = state.wait { state -> Result<RemoteFile.FileMetadata?, RasterError>? in
+            if let known = state.metadata { return .success(known) }
             guard !state.isOpening else { return nil }
             if let last = state.failure, last.file.path == file.path, last.file.access == file.access,
-                last.time > .now - .seconds(1)
+                last.until > .now
             {
                 return .failure(last.error)
             }
             state.isOpening = true
             return .success(nil)
         }
-        if let facts = try found.get() { return facts }
+        if let known = try found.get() { return known }
         do {
-            let facts = try open(file, count)
-            state.change { ($0.facts, $0.isOpening) = (facts, false) }
-            return facts
+            let known = try open(file, count)
+            state.change { ($0.metadata, $0.isOpening) = (known, false) }
+            return known
         } catch {
-            state.change { ($0.failure, $0.isOpening) = ((file, error, .now), false) }
+            let until = ContinuousClock.now + .seconds(isAhead && error.failure == .absent ? 60 : 1)
+            state.change { ($0.failure, $0.isOpening) = ((file, error, until), false) }
             throw error
         }
     }
 
-    /// Kept pieces count if the server still gives the file to us, in their version and with their first
-    /// bytes.
-    private func open(_ file: RemoteFile, _ count: Int) throws(RasterError) -> RemoteFile.Facts {
-        let kept = inherited + (folder?.pieces(of: file.address) ?? []).map(DownloadedPiece.init)
-        let starts = kept.filter { $0.bytes.lowerBound == 0 }
-        let answer = try ask(file, 0..<(starts.first.map { min(512, $0.bytes.count / 64 + 1) } ?? count))
-        let version = version(answer.facts, file)
-        let hasChanged = starts.contains { piece in
+    /// Sends the first request. Cached pieces are reused if the server still grants access, and the version
+    /// and the first bytes match.
+    private func open(_ file: RemoteFile, _ count: Int) throws(RasterError) -> RemoteFile.FileMetadata {
+        let cachedPieces = inherited + (folder?.pieces(of: file.address) ?? []).map(DownloadedPiece.init)
+        let leadingPieces = cachedPieces.filter { $0.bytes.lowerBound == 0 }
+        // If the start of the file is cached, a few bytes (at most 512) are enough to compare it.
+        let answer = try request(
+            file, 0..<(leadingPieces.first.map { min(512, $0.bytes.count / 64 + 1) } ?? count))
+        let version = version(answer.metadata, file)
+        let hasChanged = leadingPieces.contains { piece in
             var start = Data(count: min(piece.bytes.count, answer.data.count))
             return piece.version == version && start.withUnsafeMutableBytes { piece.read(into: $0, at: 0) }
                 && !answer.data.starts(with: start)
         }
-        for piece in kept.sorted(by: { $0.bytes.lowerBound < $1.bytes.lowerBound })
+        for piece in cachedPieces.sorted(by: { $0.bytes.lowerBound < $1.bytes.lowerBound })
         where piece.version == version {
             if hasChanged { piece.remove() } else { state.withLock { $0.pieces.add(piece) } }
         }
-        if starts.isEmpty || answer.data.count > 512 { keep(answer, file) }
-        return answer.facts
+        if leadingPieces.isEmpty || answer.data.count > 512 { cache(answer, file) }
+        return answer.metadata
     }
 
-    private func version(_ facts: RemoteFile.Facts, _ file: RemoteFile) -> String {
-        DownloadFolder.name("\(file.address) \(facts.version ?? nonce)")
+    private func version(_ metadata: RemoteFile.FileMetadata, _ file: RemoteFile) -> String {
+        DownloadFolder.name("\(file.address) \(metadata.version ?? nonce)")
     }
 
     // MARK: Fetching
 
-    private func ask(_ file: RemoteFile, _ bytes: Range<Int>) throws(RasterError) -> RemoteFile.Answer {
+    private func request(_ file: RemoteFile, _ bytes: Range<Int>) throws(RasterError)
+        -> RemoteFile.RangeResponse
+    {
         if let peer = file.peer { return try peer.range(bytes) }
-        let answer = try askServer(file, bytes)
-        Downloads.count(answer.data.count)
-        return answer
-    }
-
-    private func askServer(_ file: RemoteFile, _ bytes: Range<Int>) throws(RasterError) -> RemoteFile.Answer {
-        guard var web = WebFetch(file) else { return try BucketFetch(file).range(bytes, known: known) }
-        web.location = state.withLock { $0.location }
+        guard var web = WebFetch(file) else {
+            return try BucketFetch(file).range(bytes, known: cachedMetadata)
+        }
+        (web.location, web.wasServed) = state.withLock { ($0.location, $0.metadata != nil) }
         let answer = try web.range(bytes)
         state.withLock { $0.location = answer.location }
         return answer
     }
 
-    /// A piece bears the version of its own answer. Whether a job may use it is for `isReplaced` to say.
-    private func keep(_ answer: RemoteFile.Answer, _ file: RemoteFile) {
-        guard !answer.data.isEmpty, !answer.facts.isFolder, !has(answer.bytes) else { return }
-        let version = version(answer.facts, file)
+    /// Caches a response under the version that it reports. `SourceFile.isReplaced` checks that version.
+    private func cache(_ answer: RemoteFile.RangeResponse, _ file: RemoteFile) {
+        guard !answer.data.isEmpty, !answer.metadata.isFolder, !has(answer.bytes) else { return }
+        let version = version(answer.metadata, file)
         let piece =
             folder?.write(answer.data, at: answer.offset, of: file.address, version: version).map(
                 DownloadedPiece.init)
@@ -125,37 +132,37 @@ final class Download: Sendable {
         state.withLock { $0.pieces.add(piece) }
     }
 
-    /// Fetches the chunks of `bytes` that are neither here nor on their way.
+    /// Fetches the chunks of `bytes` that are neither cached nor in flight.
     ///
-    /// - Parameter waits: whether it also waits for those on their way.
-    /// - Returns: the answer with the first of `bytes`, if that was fetched now.
+    /// - Parameter waits: whether to wait for the chunks in flight, too.
+    /// - Returns: the response that holds the start of `bytes`, if this call has fetched it.
     @discardableResult
     func fetch(_ bytes: Range<Int>, of file: RemoteFile, waits: Bool = true) throws(RasterError) -> RemoteFile
-        .Answer?
+        .RangeResponse?
     {
-        let size = try facts(file).size
+        let size = try metadata(file).size
         let end = min(size, (min(size, bytes.upperBound) + Self.chunk - 1) / Self.chunk * Self.chunk)
         var wanted = RangeSet(min(end, bytes.lowerBound / Self.chunk * Self.chunk)..<end)
-        var first: RemoteFile.Answer?
+        var first: RemoteFile.RangeResponse?
         while true {
-            let claim = state.wait { [wanted] state -> Range<Int>? in
+            let claimedRange = state.wait { [wanted] state -> Range<Int>? in
                 let missing = wanted.ranges.reduce(RangeSet<Int>()) { $0.union(state.pieces.missing($1)) }
-                guard let free = missing.subtracting(state.coming).ranges.first?.prefix(Self.maxRequest)
+                guard let free = missing.subtracting(state.inFlight).ranges.first?.prefix(Self.maxRequest)
                 else {
                     return missing.isEmpty || !waits ? 0..<0 : nil
                 }
-                state.coming.insert(contentsOf: free)
+                state.inFlight.insert(contentsOf: free)
                 return free
             }
-            guard !claim.isEmpty else { return first }
-            defer { state.change { $0.coming.remove(contentsOf: claim) } }
-            let answer = try ask(file, claim)
-            guard answer.facts.hasRanges || answer.bytes.contains(claim.lowerBound) else {
+            guard !claimedRange.isEmpty else { return first }
+            defer { state.change { $0.inFlight.remove(contentsOf: claimedRange) } }
+            let answer = try request(file, claimedRange)
+            guard answer.metadata.hasRanges || answer.bytes.contains(claimedRange.lowerBound) else {
                 throw file.lacksRanges
             }
-            state.withLock { $0.facts = answer.facts }
-            guard answer.facts.size == size, !answer.data.isEmpty else { throw .changed(file.address) }
-            keep(answer, file)
+            state.withLock { $0.metadata = answer.metadata }
+            guard answer.metadata.size == size, !answer.data.isEmpty else { throw .changed(file.address) }
+            cache(answer, file)
             wanted.remove(contentsOf: answer.bytes)
             if answer.bytes.contains(bytes.lowerBound) { first = answer }
         }
@@ -163,14 +170,14 @@ final class Download: Sendable {
 
     /// Fills `target` with bytes that the file has.
     ///
-    /// - Parameter reach: gets what is missing, and may add to it.
+    /// - Parameter reach: may extend a missing range, to read ahead.
     func read(
         into target: UnsafeMutableRawBufferPointer, at offset: Int, of file: RemoteFile,
         reach: (Range<Int>) -> Range<Int> = { $0 }
     ) throws(RasterError) {
         var done = 0
         while done < target.count {
-            guard try offset + target.count <= facts(file).size else { throw .changed(file.address) }
+            guard try offset + target.count <= metadata(file).size else { throw .changed(file.address) }
             let (place, rest) = (offset + done, UnsafeMutableRawBufferPointer(rebasing: target[done...]))
             if let piece = state.withLock({ $0.pieces.piece(at: place) }) {
                 let part = UnsafeMutableRawBufferPointer(

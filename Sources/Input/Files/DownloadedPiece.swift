@@ -3,13 +3,14 @@ import Foundation
 import Synchronization
 import Threads
 
-/// The bytes of one answer: in the store or, where that does not take them, for a while in memory.
+/// A downloaded byte range of a remote file. It is cached on disk or, if that is not possible, for a while in
+/// memory.
 final class DownloadedPiece: Sendable {
-    /// Bytes of all pieces in memory, at most.
+    /// The maximum total size of the pieces in memory.
     static let maxMemory = 60 << 20
-    /// A process with little memory keeps less.
+    /// The limit for this process, which is lower than `maxMemory` if it has little memory.
     static let limit = MemoryBudget.shared.part(oneIn: 12, upTo: maxMemory)
-    /// The oldest comes first.
+    /// The pieces in memory, oldest first.
     private static let inMemory = Mutex<(pieces: ArraySlice<DownloadedPiece>, bytes: Int)>(([], 0))
 
     let bytes: Range<Int>
@@ -50,7 +51,7 @@ final class DownloadedPiece: Sendable {
 }
 
 extension Data {
-    /// Copies what fits, and returns how many bytes those are.
+    /// Copies as many bytes as fit in `target`, and returns their number.
     func copy(to target: UnsafeMutableRawBufferPointer) -> Int {
         prefix(target.count).withUnsafeBytes {
             target.copyMemory(from: $0)
@@ -59,12 +60,12 @@ extension Data {
     }
 }
 
-/// Which piece has which bytes of a file.
+/// Maps the byte ranges of a file to the pieces that hold them.
 struct PieceMap {
-    /// In the order of their bytes, without overlaps.
+    /// The ranges are sorted and do not overlap.
     private(set) var parts: [(bytes: Range<Int>, piece: DownloadedPiece)] = []
 
-    /// The first part that ends after `offset`.
+    /// Returns the index of the first range in `parts` that ends after `offset`.
     private func index(_ offset: Int) -> Int {
         var (low, high) = (0, parts.count)
         while low < high {

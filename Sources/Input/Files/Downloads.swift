@@ -1,31 +1,29 @@
+package import Basics
 import Blobs
 import Synchronization
 
-/// The files that this process reads at servers and on other nodes (Servers.md).
+/// The process-wide cache of files that are read from servers and other nodes (Servers.md).
 public enum Downloads {
     private struct State {
         var files: [String: Download] = [:]
         var folder: DownloadFolder?
-        var bytes = 0
     }
 
     private static let state = Mutex(State())
-    /// A file that is forgotten costs one small request.
+    /// The table is cleared at this size. Reopening a file then costs one small request.
     private static let maxFiles = 50_000
 
-    /// Keeps what is fetched from now on in a store. Without one, only the latest pieces stay, in memory.
-    public static func keep(in store: String) { state.withLock { $0.folder = DownloadFolder(store: store) } }
+    /// Caches later downloads in the folder `store`. Without it, only the latest pieces are kept, in memory.
+    public static func cache(in store: String) { state.withLock { $0.folder = DownloadFolder(store: store) } }
 
     /// The bytes of files that servers have sent to this process.
-    public static var bytesReceived: Int { state.withLock { $0.bytes } }
+    public static var bytesReceived: Int { RemoteFile.bytesReceived.load(ordering: .relaxed) }
 
-    static func count(_ bytes: Int) { state.withLock { $0.bytes += bytes } }
-
-    /// Returns what identifies the present state of a server's file, or nil if nothing does. A failure is
-    /// left to whoever opens the file.
+    /// Returns the current version of a remote file, or nil if the server reports none. Errors are left for
+    /// the code that opens the file to report.
     public static func version(of access: SourceAccess) -> String? {
-        guard ServerPath.isServed(access.path) else { return nil }
-        return access.use { try? facts(access.path).version }
+        guard Location(access.path).isCached else { return nil }
+        return access.use { try? metadata(access.path).version }
     }
 
     static func of(_ file: RemoteFile) -> Download {
@@ -39,16 +37,16 @@ public enum Downloads {
         }
     }
 
-    /// What the server says of the file at a path. It is asked once.
-    static func facts(_ path: String) throws(RasterError) -> RemoteFile.Facts {
+    /// Returns the metadata of a remote file, which is requested only once.
+    package static func metadata(_ path: String) throws(RasterError) -> RemoteFile.FileMetadata {
         let file = RemoteFile(path)
-        return try of(file).facts(file)
+        return try of(file).metadata(file)
     }
 
-    /// All bytes of a file, as a rule with one request; nil when they are more than `limit`.
-    static func whole(_ path: String, limit: Int) throws -> [UInt8]? {
+    /// Downloads a whole file, usually with one request. Returns nil if it is larger than `limit` bytes.
+    package static func readWholeFile(_ path: String, limit: Int) throws -> [UInt8]? {
         let file = RemoteFile(path)
-        let size = try of(file).facts(file, fetching: limit).size
+        let size = try of(file).metadata(file, fetching: limit).size
         guard size <= limit else { return nil }
         return try [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
             try of(file).read(into: .init(start: buffer.baseAddress, count: size), at: 0, of: file)
@@ -56,8 +54,8 @@ public enum Downloads {
         }
     }
 
-    /// The server is asked again before anything of the file is used, unless it was asked after `time`.
-    static func revalidate(_ path: String, from time: ContinuousClock.Instant) {
+    /// Makes the next read check the cached file with its server, unless that was done after `time`.
+    package static func revalidate(_ path: String, from time: ContinuousClock.Instant) {
         let key = RemoteFile(path).key
         state.withLock { state in
             if let former = state.files[key], former.began < time {
@@ -66,9 +64,9 @@ public enum Downloads {
         }
     }
 
-    /// The same, and what is in memory goes.
+    /// Drops the file's metadata and its pieces in memory.
     ///
-    /// - Parameter isDamaged: what is in the store goes, too.
+    /// - Parameter isDamaged: whether its pieces on disk are deleted, too.
     static func forget(_ path: String, isDamaged: Bool = false) {
         let former = state.withLock { $0.files.removeValue(forKey: RemoteFile(path).key) }
         if isDamaged { former?.discard() }

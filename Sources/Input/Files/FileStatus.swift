@@ -2,17 +2,24 @@ import CGDAL
 import CKernels
 import Foundation
 
-/// What the file system tells about a path.
+/// The size, modification time and type of a file, as `stat` reports them.
 public struct FileStatus: Hashable, Sendable {
-    /// Bytes.
+    /// The size in bytes.
     public let size: Int
-    /// Nanoseconds since 1970; 0 when unknown.
+    /// The modification time in nanoseconds since 1970; 0 when unknown.
     public let modified: Int
     public let isFolder: Bool
-    /// A pipe, a socket or a device: reading it may wait for ever.
+    /// Whether it is a pipe, a socket or a device, where a read may block for ever.
     public let isSpecial: Bool
 
-    /// nil when GDAL finds nothing.
+    package init(size: Int, modified: Int, isFolder: Bool, isSpecial: Bool) {
+        self.size = size
+        self.modified = modified
+        self.isFolder = isFolder
+        self.isSpecial = isSpecial
+    }
+
+    /// Returns nil if GDAL finds nothing.
     static func of(_ path: String) -> FileStatus? {
         let found = withUnsafeTemporaryAllocation(
             byteCount: arb_file_status_bytes, alignment: MemoryLayout<Int>.alignment

@@ -1,21 +1,51 @@
+import Basics
 import CGDAL
 import Foundation
+import HTTP
+import Synchronization
 
-/// Has GDAL fetch a range where it alone knows how: from buckets, with their many kinds of credentials, and
-/// by FTP.
-package struct BucketFetch {
+/// Fetches byte ranges through GDAL where our HTTP client cannot: by FTP, and with credentials that cannot
+/// sign a URL.
+struct GDALFetch {
     private let file: RemoteFile
     private let path: String
 
-    init(_ file: RemoteFile) { (self.file, path) = (file, ServerPath.ofGDAL(file.path)) }
+    init(_ file: RemoteFile) { (self.file, path) = (file, Location(file.path).direct.path) }
 
-    /// - Parameter known: nil has the store asked anew what the file is.
-    func range(_ bytes: Range<Int>, known: RemoteFile.Facts?) throws(RasterError) -> RemoteFile.Answer {
-        if ServerPath.hasInvalidBucket(path) {
+    /// - Parameter known: the file's metadata, or nil to request it again.
+    func range(_ bytes: Range<Int>, known: RemoteFile.FileMetadata?) throws(RasterError)
+        -> RemoteFile.RangeResponse
+    {
+        if Location(path).hasInvalidBucket {
             throw file.error("the name of its bucket is invalid", nil, .absent)
         }
-        let options = NodeCredentials.options(for: path)[...]
-        let read = HostRequests.shared.asking(ServerPath.host(of: file.path), isUrgent: true) {
+        var retries = Retries(
+            host: Location(file.path).host, policy: HTTPVariables(path: path).retryPolicy)
+        while true {
+            do {
+                let answer = try ReadWatch.$current.withValue(nil) {
+                    Result { () throws(RasterError) in try rangeOnce(bytes, known) }
+                }.get()
+                retries.answered()
+                RemoteFile.bytesReceived.add(answer.data.count, ordering: .relaxed)
+                return answer
+            } catch {
+                let isRevoked = known != nil && error.failure == .refused(status: 403)
+                guard isRevoked || error.failure == .unreachable,
+                    let pause = retries.pause(
+                        after: isRevoked ? .refused : .interrupted, reason: "a download failed")
+                else { throw error }
+                Thread.sleep(forTimeInterval: pause)
+            }
+        }
+    }
+
+    /// - Parameter known: the file's metadata, or nil if the store has not reported it yet.
+    private func rangeOnce(_ bytes: Range<Int>, _ known: RemoteFile.FileMetadata?) throws(RasterError)
+        -> RemoteFile.RangeResponse
+    {
+        let options = NodeCredentials.options(for: path).merging(["GDAL_HTTP_MAX_RETRY": "0"]) { $1 }[...]
+        let read = HostRequests.shared.withSlot(Location(file.path).host, isUrgent: true) {
             GDALRuntime.with(options) { GDALRuntime.capturing { fetch(bytes, known) } }
         }
         if let answer = read.value { return answer }
@@ -24,16 +54,17 @@ package struct BucketFetch {
         let refusal =
             read.failure.map { ($0, read.message ?? "") }
             ?? GDALRuntime.with(options) { Self.refusal(of: path) }
-        let (failure, words) = refusal ?? (.unreachable, "its server does not answer")
+        let (failure, message) = refusal ?? (.unreachable, "its server does not answer")
 
         throw file.error(
-            words.asReason(about: path),
-            ReadRemedy(path: path, remedy: file.access?.remedy, failure: failure, words: words).text, failure)
+            message.asReason(about: path),
+            ReadRemedy(path: path, remedy: file.access?.remedy, failure: failure, message: message).text,
+            failure)
     }
 
-    /// What a bucket says when GDAL asks it for the file anew; nil when it gives it. GDAL reads nothing, and
-    /// says nothing, when a server refuses a part of a file that it has begun to give.
-    package static func refusal(of path: String) -> (failure: ReadFailure, words: String)? {
+    /// Reopens a file to learn why a read failed, and returns nil if it opens. GDAL reports no error when a
+    /// server refuses a range of a file that is already open.
+    static func refusal(of path: String) -> (failure: ReadFailure, message: String)? {
         VSICurlPartialClearCache(path)
         let opened = GDALRuntime.capturing { () -> Bool in
             VSIErrorReset()
@@ -48,19 +79,19 @@ package struct BucketFetch {
         return (opened.failure ?? .unreachable, opened.message ?? "the server did not answer")
     }
 
-    private func fetch(_ bytes: Range<Int>, _ known: RemoteFile.Facts?) -> RemoteFile.Answer? {
-        var facts = known ?? RemoteFile.Facts(size: 0)
+    private func fetch(_ bytes: Range<Int>, _ known: RemoteFile.FileMetadata?) -> RemoteFile.RangeResponse? {
+        var metadata = known ?? RemoteFile.FileMetadata(size: 0)
         if known == nil {
             VSICurlPartialClearCache(path)
             let headers = VSIGetFileMetadata(path, "HEADERS", nil)
             defer { CSLDestroy(headers) }
-            facts.headers["etag"] = CSLFetchNameValue(headers, "ETag").map { String(cString: $0) }
-            // That may have been a folder, which GDAL now takes for missing.
+            metadata.headers["etag"] = CSLFetchNameValue(headers, "ETag").map { String(cString: $0) }
+            // The path may be a folder, which GDAL has now cached as missing.
             if FileStatus.of(path) == nil { VSICurlPartialClearCache(path) }
         }
         guard let before = FileStatus.of(path) else { return nil }
         var data = Data(count: before.isFolder ? 0 : bytes.clamped(to: 0..<before.size).count)
-        let isRead =
+        let isComplete =
             data.isEmpty
             || data.withUnsafeMutableBytes {
                 guard let handle = GDALFileOpen(path, "rb") else { return false }
@@ -68,9 +99,11 @@ package struct BucketFetch {
                 return GDALFileSeek(handle, vsi_l_offset(bytes.lowerBound)) == 0
                     && GDALFileRead($0.baseAddress, $0.count, handle) == $0.count
             }
-        // GDAL knows the date from the latest answer.
-        guard isRead, let status = FileStatus.of(path) else { return nil }
-        (facts.size, facts.modified, facts.isFolder) = (status.size, status.modified, status.isFolder)
-        return RemoteFile.Answer(facts: facts, offset: bytes.lowerBound, data: data)
+        // Get the status again, because GDAL takes the modification time from the latest response.
+        guard isComplete, let status = FileStatus.of(path) else { return nil }
+        (metadata.size, metadata.modified, metadata.isFolder) = (
+            status.size, status.modified, status.isFolder
+        )
+        return RemoteFile.RangeResponse(metadata: metadata, offset: bytes.lowerBound, data: data)
     }
 }

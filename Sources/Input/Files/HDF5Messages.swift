@@ -1,11 +1,12 @@
+import Basics
 import Foundation
 
-/// HDF5 prints each call that fails on standard error, unless it is told not to on that very thread. NetCDF's
-/// library tries hundreds that fail in any file, and tells it only on the thread that comes first.
+/// Stops HDF5 from printing each failed call to standard error, which is a setting of each thread. The NetCDF
+/// library makes hundreds of failing calls for any file, and silences only the first thread.
 package enum HDF5Messages {
     private typealias Setter = @convention(c) (Int64, UnsafeRawPointer?, UnsafeRawPointer?) -> Int32
     private static let endings: Set = ["nc", "nc4", "h5", "hdf5", "he5"]
-    /// The library comes with GDAL, or not at all.
+    /// The function is nil if GDAL was built without HDF5.
     private static let setPrinter = dlsym(nil, "H5Eset_auto2").map { unsafeBitCast($0, to: Setter.self) }
 
     /// Silences this thread if the library may read `path`. GDAL reports real errors by itself.
@@ -14,5 +15,5 @@ package enum HDF5Messages {
         if endings.contains(ending) || SubdatasetName(path) != nil { silence() }
     }
 
-    static func silence() { _ = setPrinter?(0, nil, nil) }
+    package static func silence() { _ = setPrinter?(0, nil, nil) }
 }

@@ -1,19 +1,22 @@
+import Basics
 import CGDAL
 import Foundation
 import HTTP
 
-/// GDAL's variables for HTTP, which hold for our requests of files, too.
+/// Applies GDAL's HTTP configuration options, such as `GDAL_HTTP_PROXY`, to the requests of our own client.
 struct HTTPVariables {
     let path: String
     /// The node's credentials for the server of one request.
-    private var granted: [String: String] = [:]
+    private var nodeCredentials: [String: String] = [:]
 
-    init(path: String) { self.path = path }
+    private let isBucket: Bool
+
+    init(path: String, isBucket: Bool = false) { (self.path, self.isBucket) = (path, isBucket) }
 
     private subscript(name: String) -> String? {
         let value = VSIGetPathSpecificOption(path, name, nil).map { String(cString: $0) }
-        // A value for this path precedes the general one, except where the node itself has turned netrc off.
-        return name == "GDAL_HTTP_NETRC" ? granted[name] ?? value : value ?? granted[name]
+        // A path-specific option overrides the node's value, unless the node has turned netrc off.
+        return name == "GDAL_HTTP_NETRC" ? nodeCredentials[name] ?? value : value ?? nodeCredentials[name]
     }
 
     private func number(_ name: String) -> Double? {
@@ -22,21 +25,29 @@ struct HTTPVariables {
 
     private func isOn(_ name: String) -> Bool? { self[name].map { CPLTestBoolean($0) != 0 } }
 
-    var client: HTTPClient {
-        var client = HTTPClient()
-        client.attempts = 1 + Int(number("GDAL_HTTP_MAX_RETRY") ?? 5)
-        client.firstPause = number("GDAL_HTTP_RETRY_DELAY") ?? 0.5
-        return client
+    /// Limits the attempts of this thread's requests.
+    @TaskLocal static var maxAttempts = Int.max
+
+    /// GDAL's retry variables apply if the user has set them, and has not set `RetryPolicy.variable`.
+    var retryPolicy: RetryPolicy {
+        func userSetting(_ name: String) -> Double? {
+            getenv(name) == nil || getenv(RetryPolicy.variable) != nil ? nil : number(name)
+        }
+        var policy = RetryPolicy()
+        policy.maxAttempts = min(
+            Self.maxAttempts, userSetting("GDAL_HTTP_MAX_RETRY").map { 3 * (Int($0) + 1) } ?? .max)
+        policy.firstPause = max(0.01, userSetting("GDAL_HTTP_RETRY_DELAY") ?? policy.firstPause)
+        return policy
     }
 
-    /// - Parameter isHome: false after a redirect to another server, which gets no login.
-    func request(_ url: String, isEncrypted: Bool, isHome: Bool) -> HTTPRequest {
+    /// - Parameter isSameServer: false after a redirect to another server, which gets no credentials.
+    func request(_ url: String, isEncrypted: Bool, isSameServer: Bool) -> HTTPRequest {
         var variables = self
-        variables.granted = NodeCredentials.options(for: url)
-        return variables.grantedRequest(url, isEncrypted: isEncrypted, isHome: isHome)
+        variables.nodeCredentials = NodeCredentials.options(for: isSameServer && isBucket ? path : url)
+        return variables.requestWithCredentials(url, isEncrypted: isEncrypted, isSameServer: isSameServer)
     }
 
-    private func grantedRequest(_ url: String, isEncrypted: Bool, isHome: Bool) -> HTTPRequest {
+    private func requestWithCredentials(_ url: String, isEncrypted: Bool, isSameServer: Bool) -> HTTPRequest {
         let credentials = NodeCredentials.current
         var (request, options) = (HTTPRequest(url), HTTPOptions())
         options.proxy = (isEncrypted ? self["GDAL_HTTPS_PROXY"] : nil) ?? self["GDAL_HTTP_PROXY"]
@@ -46,7 +57,7 @@ struct HTTPVariables {
         options.usesNetrc = isOn("GDAL_HTTP_NETRC") ?? true
         options.netrcFile = self["GDAL_HTTP_NETRC_FILE"] ?? self["NETRC"]
         options.cookieFile = self["GDAL_HTTP_COOKIEFILE"]
-        // All requests share one cookie jar, which would pass on the cookies of a withheld file.
+        // All requests share one cookie jar, which would leak a cookie file that this host may not receive.
         options.keepsCookies =
             options.cookieFile != nil || credentials?.names.contains("GDAL_HTTP_COOKIEFILE") != true
         options.authorityFile =
@@ -60,16 +71,16 @@ struct HTTPVariables {
         options.offersHTTP2 = self["GDAL_HTTP_VERSION"]?.hasPrefix("1") != true
         options.loginScheme = self["GDAL_HTTP_AUTH"]
         request.fields["User-Agent"] = self["GDAL_HTTP_USERAGENT"]
-        if isHome {
+        if isSameServer {
             (options.login, options.cookie) = (self["GDAL_HTTP_USERPWD"], self["GDAL_HTTP_COOKIE"])
             if options.loginScheme?.uppercased() == "BEARER" {
                 request.fields["Authorization"] = self["GDAL_HTTP_BEARER"].map { "Bearer \($0)" }
             }
         }
-        for line in headerLines where isHome || credentials?.allows(url) != false {
+        for line in headerLines where isSameServer || credentials?.allows(url) != false {
             guard let colon = line.firstIndex(of: ":") else { continue }
             let name = String(line[..<colon]).trimmed
-            if isHome || !["authorization", "cookie", "host"].contains(name.lowercased()) {
+            if isSameServer || !["authorization", "cookie", "host"].contains(name.lowercased()) {
                 request.fields[name] = String(line[colon...].dropFirst()).trimmed
             }
         }

@@ -1,19 +1,20 @@
 import CGDAL
 import CISAL
 import Foundation
+import Platform
 
-/// Versions of the libraries that decide what can be read and, through PROJ, where it lies.
+/// The versions of the libraries that affect how rasters are decoded and projected.
 public struct LibraryVersions: Codable, Hashable, Sendable {
-    /// `3.6.2`
+    /// GDAL's version, such as `3.6.2`.
     public let gdal: String
     public let proj: String
-    /// GDAL's own statement of its TIFF library; nil when it makes none.
+    /// The version of libtiff, if GDAL reports it.
     public let tiff: String?
     public let isal: String
     /// Whether GDAL can read JPEG 2000, as SAFE products hold it.
     public let readsJPEG2000: Bool
 
-    /// Those of this process.
+    /// Returns the versions that this process has loaded.
     public static func loaded() -> LibraryVersions {
         GDALRuntime.start()
         var (major, minor, patch): (Int32, Int32, Int32) = (0, 0, 0)
@@ -21,7 +22,7 @@ public struct LibraryVersions: Codable, Hashable, Sendable {
         let tiff = GDALGetDriverByName("GTiff").flatMap { GDALGetMetadataItem($0, "LIBTIFF", nil) }
         return LibraryVersions(
             gdal: String(cString: GDALVersionInfo("RELEASE_NAME")), proj: "\(major).\(minor).\(patch)",
-            // `LIBTIFF, Version 4.5.0`, and then lines of copyright.
+            // The text is `LIBTIFF, Version 4.5.0`, followed by copyright lines.
             tiff: tiff.flatMap {
                 String(cString: $0).split(separator: "\n").first?.split(separator: " ").last
             }
@@ -32,8 +33,8 @@ public struct LibraryVersions: Codable, Hashable, Sendable {
             })
     }
 
-    /// ISA-L does not say its version, but the name of its file does: `libisal.so.2.0.30` is 2.30. Where that
-    /// agrees with the headers, they know the last part, too.
+    /// Derives ISA-L's version from its file name, as it has no function for that: `libisal.so.2.0.30` is
+    /// 2.30. If the C headers agree, they supply the patch number.
     static func isal(in file: String?) -> String {
         let built = "\(ISAL_MAJOR_VERSION).\(ISAL_MINOR_VERSION).\(ISAL_PATCH_VERSION)"
         guard let match = file?.firstMatch(of: /\.so\.([0-9]+)\.[0-9]+\.([0-9]+)$/) else { return built }
@@ -41,7 +42,7 @@ public struct LibraryVersions: Codable, Hashable, Sendable {
         return built.hasPrefix(loaded + ".") ? built : loaded
     }
 
-    /// The file from which this process has ISA-L; nil when it is linked in.
+    /// Returns the name of the loaded ISA-L library, or nil if it is linked statically.
     private static func fileOfISAL() -> String? {
         ProcFile.text("/proc/self/maps").split(separator: "\n")
             .compactMap { $0.split(separator: "/").last }.first { $0.hasPrefix("libisal") }.map(String.init)

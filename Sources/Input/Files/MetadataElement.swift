@@ -1,3 +1,4 @@
+import Basics
 import CGDAL
 
 /// An element of a product's XML: names without namespace prefix, attributes, text and children in order.
@@ -15,16 +16,9 @@ public struct MetadataElement: Hashable, Sendable {
     public static let sizeLimit = 8 << 20
     private static let depthLimit = 64
 
-    /// Reads and parses a file of at most `sizeLimit` bytes.
-    ///
-    /// - Throws: `RasterError` when the file cannot be read or is no XML.
-    public init(reading file: SourceAccess) throws {
-        try self.init(parsing: VirtualFile.read(file, limit: Self.sizeLimit), called: file.address)
-    }
-
     /// Parses XML text; `name` is for error messages.
     ///
-    /// - Throws: `RasterError` when it is no XML, or nested deeper than 64 elements.
+    /// - Throws: `RasterError` when it is not XML, or nested deeper than 64 elements.
     public init(parsing bytes: [UInt8], called name: String) throws {
         let text = String(decoding: bytes, as: UTF8.self)
         let parsed = GDALRuntime.capturing { CPLParseXMLString(text) }

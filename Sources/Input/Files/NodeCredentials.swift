@@ -14,12 +14,12 @@ package struct NodeCredentials: Codable, Sendable {
     private static let shared = Mutex<NodeCredentials?>(nil)
 
     private var variables: [String: String] = [:]
-    /// Is set if the netrc file has a `default` login, and lists the machines that have a login of their own.
+    /// The machines with their own login in the netrc file. It is nil unless the file has a `default` login.
     private var netrcMachines: Set<String>?
     package let configuredHosts: Set<String>
     package private(set) var jobHosts: Set<String> = []
 
-    /// Is nil in a process that acts for its own user, such as `arbutus run`.
+    /// The credentials of this node, or nil in a process that acts for its own user, such as `arbutus run`.
     package static var current: NodeCredentials? { shared.withLock { $0 } }
 
     /// Reads the credentials of this process.
@@ -42,13 +42,13 @@ package struct NodeCredentials: Codable, Sendable {
         let netrc = text(
             option("GDAL_HTTP_NETRC_FILE") ?? option("NETRC")
                 ?? "\(option("HOME") ?? NSHomeDirectory())/.netrc")
-        let words = netrc.split(whereSeparator: \.isNewline).flatMap {
+        let tokens = netrc.split(whereSeparator: \.isNewline).flatMap {
             $0.split(whereSeparator: \.isWhitespace).prefix { !$0.hasPrefix("#") }
         }
-        if let end = words.firstIndex(of: "default") {
+        if let end = tokens.firstIndex(of: "default") {
             variables["GDAL_HTTP_NETRC"] = option("GDAL_HTTP_NETRC") ?? "YES"
             netrcMachines = Set(
-                zip(words[..<end], words.dropFirst()).filter { $0.0 == "machine" }.map { String($0.1) })
+                zip(tokens[..<end], tokens.dropFirst()).filter { $0.0 == "machine" }.map { String($0.1) })
         }
     }
 

@@ -1,6 +1,8 @@
+import Basics
 import Foundation
+import Platform
 
-/// Asks another node for a range of one version of a file.
+/// Fetches byte ranges of one version of a file from another node of the cluster.
 struct PeerFetch: Sendable {
     /// A node sends at most this many bytes for one request.
     private static let maxBytes = 4 << 20
@@ -13,7 +15,7 @@ struct PeerFetch: Sendable {
     let status: PeerFileStatus
 
     /// Returns the start of the range, or all of it.
-    func range(_ bytes: Range<Int>) throws(RasterError) -> RemoteFile.Answer {
+    func range(_ bytes: Range<Int>) throws(RasterError) -> RemoteFile.RangeResponse {
         let wanted = bytes.clamped(to: 0..<status.size).prefix(Self.maxBytes)
         let memory = Self.buffers.plane(UInt8.self, count: wanted.count)
         let read = Result {
@@ -24,7 +26,7 @@ struct PeerFetch: Sendable {
         let data = Data(
             bytesNoCopy: memory, count: wanted.count,
             deallocator: .custom { start, _ in
-                Self.buffers.give(start.assumingMemoryBound(to: UInt8.self), count: wanted.count)
+                Self.buffers.recycle(start.assumingMemoryBound(to: UInt8.self), count: wanted.count)
             })
         let count = try read.mapError { RasterError($0) }.get()
         guard count == wanted.count else {
@@ -32,8 +34,10 @@ struct PeerFetch: Sendable {
                 "cannot read \(path.onOneLine) of node \(node): it sent \(count) of \(wanted.count) bytes, "
                     + "because the file was truncated meanwhile; start the job again", file: path.onOneLine)
         }
-        return RemoteFile.Answer(facts: facts, offset: wanted.lowerBound, data: data)
+        return RemoteFile.RangeResponse(metadata: metadata, offset: wanted.lowerBound, data: data)
     }
 
-    var facts: RemoteFile.Facts { RemoteFile.Facts(size: status.size, modified: status.modified) }
+    var metadata: RemoteFile.FileMetadata {
+        RemoteFile.FileMetadata(size: status.size, modified: status.modified)
+    }
 }
