@@ -1,15 +1,15 @@
-// Scene files of one node are readable by all: a GDAL path /vsipeer/<node>/<path> names a file on another
-// node's disk (LinksAndKeys.md). Here is what GDAL needs; how the bytes come is the source's affair.
+// The interface through which GDAL reads files on other nodes of the cluster, at paths of the form
+// /vsipeer/<node>/<path> (LinksAndKeys.md). An implementation supplies the network transport.
 
-/// What a node tells about a path on its disk.
+/// The status of a file or folder on another node's disk.
 public struct PeerFileStatus: Hashable, Sendable {
-    /// Bytes; 0 for a folder.
+    /// The size in bytes, or 0 for a folder.
     public let size: Int
-    /// Nanoseconds since 1970.
+    /// The modification time in nanoseconds since 1970.
     public let modified: Int
     public let isFolder: Bool
-    /// Changes whenever the file does, as far as the owner's file system can tell. Bytes of two versions are
-    /// never mixed.
+    /// Changes whenever the providing node detects a change of the file. Bytes of two versions are never
+    /// mixed.
     public let version: UInt64
 
     public init(size: Int, modified: Int, isFolder: Bool, version: UInt64) {
@@ -19,11 +19,10 @@ public struct PeerFileStatus: Hashable, Sendable {
 
 /// Fetches from other nodes. Called on threads that may block, from several at once.
 ///
-/// Whatever is thrown becomes GDAL's error with the error's description as its text, so it should be a
-/// sentence: which node, which file, why, what to do. Of a `RasterError` the reader gets the `ReadFailure`,
-/// too.
+/// A thrown error becomes GDAL's error message, so it should name the node, the file, the cause and the
+/// remedy. A `RasterError` also passes its `ReadFailure` to the reader.
 public protocol PeerFileSource: Sendable {
-    /// What is at the path; nil if there is nothing, or nothing that may be read.
+    /// Returns the status, or nil if the path does not exist or may not be read.
     func status(node: String, path: String) throws -> PeerFileStatus?
 
     /// Fills a buffer with the bytes from `offset`, and returns how many the file had for it.

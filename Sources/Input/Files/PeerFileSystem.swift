@@ -1,37 +1,35 @@
+import Basics
 import CGDAL
 import CKernels
 import Foundation
 import Synchronization
 
-// GDAL's side of /vsipeer: callbacks that turn its paths and positions into questions to the source. GDAL
-// keeps a handler for the life of the process, so the handler is installed once and the source behind it can
-// change.
-
-/// The GDAL file system `/vsipeer/<node>/<path>`, read-only: `/vsipeer/5f1c…/data/sentinel/B04.jp2` is
-/// `/data/sentinel/B04.jp2` on that node.
+/// A read-only GDAL virtual file system for files on other nodes: `/vsipeer/5f1c…/data/B04.jp2` is
+/// `/data/B04.jp2` on node `5f1c…`. GDAL keeps a handler for the life of the process, so the handler is
+/// installed once and forwards to a replaceable `PeerFileSource`.
 public enum PeerFileSystem {
-    private static let prefix = PeerAddress.prefix
+    private static let prefix = Location.FileSystem.peer.prefix
 
     private struct Services {
-        var last: UInt64 = 0
-        /// Those that know all nodes, by their number; the newest answers.
-        var forAll: [(number: UInt64, service: any PeerFileSource)] = []
-        var forOne: [String: any PeerFileSource] = [:]
+        var lastNumber: UInt64 = 0
+        /// The sources that can reach every node, with their registration numbers. The newest is the default.
+        var forAllNodes: [(number: UInt64, service: any PeerFileSource)] = []
+        var byNode: [String: any PeerFileSource] = [:]
     }
 
     private static let services = Mutex(Services())
 
-    /// `5f1c…@3` asks the source with that number, `5f1c…` the newest.
+    /// Returns source number 3 for the node name `5f1c…@3`, and the newest source for a plain `5f1c…`.
     private static func service(for node: String) -> (any PeerFileSource)? {
         services.withLock { services in
-            if let one = services.forOne[node] { return one }
-            guard let mark = node.lastIndex(of: "@") else { return services.forAll.last?.service }
+            if let one = services.byNode[node] { return one }
+            guard let mark = node.lastIndex(of: "@") else { return services.forAllNodes.last?.service }
             let number = UInt64(node[node.index(after: mark)...])
-            return services.forAll.first { $0.number == number }?.service
+            return services.forAllNodes.first { $0.number == number }?.service
         }
     }
 
-    /// Lets GDAL read peers' files from a source that knows all nodes, until `end`.
+    /// Registers a source that can reach every node, until `end` is called.
     ///
     /// - Returns: the source's number: several nodes of one process each read through their own, by paths
     ///   such as `/vsipeer/5f1c…@3/data/B04.jp2`.
@@ -39,15 +37,15 @@ public enum PeerFileSystem {
         GDALRuntime.start()
         _ = installed
         return services.withLock { services in
-            services.last += 1
-            services.forAll.append((services.last, source))
-            return services.last
+            services.lastNumber += 1
+            services.forAllNodes.append((services.lastNumber, source))
+            return services.lastNumber
         }
     }
 
-    /// The source that got this number from `begin` is asked no more.
+    /// Unregisters the source that got this number from `begin`.
     public static func end(_ number: UInt64) {
-        services.withLock { $0.forAll.removeAll { $0.number == number } }
+        services.withLock { $0.forAllNodes.removeAll { $0.number == number } }
     }
 
     /// Lets GDAL read the files of one node from this source; nil ends it.
@@ -58,17 +56,17 @@ public enum PeerFileSystem {
     ) {
         GDALRuntime.start()
         _ = installed
-        services.withLock { $0.forOne[node] = source }
+        services.withLock { $0.byNode[node] = source }
     }
 
     /// The path under which GDAL finds a peer's file.
     ///
     /// - Parameters:
-    ///   - node: the owner's id.
-    ///   - path: absolute, on the owner.
+    ///   - node: the id of the node that provides the file.
+    ///   - path: the absolute path on that node.
     public static func address(node: String, path: String) -> String { prefix + node + path }
 
-    /// Node and path of an address, which GDAL hands over without its prefix; nil if it names neither.
+    /// Splits a path, which GDAL passes without its prefix, into node and file path. Returns nil if invalid.
     static func parts(_ name: UnsafePointer<CChar>?) -> (node: String, path: String)? {
         guard let name else { return nil }
         let rest = String(cString: name)
@@ -87,7 +85,7 @@ public enum PeerFileSystem {
     // MARK: GDAL calls
 
     private static func stat(_ name: UnsafePointer<CChar>?, _ buffer: OpaquePointer?) -> Int32 {
-        guard let buffer, let status = found(name) else { return -1 }
+        guard let buffer, let status = peerStatus(name) else { return -1 }
         arb_fill_file_status(
             UnsafeMutableRawPointer(buffer), status.isFolder ? 1 : 0, Int64(status.size),
             Int64(status.modified / 1_000_000_000),
@@ -100,13 +98,9 @@ public enum PeerFileSystem {
     >? {
         guard let (node, path) = parts(name), let service = service(for: node) else { return nil }
         do {
-            var names: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?
-            for entry in try service.list(node: PeerAddress.node(node), path: path) {
-                names = CSLAddString(names, entry)
-            }
-            return names
+            return StringList.copy(try service.list(node: Location.nodeID(in: node), path: path))
         } catch {
-            PluginFile.say(error)
+            PluginFile.report(error)
             return nil
         }
     }
@@ -116,15 +110,15 @@ public enum PeerFileSystem {
     {
         guard let access, let (node, path) = parts(name), let service = service(for: node) else { return nil }
         guard !String(cString: access).contains(where: { "wa+".contains($0) }) else {
-            PluginFile.say(
+            PluginFile.report(
                 RasterError(
                     "cannot write \(path.onOneLine) on node \(node): files of other nodes are read-only"))
             return nil
         }
-        guard let status = found(name), !status.isFolder else { return nil }
-        let peer = PeerFetch(source: service, node: PeerAddress.node(node), path: path, status: status)
+        guard let status = peerStatus(name), !status.isFolder else { return nil }
+        let peer = PeerFetch(source: service, node: Location.nodeID(in: node), path: path, status: status)
         return ServerFileSystem.reader(
-            of: RemoteFile(address(node: node, path: path), from: peer), peer.facts
+            of: RemoteFile(address(node: node, path: path), from: peer), peer.metadata
         ).handle
     }
 
@@ -133,19 +127,20 @@ public enum PeerFileSystem {
     static func file(at address: String) -> RemoteFile? {
         guard address.hasPrefix(prefix), let (node, path) = parts(String(address.dropFirst(prefix.count))),
             let source = service(for: node),
-            let status = try? source.status(node: PeerAddress.node(node), path: path)
+            let status = try? source.status(node: Location.nodeID(in: node), path: path)
         else { return nil }
         return RemoteFile(
-            address, from: PeerFetch(source: source, node: PeerAddress.node(node), path: path, status: status)
+            address,
+            from: PeerFetch(source: source, node: Location.nodeID(in: node), path: path, status: status)
         )
     }
 
-    private static func found(_ name: UnsafePointer<CChar>?) -> PeerFileStatus? {
+    private static func peerStatus(_ name: UnsafePointer<CChar>?) -> PeerFileStatus? {
         guard let (node, path) = parts(name), let service = service(for: node) else { return nil }
         do {
-            return try service.status(node: PeerAddress.node(node), path: path)
+            return try service.status(node: Location.nodeID(in: node), path: path)
         } catch {
-            PluginFile.say(error)
+            PluginFile.report(error)
             return nil
         }
     }

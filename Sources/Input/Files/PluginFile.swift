@@ -1,9 +1,12 @@
+import Basics
 import CGDAL
 import Foundation
+import Synchronization
 
-/// An open file of a peer or a server, as GDAL holds it. One thread at a time.
-final class PluginFile {
-    /// Fills a buffer from an offset on, and returns how many bytes the file had for it.
+/// An open remote file in one of our GDAL virtual file system plugins. It implements GDAL's seek and read
+/// callbacks with a closure, and is not thread-safe.
+package final class PluginFile {
+    /// Fills a buffer from a file offset, and returns the number of bytes read.
     typealias Reading = (Int, UnsafeMutableRawBufferPointer) throws -> Int
 
     private let size: Int
@@ -13,7 +16,7 @@ final class PluginFile {
 
     init(size: Int, _ reading: @escaping Reading) { (self.size, self.reading) = (size, reading) }
 
-    /// Gives GDAL a file system of such files.
+    /// Registers a virtual file system with GDAL for the paths that begin with `prefix`.
     ///
     /// - Parameter complete: adds the callbacks that take a path. Their first argument is the prefix.
     static func install(_ prefix: String, _ complete: (inout VSIFilesystemPluginCallbacksStruct) -> Void) {
@@ -37,7 +40,24 @@ final class PluginFile {
         precondition(code == 0, "GDAL does not take the file system \(prefix)")
     }
 
-    /// Hands the file to GDAL, which closes it.
+    /// Records where a read into one buffer would take its bytes from.
+    private final class DryRead: Sendable {
+        let buffer: Int
+        let bytes = Mutex<Range<Int>?>(nil)
+
+        init(into buffer: UnsafeMutableRawPointer?) { self.buffer = Int(bitPattern: buffer) }
+    }
+    @TaskLocal private static var dryRead: DryRead?
+
+    /// Returns which bytes of a file `body` reads into a buffer, without fetching them. Other reads take
+    /// place.
+    package static func bytes(readInto buffer: UnsafeMutableRawPointer?, by body: () -> Void) -> Range<Int>? {
+        let read = DryRead(into: buffer)
+        $dryRead.withValue(read, operation: body)
+        return read.bytes.withLock { $0 }
+    }
+
+    /// A retained pointer to this file for GDAL, which releases it when it closes the file.
     var handle: UnsafeMutableRawPointer { Unmanaged.passRetained(self).toOpaque() }
 
     static func of(_ handle: UnsafeMutableRawPointer?) -> PluginFile {
@@ -56,11 +76,16 @@ final class PluginFile {
         return 0
     }
 
-    /// Whole items of `size` bytes that were read.
+    /// Reads like `fread`, and returns the number of complete items.
     func read(_ buffer: UnsafeMutableRawPointer?, size itemSize: Int, count: Int) -> Int {
         let (wanted, overflows) = itemSize.multipliedReportingOverflow(by: count)
         guard let buffer, itemSize > 0, wanted > 0, !overflows, let offset = Int(exactly: position) else {
             return 0
+        }
+        if let dry = Self.dryRead, dry.buffer == Int(bitPattern: buffer), wanted <= size - offset {
+            dry.bytes.withLock { $0 = offset..<offset + wanted }
+            position += vsi_l_offset(wanted)
+            return count
         }
         do {
             let read = try reading(
@@ -69,15 +94,15 @@ final class PluginFile {
             position += vsi_l_offset(read)
             return read / itemSize
         } catch {
-            Self.say(error)
+            Self.report(error)
             return 0
         }
     }
 
-    /// Leaves the error with GDAL, on this thread.
-    static func say(_ error: any Error) {
+    /// Reports an error through GDAL's error handler on this thread.
+    static func report(_ error: any Error) {
         ReadWatch.note(error)
-        let number = (error as? RasterError)?.failure?.carrier ?? CPLErrorNum(CPLE_FileIO)
+        let number = (error as? RasterError)?.failure?.errorNumber ?? CPLErrorNum(CPLE_FileIO)
         String(describing: error).withCString { text in
             withVaList([text]) { CPLErrorV(CE_Failure, number, "%s", $0) }
         }

@@ -1,15 +1,18 @@
+package import Basics
+
+/// Builds the errors for failed reads of a source file, each with a suggested remedy.
 extension SourceAccess {
-    var change: RasterError { .changed(address) }
+    package var changedError: RasterError { .changed(address) }
 
-    /// The error of a part of the file of which GDAL got nothing, or nothing good.
+    /// Returns the error for a failed GDAL read at a position in the file.
     ///
-    /// - Parameter usual: the reason where GDAL tells none.
-    func error<T>(at place: String, _ said: Captured<T>, _ usual: String) -> RasterError {
-        if let carried = said.carried { return carried }
-        let (failure, words) = (said.failure, said.message)
+    /// - Parameter fallback: the reason to give if GDAL reports none.
+    package func error<T>(at place: String, _ outcome: Captured<T>, _ fallback: String) -> RasterError {
+        if let pluginError = outcome.pluginError { return pluginError }
+        let (failure, message) = (outcome.failure, outcome.message)
 
-        let reason = words?.asReason(about: path) ?? usual
-        let remedy = ReadRemedy(path: path, remedy: remedy, failure: failure, words: words ?? "").text
+        let reason = message?.asReason(about: path) ?? fallback
+        let remedy = ReadRemedy(path: path, remedy: remedy, failure: failure, message: message ?? "").text
         return RasterError(
             "cannot read \(address.onOneLine) at \(place): \(reason); \(remedy ?? Self.remedy(failure))",
             failure ?? .damaged, file: address.onOneLine)
@@ -17,8 +20,8 @@ extension SourceAccess {
 
     private static func remedy(_ failure: ReadFailure?) -> String {
         switch failure {
-        case .unreachable: "run the job again when the server answers, or remove the file from it"
-        case .refused: "use an address with a new signature, or remove the file from the job"
+        case .unreachable: "run the job again when the server answers, or remove the file from the job"
+        case .refused: "use a URL with a new signature, or remove the file from the job"
         default: "restore the file or remove it from the job"
         }
     }

@@ -1,9 +1,10 @@
+public import Basics
 import Synchronization
 
-/// Takes down the reads that fail on one thread, whoever passes over them afterwards: GDAL takes a file that
-/// it cannot reach for one that is not there, and so may a caller (Reading.md, Planning).
+/// Records the failed reads of one thread, even if their errors are ignored later. GDAL and other callers may
+/// mistake an unreachable file for a missing one (Reading.md, Planning).
 public final class ReadWatch: Sendable {
-    /// A source as plans name it, and as GDAL opens it.
+    /// A source file, with its address in plans and the path that GDAL opens.
     public struct File: Hashable, Sendable {
         public let address: String
         public let path: String
@@ -11,36 +12,36 @@ public final class ReadWatch: Sendable {
         package init(address: String, path: String) { (self.address, self.path) = (address, path) }
     }
 
-    /// A read that failed, or of which GDAL complained.
+    /// A read that failed, or for which GDAL reported an error.
     public struct Fault: Hashable, Sendable {
         public let error: RasterError
         /// The file that was being read, where that is known.
         public let file: File?
-        /// A reader gave the file up. Otherwise GDAL has only complained.
+        /// Whether a reader threw the error. Otherwise GDAL has only logged it.
         public let isThrown: Bool
     }
 
     private struct State {
         var faults: [Fault] = []
-        var isBlind = false
+        var mayMissFailures = false
         var file: File?
     }
 
-    /// That of this thread.
+    /// The watch of the current thread.
     @TaskLocal public static var current: ReadWatch?
 
     private let state = Mutex(State())
 
-    /// When the attempt began that it watches, or a part of which.
+    /// The start time of the planning attempt that this watch belongs to.
     public let began: ContinuousClock.Instant
 
     public init(began: ContinuousClock.Instant = .now) { self.began = began }
 
-    /// In the order in which they came.
+    /// The failures in the order in which they occurred.
     public var faults: [Fault] { state.withLock { $0.faults } }
 
     /// Whether files were read whose failure GDAL does not report, such as an `.aux.xml` on this disk.
-    public var isBlind: Bool { state.withLock { $0.isBlind } }
+    public var mayMissFailures: Bool { state.withLock { $0.mayMissFailures } }
 
     /// Runs `body`, and watches what it reads on this thread.
     public func watching<T>(_ body: () throws -> T) rethrows -> T {
@@ -49,14 +50,14 @@ public final class ReadWatch: Sendable {
 
     /// Adds what the watch of another thread has seen.
     public func add(_ other: ReadWatch) {
-        let (faults, isBlind) = (other.faults, other.isBlind)
+        let (faults, mayMissFailures) = (other.faults, other.mayMissFailures)
         state.withLock { state in
             state.faults += faults
-            state.isBlind = state.isBlind || isBlind
+            state.mayMissFailures = state.mayMissFailures || mayMissFailures
         }
     }
 
-    // MARK: What readers tell
+    // MARK: Recording
 
     /// Runs `body`, in which GDAL reads this file.
     static func reading<T>(_ file: @autoclosure () -> File, _ body: () throws -> T) rethrows -> T {
@@ -70,9 +71,9 @@ public final class ReadWatch: Sendable {
         }
     }
 
-    /// Takes an error down if it says that a source could not be read.
+    /// Records an error if it is a read failure.
     ///
-    /// - Parameter file: nil: the one that is being read.
+    /// - Parameter file: defaults to the file that is being read.
     package static func note(_ error: any Error, of file: File? = nil) {
         guard let error = error as? RasterError, error.failure != nil else { return }
         current?.state.withLock {
@@ -85,11 +86,13 @@ public final class ReadWatch: Sendable {
 
     func add(_ fault: Fault) { state.withLock { $0.faults.append(fault) } }
 
-    package func noteBlindness() { state.withLock { $0.isBlind = true } }
+    package func noteUnmonitoredRead() { state.withLock { $0.mayMissFailures = true } }
 
-    /// Where the list of faults ends now.
-    static var mark: Int { current?.state.withLock { $0.faults.count } ?? 0 }
+    /// The number of failures recorded so far, to pass to `discardFaults(since:)`.
+    package static var faultCount: Int { current?.state.withLock { $0.faults.count } ?? 0 }
 
-    /// What failed since `mark` is being read again, so it decides nothing.
-    static func retry(since mark: Int) { current?.state.withLock { $0.faults.removeSubrange(mark...) } }
+    /// Discards the failures since `mark`, because those reads are being retried.
+    package static func discardFaults(since mark: Int) {
+        current?.state.withLock { $0.faults.removeSubrange(mark...) }
+    }
 }

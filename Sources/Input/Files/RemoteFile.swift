@@ -1,42 +1,47 @@
+package import Basics
 import Foundation
-import Mosaic
+import Requests
+import Synchronization
 
-/// A file at a server or on another node, with what opens it.
-struct RemoteFile: Sendable {
-    /// What an answer says of the whole file.
-    struct Facts: Sendable {
+/// Identifies a file on a server or another node, with the credentials for reading it.
+package struct RemoteFile: Sendable {
+    /// The metadata of the whole file, taken from a response.
+    package struct FileMetadata: Sendable {
         var size: Int
-        /// Nanoseconds since 1970; 0 when the server does not tell.
+        /// The modification time in nanoseconds since 1970; 0 when the server does not tell.
         var modified = 0
-        /// `etag`, `last-modified` and `date`, as they came.
+        /// The response headers `etag`, `last-modified` and `date`, unchanged.
         var headers: [String: String] = [:]
         var isFolder = false
-        /// False when the server gave only the beginning of a whole file, in place of a range.
-        var hasRanges = true
+        /// Whether the server supports range requests.
+        package var hasRanges = true
 
-        /// Names this state of the file; nil when nothing would tell that it has changed.
+        /// Identifies this version of the file, or is nil if the server sends neither a date nor an etag.
         var version: String? {
             modified == 0 && headers["etag"] == nil ? nil : "\(size) \(modified) \(headers["etag"] ?? "")"
         }
     }
 
-    /// Some of its bytes.
-    struct Answer: Sendable {
-        var facts: Facts
+    /// A response with a byte range of the file.
+    struct RangeResponse: Sendable {
+        var metadata: FileMetadata
         var offset = 0
         var data = Data()
-        /// Where redirects led.
+        /// The final URL after redirects.
         var location: String?
 
         var bytes: Range<Int> { offset..<offset + data.count }
     }
 
+    /// Counts the bytes that servers have sent to this process.
+    static let bytesReceived = Atomic(0)
+
     let path: String
-    /// The one in use when the file was opened. It may be that of a VRT or an archive.
+    /// The access that was in use when the file was opened. It may belong to an enclosing VRT or archive.
     let access: SourceAccess?
     /// The path without a signature.
     let key: String
-    /// Is set for a file of another node.
+    /// The fetcher for a file on another node, or nil for a file on a server.
     private(set) var peer: PeerFetch?
 
     /// Each version of a peer's file is a download of its own, so that their bytes are never mixed.
@@ -45,41 +50,41 @@ struct RemoteFile: Sendable {
         key = "\(path) \(peer.status.version) \(peer.status.size)"
     }
 
-    init(_ path: String, _ access: SourceAccess? = SourceAccess.current) {
+    package init(_ path: String, _ access: SourceAccess? = SourceAccess.current) {
         (self.path, self.access) = (path, access)
+        // Only a path with a "?" (0x3F) can have a signature.
         key = strchr(path, 0x3F) == nil ? path : SourceFile(address: path).address
     }
 
-    /// What messages and the store call it.
+    /// The name of the file in messages and in the disk cache.
     var address: String {
-        access.map(\.ofFile).flatMap { $0.path == path ? $0.address : nil } ?? ServerPath.plain(key)
+        access.map(\.containingFile).flatMap { $0.path == path ? $0.address : nil }
+            ?? Location.removingCache(from: key)
     }
 
-    /// nil for a file that GDAL fetches.
+    /// The HTTP URL, or nil if the path has none.
     var url: String? {
-        var path = path
+        var location = Location(path)
         // GDAL would pass the node's headers on to the target of a redirect.
-        if path.hasPrefix(ServerPath.kept + "curl?"), NodeCredentials.current?.names.isEmpty == false,
-            let plain = CredentialHost.url(inOptions: path.drop { $0 != "?" }.dropFirst())
+        if location.fileSystem == .cache, NodeCredentials.current?.names.isEmpty == false,
+            let url = location.uncached.urlOption
         {
-            path = ServerPath.web + plain
+            location = Location(.web, url)
         }
-        let url = path.dropFirst(ServerPath.web.count)
-        guard path.hasPrefix(ServerPath.web),
-            ["http://", "https://"].contains(where: url.prefix(8).lowercased().hasPrefix)
-        else { return nil }
-        return url.utf8.contains(0x20) ? url.replacingOccurrences(of: " ", with: "%20") : String(url)
+        guard let url = location.httpURL else { return nil }
+        return url.utf8.contains(0x20) ? url.replacingOccurrences(of: " ", with: "%20") : url
     }
 
     func error(_ reason: String, _ remedy: String?, _ failure: ReadFailure) -> RasterError {
-        let usual = failure.passes ? "run the job again when the server answers" : "check the path"
+        let defaultRemedy =
+            failure.isTransient ? "run the job again when the server answers" : "check the path"
         return RasterError(
-            "cannot read \(address.onOneLine): \(reason); \(remedy ?? usual), "
+            "cannot read \(address.onOneLine): \(reason); \(remedy ?? defaultRemedy), "
                 + "or remove the file from the job",
             failure)
     }
 
-    var lacksRanges: RasterError {
+    package var lacksRanges: RasterError {
         RasterError(
             "cannot read \(address.onOneLine): its server does not support partial "
                 + "downloads; download the file, or use another server", .refused(status: 200))

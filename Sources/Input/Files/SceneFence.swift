@@ -1,53 +1,54 @@
+import Basics
 import Foundation
-import Mosaic
 import Threads
 
-/// The folders of this machine's disk from which jobs may read. What counts is where an address leads,
-/// through links and `..`; nothing is told of what lies outside, not even whether something does.
+/// Restricts jobs to the local folders that they may read (the scene roots). Paths are checked after
+/// resolving symbolic links and `..`, and errors do not reveal whether a file outside exists.
 ///
-/// Every address of a request becomes a `SourceAccess` through `access(to:)`. The access carries the fence to
-/// `Dataset` and `VectorFile`, which also hold it against what the file names and what lies beside it.
+/// Every path of a request passes through `access(to:)`. The resulting `SourceAccess` carries this value to
+/// `Dataset` and `VectorFile`, which also check referenced files and sidecar files.
 public struct SceneFence: Codable, Hashable, Sendable {
     private let roots: [String]
 
-    /// - Parameter roots: absolute paths; none: jobs may read all that this process can.
+    /// - Parameter roots: absolute paths. An empty list allows everything that the process can read.
     public init(_ roots: [String] = []) { self.roots = roots }
 
-    /// Whether there are places from which jobs may not read.
+    /// Whether any restriction applies.
     public var isSet: Bool { !roots.isEmpty }
 
-    /// Whether a job may read a file or folder here; true for what other nodes and servers give.
+    /// Whether a job may read a file or folder. Files on other nodes and on servers are allowed.
     public func allows(_ address: String) -> Bool {
         guard isSet else { return true }
-        var path = SubdatasetName(address)?.file ?? address
-        guard PeerAddress.split(path) == nil else { return true }
-        for archive in ["/vsizip/", "/vsitar/", "/vsigzip/"] {
-            while path.hasPrefix(archive) { path.removeFirst(archive.count) }
+        var location = Location(fileOf: address)
+        guard location.peer == nil else { return true }
+        for format in [Location.FileSystem.zip, .tar, .gzip] where location.fileSystem == format {
+            location = location.unwrapping([format])
         }
-        // An archive in braces, and a name in it.
-        if path.hasPrefix("{"), let end = path.lastIndex(of: "}") {
-            path = String(path[..<end].dropFirst())
-            guard !path.contains("}") else { return allows(path) && path.hasPrefix("/vsi") }
+        // GDAL writes a member of an archive as `{archive}/member`.
+        if location.path.hasPrefix("{"), let end = location.path.lastIndex(of: "}") {
+            location = Location(String(location.path[..<end].dropFirst()))
+            guard !location.path.contains("}") else { return allows(location.path) && location.isVirtual }
         }
-        guard !path.hasPrefix("/vsi") else {
-            return Self.isAtServer(path.hasPrefix(ServerPath.kept) ? ServerPath.plain(path) : path)
+        guard !location.isVirtual else {
+            return Self.isAtServer(location.fileSystem == .cache ? location.uncached : location)
         }
-        guard path.hasPrefix("/"), let place = Self.place(path) else { return false }
+        let path = location.path
+        guard path.hasPrefix("/"), let resolved = Self.resolved(path) else { return false }
         // The likely root comes first, because the disk of another one may hang.
         return (roots.filter(path.hasPrefix) + roots).contains { root in
-            guard let root = Self.place(root) else { return false }
-            return root == "/" || place == root || place.hasPrefix(root + "/")
+            guard let root = Self.resolved(root) else { return false }
+            return root == "/" || resolved == root || resolved.hasPrefix(root + "/")
         }
     }
 
-    /// The way to a file that jobs may read.
+    /// Returns the access to a file that jobs may read.
     ///
     /// - Throws: `RasterError` for an address that `allows` refuses.
     public func access(to address: String) throws -> SourceAccess { try admit(SourceAccess(address)) }
 
-    /// The same for a file whose way is known.
+    /// Checks an existing access, and attaches these restrictions to it.
     ///
-    /// - Throws: `RasterError` when it lies on this machine's disk, outside.
+    /// - Throws: `RasterError` for a local file outside the roots.
     public func admit(_ access: SourceAccess) throws -> SourceAccess {
         var access = access
         access.fence = self
@@ -56,23 +57,24 @@ public struct SceneFence: Codable, Hashable, Sendable {
         return access
     }
 
-    /// - Throws: `RasterError` for a coordinate system that names a file (`+nadgrids=/a.gsb`), which PROJ
-    ///   would open wherever it lies.
+    /// - Throws: `RasterError` for a CRS that names a file (`+nadgrids=/a.gsb`), which PROJ would open even
+    ///   outside the roots.
     public func check(system text: String) throws {
         guard isSet, text.contains("../") || text.contains(/[=",@](\.|~)?\//) else { return }
         throw RasterError(
-            "`crs` names a file, which a node with scene_roots does not open; name a grid by its name alone")
+            "`crs` names a file, which a node with scene_roots does not open; give the datum grid's "
+                + "name without a path")
     }
 
-    /// What people are told of an address outside.
-    static func refusal(_ address: String) -> String {
+    /// Returns the error message for a path outside the roots.
+    package static func refusal(_ address: String) -> String {
         "cannot read \(address.onOneLine): it is outside this node's scene_roots; check the path, or add its "
             + "folder to work.scene_roots"
     }
 
-    /// Where a path leads; what does not exist is taken from its nearest folder that does. Nil where that
-    /// cannot be told.
-    private static func place(_ path: String) -> String? {
+    /// Resolves a path like `realpath`, and a missing one from its nearest existing folder. Returns nil if
+    /// that is impossible.
+    private static func resolved(_ path: String) -> String? {
         var (known, rest, links) = (path[...], "", 0)
         while true {
             if let real = Waits.reading(path, { realpath(String(known), nil) }) {
@@ -83,7 +85,7 @@ public struct SceneFence: Codable, Hashable, Sendable {
             guard let slash = known.lastIndex(of: "/"), !known.hasSuffix("/.."), known != "/" else {
                 return nil
             }
-            // A link to nothing is judged as one to something.
+            // A dangling link is judged by its target, like any other link.
             if let target = try? FileManager.default.destinationOfSymbolicLink(atPath: String(known)) {
                 links += 1
                 guard links < 40 else { return nil }
@@ -95,15 +97,12 @@ public struct SceneFence: Codable, Hashable, Sendable {
         }
     }
 
-    /// Whether one of GDAL's names is of a file at a server: some of them lead to disks, also by way of curl.
-    private static func isAtServer(_ path: String) -> Bool {
-        let stores = ["/vsis3/", "/vsigs/", "/vsiaz/", "/vsiadls/", "/vsioss/", "/vsiswift/"]
-        if stores.contains(where: path.hasPrefix) { return true }
-        if path.hasPrefix("/vsicurl/") {
-            return path.dropFirst("/vsicurl/".count).firstMatch(of: compiled(/^(?i:https?):\/\//)) != nil
-        }
+    /// Whether a GDAL virtual path is really remote. Some lead to local files, even through curl.
+    private static func isAtServer(_ location: Location) -> Bool {
+        if location.store != nil || location.httpURL != nil { return true }
+        let path = location.path
         // `header_file` sends the lines of any file to the server.
-        guard path.hasPrefix("/vsicurl?"),
+        guard location.fileSystem == .webWithOptions,
             path.removingPercentEncoding?.lowercased().contains("header_file") == false
         else { return false }
         let fields = path.split(whereSeparator: { "?&".contains($0) }).filter { $0.hasPrefix("url=") }

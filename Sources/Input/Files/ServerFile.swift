@@ -1,68 +1,71 @@
+import Basics
 import CGDAL
 import Foundation
 
-/// What readers do when a file at a server fails them.
+/// Recovers from failed reads of remote files by dropping cached data and retrying. It also fetches small
+/// documents.
 package enum ServerFile {
-    /// Pauses before a file is asked for again, in seconds.
-    private static let pauses = [0.25, 1.0]
 
-    /// The file that holds a variable, or a member of an archive.
-    static func whole(_ path: String) -> String {
-        let file = SubdatasetName(path)?.file ?? path
-        return PeerAddress.archive(file) ?? file
+    /// Returns the path of the file that contains a subdataset or an archive member.
+    package static func container(_ path: String) -> String {
+        let file = Location(fileOf: path)
+        return file.archive ?? file.path
     }
 
-    /// Has the server asked anew for a file.
+    /// Drops the cached status of a file, so that it is requested again.
     ///
-    /// - Parameter isDamaged: what is kept of it is fetched again, too.
+    /// - Parameter isDamaged: whether its cached bytes are discarded, too.
     static func forget(_ path: String, isDamaged: Bool = false) {
-        guard !PeerAddress.isOnDisk(path) else { return }
-        let file = whole(path)
-        VSICurlPartialClearCache(ServerPath.plain(file))
-        Downloads.forget(ServerPath.served(file), isDamaged: isDamaged)
-        if CubeAddress.isZarr(path) { Downloads.forget(below: ServerPath.served(file), isDamaged: isDamaged) }
+        guard !Location(fileOf: path).isOnDisk else { return }
+        let file = container(path)
+        VSICurlPartialClearCache(Location.removingCache(from: file))
+        Downloads.forget(Location.cachedPath(of: file), isDamaged: isDamaged)
+        if CubeAddress.isZarr(path) {
+            Downloads.forget(below: Location.cachedPath(of: file), isDamaged: isDamaged)
+        }
     }
 
-    /// Runs `body`, which reads the file at `path`, up to three times when a server gives it.
+    /// Runs `body`, which reads the file at `path`. Bytes from a server that turn out to be damaged are
+    /// downloaded up to twice more. Failed requests have been retried already.
     ///
     /// - Throws: what `body` threw last.
-    static func persisting<T>(with path: String, _ body: () throws -> T) throws -> T {
-        guard !PeerAddress.isOnDisk(path) else { return try body() }
-        let mark = ReadWatch.mark
-        for pause in pauses {
+    package static func retryingIfDamaged<T>(with path: String, _ body: () throws -> T) throws -> T {
+        guard !Location(fileOf: path).isOnDisk else { return try body() }
+        let mark = ReadWatch.faultCount
+        for _ in 0..<2 {
             do {
                 return try body()
-            } catch let error as RasterError where error.failure?.isWorthAnotherTry == true {
-                Thread.sleep(forTimeInterval: pause)
-                forget(path, isDamaged: error.failure == .damaged)
-                ReadWatch.retry(since: mark)
+            } catch let error as RasterError where error.failure == .damaged {
+                forget(path, isDamaged: true)
+                ReadWatch.discardFaults(since: mark)
+            } catch {
+                forget(path)
+                throw error
             }
         }
         do {
             return try body()
         } catch {
-            // Who tries later is to ask the server, and not the memory of this attempt.
+            // A later attempt must reach the server, and not the cache of this one.
             forget(path, isDamaged: (error as? RasterError)?.failure == .damaged)
             throw error
         }
     }
 
-    /// Whether a web server gives a page for people in place of a raster.
-    static func isPage(_ path: String) -> Bool {
-        guard path.hasPrefix("/vsicurl/"),
+    /// Whether a web server returns an HTML page instead of the raster.
+    package static func isHTMLPage(_ path: String) -> Bool {
+        guard Location(path).fileSystem == .web,
             let start = try? VirtualFile.start(path, bytes: 256)
         else { return false }
         let text = String(decoding: start, as: UTF8.self).lowercased().drop { $0.isWhitespace }
         return text.hasPrefix("<!doctype html") || text.hasPrefix("<html")
     }
 
-    /// A web server's document, fetched whole and not kept. nil for other file systems.
+    /// Downloads a whole document from a web server without caching it. Returns nil for other file systems.
     ///
     /// - Throws: `RasterError` when the server does not give it, or more than `limit` bytes.
-    static func document(_ path: String, limit: Int) throws -> [UInt8]? {
+    package static func document(_ path: String, limit: Int) throws -> [UInt8]? {
         GDALRuntime.start()
-        return try WebFetch(RemoteFile(path)).map { web in
-            try persisting(with: path) { [UInt8](try web.document(limit: limit)) }
-        }
+        return try WebFetch(RemoteFile(path)).map { [UInt8](try $0.document(limit: limit)) }
     }
 }

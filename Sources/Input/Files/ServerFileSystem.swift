@@ -1,27 +1,42 @@
+import Basics
 import CGDAL
 import CKernels
 import Foundation
 
-/// Puts `Downloads` behind GDAL's paths of servers, so that every driver and archive reads through it.
-enum ServerFileSystem {
-    /// The only file that GDAL finds at servers meanwhile.
-    @TaskLocal static var only: String?
+/// A GDAL virtual file system for remote files, through which every driver and archive reads from our
+/// download cache (`Downloads`).
+package enum ServerFileSystem {
+    /// While this is set, all other remote paths appear to GDAL as missing.
+    @TaskLocal package static var onlyVisiblePath: String?
+    /// This query is appended to each path, for drivers that need a name to end with its extension.
+    @TaskLocal package static var query = ""
 
     fileprivate static func install() {
-        for prefix in [ServerPath.web, ServerPath.kept] {
-            PluginFile.install(prefix) { callbacks in
+        for fileSystem in [Location.FileSystem.web, .cache] {
+            PluginFile.install(fileSystem.prefix) { callbacks in
                 callbacks.stat = { prefix, name, buffer, _ in
-                    guard let buffer, let facts = ServerFileSystem.facts(ServerFileSystem.path(prefix, name))
+                    guard let buffer,
+                        let metadata = ServerFileSystem.metadata(ServerFileSystem.path(prefix, name))
                     else { return -1 }
                     arb_fill_file_status(
-                        UnsafeMutableRawPointer(buffer), facts.isFolder ? 1 : 0, Int64(facts.size),
-                        Int64(facts.modified / 1_000_000_000), 0)
+                        UnsafeMutableRawPointer(buffer), metadata.isFolder ? 1 : 0, Int64(metadata.size),
+                        Int64(metadata.modified / 1_000_000_000), 0)
                     return 0
                 }
                 callbacks.read_dir = { prefix, name, limit in
                     let path = ServerFileSystem.path(prefix, name)
-                    let folder = ServerPath.ofGDAL(path)
-                    guard ServerPath.isServed(path), !ServerPath.hasInvalidBucket(folder) else { return nil }
+                    let folder = Location(path).direct.path
+                    guard Location(path).isCached, !Location(folder).hasInvalidBucket else { return nil }
+                    do {
+                        if let names = try BucketFetch(RemoteFile(path)).names(
+                            limit: limit > 0 ? Int(limit) : .max)
+                        {
+                            return StringList.copy(names.filter { !$0.isEmpty })
+                        }
+                    } catch {
+                        PluginFile.report(error)
+                        return nil
+                    }
                     return GDALRuntime.with(NodeCredentials.options(for: folder)[...]) {
                         VSIReadDirEx(folder, limit)
                     }
@@ -47,44 +62,46 @@ enum ServerFileSystem {
 
     private static func path(_ prefix: UnsafeMutableRawPointer?, _ name: UnsafePointer<CChar>?) -> String {
         guard let prefix, let name else { return "" }
-        return String(cString: prefix.assumingMemoryBound(to: CChar.self)) + String(cString: name)
+        return String(cString: prefix.assumingMemoryBound(to: CChar.self)) + String(cString: name) + query
     }
 
-    private static func facts(_ path: String) -> RemoteFile.Facts? {
-        guard ServerPath.isServed(path), only ?? path == path else { return nil }
-        do { return try Downloads.facts(path) } catch {
-            if error.failure == .absent { errno = ENOENT } else { PluginFile.say(error) }
+    private static func metadata(_ path: String) -> RemoteFile.FileMetadata? {
+        guard Location(path).isCached, onlyVisiblePath ?? path == path else { return nil }
+        do { return try Downloads.metadata(path) } catch {
+            if error.failure == .absent { errno = ENOENT } else { PluginFile.report(error) }
             return nil
         }
     }
 
     private static func open(_ path: String) -> PluginFile? {
-        guard let facts = facts(path), !facts.isFolder else { return nil }
-        return reader(of: RemoteFile(path), facts)
+        guard let metadata = metadata(path), !metadata.isFolder else { return nil }
+        return reader(of: RemoteFile(path), metadata)
     }
 
     /// Returns a file for GDAL that reads through `Downloads`.
-    static func reader(of file: RemoteFile, _ facts: RemoteFile.Facts) -> PluginFile {
+    static func reader(of file: RemoteFile, _ metadata: RemoteFile.FileMetadata) -> PluginFile {
         let chunk = Download.chunk
-        var (last, ahead) = (0..<chunk, chunk)
-        /// A reader that goes on where it stopped gets ever more at once.
+        var (lastRange, readAhead) = (0..<chunk, chunk)
+        /// Doubles the read-ahead while the reads are sequential.
         func reach(_ missing: Range<Int>) -> Range<Int> {
-            ahead =
-                (0..<chunk).contains(missing.lowerBound - last.upperBound) ? min(2 * ahead, 2 << 20) : chunk
-            last = missing.lowerBound..<max(missing.upperBound, missing.lowerBound / chunk * chunk + ahead)
-            return last
+            readAhead =
+                (0..<chunk).contains(missing.lowerBound - lastRange.upperBound)
+                ? min(2 * readAhead, 2 << 20) : chunk
+            lastRange =
+                missing.lowerBound..<max(missing.upperBound, missing.lowerBound / chunk * chunk + readAhead)
+            return lastRange
         }
         // Drivers read headers a few bytes at a time.
         var buffer: (start: Int, data: Data)?
-        return PluginFile(size: facts.size) { offset, whole in
-            let target = UnsafeMutableRawBufferPointer(rebasing: whole.prefix(facts.size - offset))
+        return PluginFile(size: metadata.size) { offset, whole in
+            let target = UnsafeMutableRawBufferPointer(rebasing: whole.prefix(metadata.size - offset))
             let start = offset / chunk * chunk
             guard !target.isEmpty, offset + target.count <= start + chunk else {
                 try Downloads.of(file).read(into: target, at: offset, of: file, reach: reach)
                 return target.count
             }
             if buffer?.start != start {
-                var data = Data(count: min(chunk, facts.size - start))
+                var data = Data(count: min(chunk, metadata.size - start))
                 try data.withUnsafeMutableBytes {
                     try Downloads.of(file).read(into: $0, at: start, of: file, reach: reach)
                 }
@@ -96,6 +113,6 @@ enum ServerFileSystem {
 }
 
 extension GDALRuntime {
-    /// GDAL takes no lock for its file systems, so this comes before any file is opened.
+    /// Installs `ServerFileSystem`. Call it before any file is opened, as GDAL takes no lock for this.
     static func installServerFiles() { ServerFileSystem.install() }
 }

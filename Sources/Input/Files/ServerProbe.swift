@@ -1,44 +1,46 @@
 import Foundation
 
-/// Tells two states of a file apart (FNV-1a).
-enum Checksum {
-    static func text(_ bytes: some Sequence<UInt8>) -> String {
+/// A fast checksum (FNV-1a) for detecting that a file has changed.
+package enum Checksum {
+    package static func text(_ bytes: some Sequence<UInt8>) -> String {
         var sum: UInt64 = 0xcbf2_9ce4_8422_2325
         for byte in bytes { sum = (sum ^ UInt64(byte)) &* 0x100_0000_01b3 }
         return String(sum, radix: 16)
     }
 }
 
-/// What a web server says of a file now, by a connection of its own: behind one name there may be several
-/// machines, and a connection leads to one of them.
-struct ServerProbe {
-    /// Bytes from the beginning that are compared; they came when the file was opened.
-    static let length = 16_384
+/// Requests the current metadata and first bytes of a remote file, to check whether it has changed. It uses a
+/// new connection, because a host name may lead to several mirrors.
+package struct ServerProbe {
+    /// The number of leading bytes to compare. Opening a file downloads them anyway.
+    package static let length = 16_384
 
-    /// Names in small letters.
-    let headers: [String: String]
-    /// Of the whole file; nil when it is not told.
-    let size: Int?
-    /// Nanoseconds since 1970, as the answer dates the file.
-    let modified: Int?
-    /// What `Checksum` makes of its beginning; nil when it did not come.
-    let beginning: String?
+    /// The response headers, with lowercase names.
+    package let headers: [String: String]
+    /// The size of the whole file, if the server reports it.
+    package let size: Int?
+    /// The modification time in nanoseconds since 1970.
+    package let modified: Int?
+    /// The checksum of the leading bytes, or nil if they did not all arrive.
+    package let beginning: String?
 
-    /// nil when there is no answer, and for other file systems than the web's.
-    init?(at path: String) {
+    /// Returns nil if the request fails, or the path is not an HTTP URL.
+    package init?(at path: String) {
         guard var web = WebFetch(RemoteFile(path)) else { return nil }
         web.reusesConnection = false
         guard let answer = try? web.range(0..<Self.length) else { return nil }
-        let facts = answer.facts
-        (headers, size, modified) = (facts.headers, facts.size, facts.modified == 0 ? nil : facts.modified)
+        let metadata = answer.metadata
+        (headers, size, modified) = (
+            metadata.headers, metadata.size, metadata.modified == 0 ? nil : metadata.modified
+        )
         beginning =
-            answer.data.count < min(Self.length, facts.size)
+            answer.data.count < min(Self.length, metadata.size)
             ? nil : Checksum.text(answer.data.prefix(Self.length))
     }
 
-    /// Whether its etag says no more than its date, as those of usual web servers do: `654a91b7-1f40` and
-    /// `1f40-609a3c8de1b40`, the time in seconds or microseconds.
-    var hasPlainTag: Bool {
+    /// Whether the etag is merely derived from the date, as on common web servers: `654a91b7-1f40` and
+    /// `1f40-609a3c8de1b40` hold the time in seconds and microseconds.
+    package var hasDateBasedEtag: Bool {
         guard let tag = headers["etag"] else { return true }
         guard let modified else { return false }
         let seconds = modified / 1_000_000_000

@@ -1,32 +1,33 @@
+import Basics
 import Foundation
 import Threads
 
-/// Bounds what this process fetches before it is read. What cannot be had ahead is asked for by whoever
-/// reads it, with patience.
+/// Limits how much prefetched data of this process waits to be read. If a prefetch fails, the reader requests
+/// the range itself, with the full retries.
 public final class ServerReads: Sendable {
-    /// Those of this process.
+    /// The instance for this process.
     public static let shared = ServerReads()
 
-    /// Bytes that are fetched before they are read.
-    static let maxAhead = DownloadedPiece.limit / 5 * 2
-    /// What a process needs for all this, at most: pieces that no store takes, and answers on their way.
+    /// The most bytes that may be prefetched and still unread.
+    package static let maxAhead = DownloadedPiece.limit / 5 * 2
+    /// The most memory that downloads need, for pieces that are not on disk and responses in flight.
     public static let maxBytes = DownloadedPiece.maxMemory / 5 * 7
 
-    /// Who is going to read a part.
+    /// The prefetch session and the task that will read a range.
     private struct Reader: Equatable {
-        let errand: Int
+        let session: Int
         let task: Int
     }
 
     private struct State {
 
-        /// Parts that were announced and not read.
+        /// The ranges that are scheduled for prefetching and have not been read.
         var expected: [ServerRange: Reader] = [:]
         var expectedBytes = 0
-        var lastErrand = 0
-        var errands: Set<Int> = []
+        var lastSession = 0
+        var sessions: Set<Int> = []
 
-        /// A part is read, or nobody will.
+        /// Removes a range that has been read or is no longer needed.
         mutating func drop(_ part: ServerRange) {
             if expected.removeValue(forKey: part) != nil { expectedBytes -= part.count }
         }
@@ -41,19 +42,19 @@ public final class ServerReads: Sendable {
         HostRequests.shared.limit(host.lowercased(), to: connections)
     }
 
-    /// The most requests that may be under way for these paths: as many as the host with the highest limit
-    /// takes. nil when none is at a server.
+    /// Returns the highest limit on concurrent requests among the hosts of these paths, or nil if no path is
+    /// on a server.
     public func connections(for paths: some Sequence<String>) -> Int? {
-        let hosts = Set(paths.lazy.filter(ServerRange.isAtServer).map(ServerPath.host))
+        let hosts = Set(paths.lazy.map(Location.init(fileOf:)).filter(\.isAtServer).map(\.host))
         return hosts.map { HostRequests.shared.limit(of: $0).maximum }.max()
     }
 
     // MARK: Reading
 
-    /// Runs `body`, which reads a block of a server's file, when all of the block is here.
+    /// Runs `body`, which reads a block of a remote file, once the whole block is downloaded.
     ///
-    /// - Parameter part: where the block lies; nil when that is not known.
-    func reading<T>(_ part: ServerRange?, _ body: () throws -> T) throws -> T {
+    /// - Parameter part: the byte range of the block, or nil if it is unknown.
+    package func reading<T>(_ part: ServerRange?, _ body: () throws -> T) throws -> T {
         if let part {
             defer { state.change { $0.drop(part) } }
             if let file = part.file { try Downloads.of(file).fetch(part.bytes, of: file) }
@@ -61,69 +62,76 @@ public final class ServerReads: Sendable {
         return try body()
     }
 
-    /// Whether a part can be read without asking its server.
-    func isHere(_ part: ServerRange) -> Bool { part.file.map { Downloads.of($0).has(part.bytes) } ?? false }
+    /// Returns whether a byte range can be read without a request to its server.
+    package func isCached(_ part: ServerRange) -> Bool {
+        part.file.map { Downloads.of($0).has(part.bytes) } ?? false
+    }
 
     // MARK: Reading ahead
 
-    /// Begins to have parts fetched before they are read.
+    /// Starts a prefetch session.
     ///
-    /// - Returns: the errand's number.
-    func begin() -> Int {
+    /// - Returns: the number of the session.
+    package func begin() -> Int {
         state.withLock { state in
-            state.lastErrand += 1
-            state.errands.insert(state.lastErrand)
-            return state.lastErrand
+            state.lastSession += 1
+            state.sessions.insert(state.lastSession)
+            return state.lastSession
         }
     }
 
-    /// Announces parts that tasks are going to read, as soon as there is room for them.
+    /// Registers byte ranges that tasks will read. It waits until they fit within `maxAhead`.
     ///
-    /// - Returns: false when the errand has ended.
-    func expect(_ parts: [(part: ServerRange, task: Int)], on errand: Int) -> Bool {
+    /// - Returns: false if the session has ended.
+    package func expect(_ parts: [(part: ServerRange, task: Int)], on session: Int) -> Bool {
         let bytes = parts.reduce(0) { $0 + $1.part.count }
         return state.wait { state in
-            guard state.errands.contains(errand) else { return false }
+            guard state.sessions.contains(session) else { return false }
             guard state.expectedBytes == 0 || state.expectedBytes + bytes <= Self.maxAhead else {
                 return nil
             }
             for (part, task) in parts
-            where state.expected.updateValue(Reader(errand: errand, task: task), forKey: part) == nil {
+            where state.expected.updateValue(Reader(session: session, task: task), forKey: part) == nil {
                 state.expectedBytes += part.count
             }
             return true
         }
     }
 
-    /// Fetches a part before it is read. Who was refused makes a pause.
-    func fetchAhead(_ part: ServerRange) {
+    /// Prefetches a range. After a failure, the thread pauses for a second.
+    package func fetchAhead(_ part: ServerRange) {
         guard let file = part.file else { return }
         let download = Downloads.of(file)
         do {
             try part.access.use {
-                try GDALRuntime.with("GDAL_HTTP_MAX_RETRY", "1") {
-                    // Whoever holds one of the host's requests must not wait for another thread's.
-                    _ = try download.facts(file)
-                    _ = try HostRequests.shared.asking(ServerPath.host(of: file.path), isUrgent: false) {
-                        try download.fetch(part.bytes, of: file, waits: false)
+                guard let bytes = try part.lookup == nil ? part.bytes : part.lookup?.find() else { return }
+                // The file is opened first, because a thread with a request slot must not wait for another's
+                // request.
+                let count = bytes.lowerBound == 0 ? min(bytes.count, Download.maxRequest) : Download.chunk
+                _ = try download.metadata(file, fetching: count, isAhead: true)
+                try HTTPVariables.$maxAttempts.withValue(2) {
+                    _ = try HostRequests.shared.withSlot(Location(file.path).host, isUrgent: false) {
+                        try download.fetch(bytes, of: file, waits: false)
                     }
                 }
             }
-        } catch { Thread.sleep(forTimeInterval: 1) }
+        } catch { if (error as? RasterError)?.failure != .absent { Thread.sleep(forTimeInterval: 1) } }
     }
 
-    /// What was announced for a task and not read makes room for others.
-    func finished(_ task: Int, of errand: Int) { drop { $0 == Reader(errand: errand, task: task) } }
-
-    /// Nothing is read ahead on this errand any more.
-    func end(_ errand: Int) {
-        state.change { _ = $0.errands.remove(errand) }
-        drop { $0.errand == errand }
+    /// Releases the ranges that were scheduled for a task and not read.
+    package func finished(_ task: Int, of session: Int) {
+        drop { $0 == Reader(session: session, task: task) }
     }
 
-    private func drop(where isMeant: (Reader) -> Bool) {
+    /// Ends a prefetch session.
+    package func end(_ session: Int) {
+        state.change { _ = $0.sessions.remove(session) }
+        drop { $0.session == session }
+    }
+
+    private func drop(where matches: (Reader) -> Bool) {
         state.change { state in
-            for (part, reader) in state.expected where isMeant(reader) { state.drop(part) }
+            for (part, reader) in state.expected where matches(reader) { state.drop(part) }
         }
     }
 }

@@ -1,3 +1,6 @@
+import Basics
+
+/// Names where a file's bytes come from, for timing statistics and reports of stalled reads.
 extension SourceAccess {
     /// The id of the node, the host or the bucket that sends the bytes. It is empty for a local disk.
     public var origin: String {
@@ -8,11 +11,12 @@ extension SourceAccess {
     /// Names what a read waits for: a local path, a host without any secrets, or a file of another node.
     var sourceName: String {
         if case .peer(let disk) = way { return "node \(disk.node) (\(address))" }
-        return PeerAddress.file(address) ?? (PeerAddress.isOnDisk(address) ? address : origin)
+        let location = Location(fileOf: address)
+        return location.localFile ?? (location.isOnDisk ? address : origin)
     }
 
     /// Returns the host or the bucket of a URL, and an empty string for a path on a disk.
     public static func server(of address: String) -> String {
-        PeerAddress.isOnDisk(address) ? "" : ServerPath.host(of: ServerFile.whole(address))
+        Location(fileOf: address).isOnDisk ? "" : Location(ServerFile.container(address)).host
     }
 }
