@@ -1,49 +1,49 @@
+import Basics
 public import Foundation
-import Mosaic
 import Threads
 
 /// A node whose disk others read through `PeerFileSystem`.
 public struct PeerDisk: Codable, Hashable, Sendable {
-    /// Its id.
+    /// The id of the node.
     public var node: String
-    /// The number under which `PeerFileSystem.begin` knows who fetches the files; it means something in one
-    /// process only. nil: the newest.
+    /// The number of the `PeerFileSource` to use, from `PeerFileSystem.begin`, or nil for the newest. It is
+    /// valid in one process only.
     public var source: UInt64?
 
     public init(node: String, source: UInt64? = nil) { (self.node, self.source) = (node, source) }
 }
 
-/// How this process reads a file now. The address is the file's own, which keys, plans and messages have;
-/// the path is what GDAL opens, and nothing else sees it.
+/// Describes how this process reads a file: locally, from another node, or by a signed URL. `address` is the
+/// stable name in task keys, plans and messages. `path` is only for GDAL to open.
 public struct SourceAccess: Codable, Hashable, Sendable {
     /// Where the bytes come from.
-    public enum Way: Codable, Hashable, Sendable {
-        /// The address as it stands: this machine's disk, or a server that is open to all.
+    public enum AccessRoute: Codable, Hashable, Sendable {
+        /// The file is opened at its address, on the local disk or a public server.
         case direct
-        /// The same path on another node's disk.
+        /// The file is read at the same path on another node's disk.
         case peer(PeerDisk)
-        /// A server, at this path with a signature.
+        /// The file is read from this signed URL.
         case signed(String)
     }
 
     public var address: String
-    public var way: Way
+    public var way: AccessRoute
     /// GDAL's options for this file alone, such as the keys of a bucket. They hold on
     /// the reading thread, and only while it reads the file.
     public var options: [String: String]
-    /// Header fields for the file's server, and for no other but `fieldHosts`.
+    /// HTTP headers that are sent only to the file's server and to `fieldHosts`.
     public var fields: [String: String] = [:]
-    /// Further servers that get the fields when a redirect leads there.
+    /// Additional hosts that receive the headers in `fields` if a redirect leads to them.
     public var fieldHosts: [String] = []
-    /// When the server stops taking it; nil: not known to end.
+    /// When the signature or the credentials expire, if that is known.
     public var end: Date?
-    /// What to do when the server refuses it, as the end of a sentence: who made it knows what opens it.
+    /// The advice for the error message if the server denies access.
     public var remedy: String?
-    /// What the file may lead to on this machine's disk.
+    /// The local folders (scene roots) that this file, and the files that it refers to, must be in.
     package var fence = SceneFence()
 
     public init(
-        _ address: String, by way: Way = .direct, options: [String: String] = [:], end: Date? = nil
+        _ address: String, by way: AccessRoute = .direct, options: [String: String] = [:], end: Date? = nil
     ) {
         self.address = address
         self.way = way
@@ -51,27 +51,25 @@ public struct SourceAccess: Codable, Hashable, Sendable {
         self.end = end
     }
 
-    /// The one that this thread is reading with.
+    /// The access that the current thread is reading with.
     @TaskLocal static var current: SourceAccess?
 
-    /// Another access is better made now: a block takes some seconds, and clocks differ.
-    public var isEnding: Bool { end.map { $0.timeIntervalSinceNow < 60 } ?? false }
+    /// Whether it expires within a minute and should be renewed. A block takes seconds, and clocks differ.
+    public var isExpiring: Bool { end.map { $0.timeIntervalSinceNow < 60 } ?? false }
 
-    /// What GDAL opens.
+    /// The path that GDAL opens.
     package var path: String {
         switch way {
-        case .direct: return ServerPath.served(address)
-        case .signed(let path): return ServerPath.served(path)
+        case .direct: return Location.cachedPath(of: address)
+        case .signed(let path): return Location.cachedPath(of: path)
         case .peer(let disk):
-            let holder = disk.source.map { "\(disk.node)@\($0)" } ?? disk.node
-            if let part = SubdatasetName(address) {
-                return PeerAddress.reaching(part.file, on: holder).map(part.moved) ?? address
-            }
-            return PeerAddress.reaching(address, on: holder) ?? address
+            let provider = disk.source.map { "\(disk.node)@\($0)" } ?? disk.node
+            guard let path = Location(fileOf: address).onPeer(provider)?.path else { return address }
+            return SubdatasetName(address)?.moved(to: path) ?? path
         }
     }
 
-    /// The same way to another address. `change` gets it with the signature, too.
+    /// Returns this access for another address. `change` is applied to the signed URL, too.
     public func moved(_ change: (String) -> String) -> SourceAccess {
         var moved = self
         moved.address = change(address)
@@ -79,10 +77,10 @@ public struct SourceAccess: Codable, Hashable, Sendable {
         return moved
     }
 
-    /// That of the whole file, for one of its rasters.
-    public var ofFile: SourceAccess { moved { SubdatasetName($0)?.file ?? $0 } }
+    /// The access to the containing file, if this one is for a subdataset.
+    public var containingFile: SourceAccess { moved { SubdatasetName($0)?.file ?? $0 } }
 
-    /// As a `ReadWatch` names it.
+    /// The file as a `ReadWatch` records it.
     package var watched: ReadWatch.File { ReadWatch.File(address: address, path: path) }
 
     /// Runs `body`, in which GDAL reads the file, with the file's options.

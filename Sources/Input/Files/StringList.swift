@@ -1,18 +1,26 @@
 import CGDAL
 
-/// Lists of strings as GDAL takes options and hands back metadata.
+/// Converts between Swift strings and the null-terminated lists that GDAL uses for options and metadata.
 package enum StringList {
     /// Runs `body` with a list that lives as long as the call.
     package static func with<T>(
         _ strings: [String], _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?) throws -> T
     ) rethrows -> T {
-        var list: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?
-        for string in strings { list = CSLAddString(list, string) }
+        let list = copy(strings)
         defer { CSLDestroy(list) }
         return try body(list)
     }
 
-    /// The same for those functions that take the list as constant.
+    /// Returns a list that GDAL may free, or nil for no strings.
+    static func copy(_ strings: [String]) -> UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>? {
+        guard !strings.isEmpty else { return nil }
+        let list = CPLCalloc(strings.count + 1, MemoryLayout<UnsafeRawPointer>.size).assumingMemoryBound(
+            to: UnsafeMutablePointer<CChar>?.self)
+        for (index, string) in strings.enumerated() { list[index] = CPLStrdup(string) }
+        return list
+    }
+
+    /// Runs `body` with a temporary `const` list.
     package static func withConstant<T>(
         _ strings: [String], _ body: (UnsafePointer<UnsafePointer<CChar>?>?) throws -> T
     ) rethrows -> T {
@@ -28,7 +36,9 @@ package enum StringList {
     }
 
     /// Copies a list of `KEY=value` that GDAL owns; a key given twice keeps its last value.
-    static func dictionary(_ list: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?) -> [String: String] {
+    package static func dictionary(_ list: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?) -> [String:
+        String]
+    {
         var result: [String: String] = [:]
         for entry in strings(list) {
             guard let equals = entry.firstIndex(of: "=") else { continue }

@@ -1,35 +1,36 @@
+import Basics
 package import CGDAL
 import CKernels
 import Foundation
 
-/// Files by path or by GDAL virtual path (`/vsizip/…`, `/vsicurl/…`, `/vsis3/…`): what is there, and small
-/// ones whole.
+/// Inspects, lists and reads files by local path or GDAL virtual path (`/vsizip/…`, `/vsicurl/…`,
+/// `/vsis3/…`).
 ///
-/// Where a function takes an address beside the path, that is what messages call the file: a path may hold
-/// the way by which this process alone reaches it.
+/// The optional `address` is the name of the file in error messages, because a path may contain details that
+/// only this process uses.
 public enum VirtualFile {
     /// What the file system tells about a path.
     public typealias Status = FileStatus
 
-    /// nil when there is nothing at the path. One raster of several in a file has the file's status.
+    /// Returns nil if nothing exists at the path. A subdataset has the status of its file.
     public static func status(_ path: String) -> Status? {
-        try? found(path)
+        try? checkedStatus(path)
     }
 
-    /// The same, where a peer that cannot be reached is not one without the file.
+    /// Returns the status, and distinguishes an unreachable node from a missing file.
     ///
     /// - Throws: `RasterError` when the path is that of a peer's file and its node does not answer.
-    static func found(_ path: String) throws -> Status? {
+    package static func checkedStatus(_ path: String) throws -> Status? {
         let path = SubdatasetName(path)?.file ?? path
-        let asked = GDALRuntime.capturing { FileStatus.of(path) }
-        if asked.value == nil, let lost = asked.carried { throw lost }
-        return asked.value
+        let outcome = GDALRuntime.capturing { FileStatus.of(path) }
+        if outcome.value == nil, let error = outcome.pluginError { throw error }
+        return outcome.value
     }
 
-    /// What is known of a server's file from earlier answers; nil when it was not asked for yet.
-    public static func remembered(_ path: String) -> Status? {
-        guard ServerPath.isServed(path) else { return nil }
-        return Downloads.of(RemoteFile(path)).known.map {
+    /// Returns the cached status of a remote file, or nil if it has not been requested yet.
+    public static func cachedStatus(_ path: String) -> Status? {
+        guard Location(path).isCached else { return nil }
+        return Downloads.of(RemoteFile(path)).cachedMetadata.map {
             Status(size: $0.size, modified: $0.modified, isFolder: $0.isFolder, isSpecial: false)
         }
     }
@@ -44,7 +45,7 @@ public enum VirtualFile {
 
     /// Names in a folder in byte order, without `.`, `..` and macOS's `._NAME`; at most 100,000.
     ///
-    /// - Throws: `RasterError` when the path is no folder or cannot be read.
+    /// - Throws: `RasterError` when the path is not a folder or cannot be read.
     public static func list(_ folder: String, called address: String? = nil) throws -> [String] {
         let listed = GDALRuntime.capturing {
             errno = 0
@@ -58,7 +59,7 @@ public enum VirtualFile {
                 return []
             }
             let reason = systemReason(folder, R_OK | X_OK) ?? listed.message ?? "no such folder"
-            throw listed.carried
+            throw listed.pluginError
                 ?? RasterError(
                     "cannot list \((address ?? folder).onOneLine): \(reason.asReason); check the path")
         }
@@ -97,7 +98,7 @@ public enum VirtualFile {
     /// Reads a file from its beginning to its end.
     ///
     /// - Parameters:
-    ///   - count: bytes a piece; the last one is shorter.
+    ///   - count: the size of each piece but the last.
     ///   - body: gets each piece, which is gone afterwards.
     /// - Throws: `RasterError` when the file cannot be opened or read; what `body` throws.
     public static func forEachPiece(
@@ -117,11 +118,11 @@ public enum VirtualFile {
         }
     }
 
-    /// A broken connection is not the end of a file.
+    /// Checks that a read stopped at the end of the file, and not because the connection broke.
     private static func checkEnd(of file: GDALFile, _ path: String, _ address: String, after count: Int)
         throws
     {
-        // Of a deflated member of a zip GDAL does not say that it is at its end.
+        // GDAL does not report the end of a deflated zip member.
         guard GDALFileIsAtEnd(file) != 0 || count == status(path)?.size else {
             throw RasterError(
                 "cannot read all of \(address.onOneLine): the disk or the network failed; try again",
@@ -148,7 +149,7 @@ public enum VirtualFile {
 
     package static func open(_ path: String, called address: String? = nil) throws -> GDALFile {
         let shown = (address ?? path).onOneLine
-        if !path.hasPrefix("/vsi") {
+        if !Location(path).isVirtual {
             try refuseSpecial(path, called: address)
             guard status(path)?.isFolder != true else {
                 throw RasterError(
@@ -163,15 +164,15 @@ public enum VirtualFile {
         }
         guard let file = opened.value else {
             let reason = systemReason(path, R_OK) ?? opened.message ?? "no such file"
-            throw opened.carried
+            throw opened.pluginError
                 ?? RasterError("cannot read \(shown): \(reason.asReason); check the path", opened.failure)
         }
         return file
     }
 
-    /// Why a path on a disk may not be used; nil when it may, and for GDAL's virtual paths.
+    /// Returns the system's reason for denying access to a local path, or nil if it is accessible or virtual.
     private static func systemReason(_ path: String, _ mode: Int32) -> String? {
-        guard !path.hasPrefix("/vsi"), access(path, mode) != 0, errno != ENOENT else { return nil }
+        guard !Location(path).isVirtual, access(path, mode) != 0, errno != ENOENT else { return nil }
         return String(cString: strerror(errno))
     }
 
@@ -181,12 +182,12 @@ public enum VirtualFile {
         }
     }
 
-    /// Whether the last bytes of a file on a disk are all 0: room that a download took and did not fill. GDAL
-    /// decodes such a JP2 to wrong pixels.
+    /// Whether a local file ends in zeros, as an unfinished, preallocated download does. GDAL decodes such a
+    /// JP2 to wrong pixels.
     ///
     /// - Throws: `RasterError` when the file cannot be opened.
-    static func endsEmpty(_ path: String) throws -> Bool {
-        guard PeerAddress.isOnDisk(path), let size = status(path)?.size, size > 0 else { return false }
+    package static func endsInZeros(_ path: String) throws -> Bool {
+        guard Location(fileOf: path).isOnDisk, let size = status(path)?.size, size > 0 else { return false }
         let file = try open(path)
         defer { GDALFileClose(file) }
         let count = min(64, size)
@@ -197,22 +198,22 @@ public enum VirtualFile {
     /// Whether a file begins as TIFF and BigTIFF do, in either byte order.
     ///
     /// - Throws: `RasterError` when the file cannot be opened.
-    static func isTiff(_ path: String) throws -> Bool {
+    package static func isTiff(_ path: String) throws -> Bool {
         let start = try start(path, bytes: 4)
         return [[0x49, 0x49, 42, 0], [0x49, 0x49, 43, 0], [0x4D, 0x4D, 0, 42], [0x4D, 0x4D, 0, 43]].contains(
             start)
     }
 
-    /// Has a server asked anew for a file.
+    /// Drops the cached status of a remote file, so that it is requested again.
     ///
-    /// - Parameter isDamaged: what is kept of it is fetched again, too.
+    /// - Parameter isDamaged: whether its cached bytes are discarded, too.
     public static func forget(_ address: String, isDamaged: Bool = false) {
         GDALRuntime.start()
         ServerFile.forget(address, isDamaged: isDamaged)
     }
 
-    /// The etag that a web server gave last. nil for other file systems.
-    static func etag(_ path: String) throws -> String? {
-        path.hasPrefix(ServerPath.web) ? try Downloads.facts(path).headers["etag"] : nil
+    /// Returns the latest etag that a web server sent for a file, or nil for other file systems.
+    package static func etag(_ path: String) throws -> String? {
+        Location(path).fileSystem == .web ? try Downloads.metadata(path).headers["etag"] : nil
     }
 }
