@@ -1,30 +1,32 @@
-import Mosaic
+import Basics
+import Files
 import Synchronization
 
-/// An open NetCDF file or Zarr store, which remembers its arrays and coordinates. Any thread may use it.
+/// An open NetCDF file or Zarr store, which caches its arrays and coordinates. It is thread-safe.
 final class ArrayFile: Sendable {
     let access: SourceAccess
     let store: any ArrayStore
-    /// What a NetCDF file was when it was opened; nil for Zarr.
+    /// The size and date of a NetCDF file when it was opened, or nil for Zarr.
     let status: VirtualFile.Status?
-    /// The group from which addresses count.
-    let start: String
+    /// The group that variable names are relative to.
+    let baseGroup: String
     private let arrays = Mutex<[String: (any StoredArray)?]>([:])
     private let coordinates = Mutex<[String: [Double]]>([:])
 
-    /// nil for a file of another format.
+    /// Returns nil for a file of another format.
     init?(_ access: SourceAccess, isZarr: Bool) throws {
         self.access = access
         try access.fence.check(access.path, beside: [])
         guard !isZarr else {
             let zarr = try ZarrStore(access)
-            (store, status, start) = (zarr, nil, zarr.start)
+            (store, status, baseGroup) = (zarr, nil, zarr.start)
             return
         }
-        guard let found = try VirtualFile.found(access.path), !found.isFolder, !found.isSpecial else {
+        guard let found = try VirtualFile.checkedStatus(access.path), !found.isFolder, !found.isSpecial else {
             return nil
         }
-        (status, start) = (found, "")
+        (status, baseGroup) = (found, "")
+        // Classic NetCDF begins with "CDF" and its variant, and NetCDF 4 with the signature of HDF5.
         switch try VirtualFile.start(access.path, called: access.address, bytes: 4) {
         case [0x43, 0x44, 0x46, 1], [0x43, 0x44, 0x46, 2], [0x43, 0x44, 0x46, 5]:
             store = try ClassicNetCDF(access, size: found.size)
@@ -37,8 +39,9 @@ final class ArrayFile: Sendable {
         try arrays.withLock { arrays in
             if let known = arrays[path] { return known }
             let array = try store.array(path)
-            guard array?.header.isSane != false else {
-                throw access.damage("\(path.onOneLine) has an impossible size, or chunks of over 4 GiB")
+            guard array?.header.isValid != false else {
+                throw access.corruptionError(
+                    "\(path.onOneLine) has an impossible size, or chunks of over 4 GiB")
             }
             arrays[path] = .some(array)
             return array
@@ -51,7 +54,7 @@ final class ArrayFile: Sendable {
         return parts.indices.reversed().map { parts[..<$0].joined(separator: "/") }
     }
 
-    /// The array that another one means by a name: that of the nearest group.
+    /// Resolves a name that another array refers to, starting in the nearest group.
     func array(_ name: String, near other: ArrayHeader) throws -> (any StoredArray)? {
         if name.hasPrefix("/") { return try array(String(name.dropFirst())) }
         for group in Self.groups(above: other.path) {
@@ -68,14 +71,14 @@ final class ArrayFile: Sendable {
         }
     }
 
-    /// Two for each step of a coordinate; nil where it has none.
+    /// Returns the two cell bounds for each value of a coordinate, if the file has them.
     func bounds(of array: any StoredArray) throws -> [Double]? {
         guard let name = array.header.attributes["bounds"],
-            let own = try self.array(name, near: array.header),
-            own.header.shape == array.header.shape + [2],
-            [nil, array.header.attributes["units"]].contains(own.header.attributes["units"])
+            let boundsArray = try self.array(name, near: array.header),
+            boundsArray.header.shape == array.header.shape + [2],
+            [nil, array.header.attributes["units"]].contains(boundsArray.header.attributes["units"])
         else { return nil }
-        let values = try values(of: own)
+        let values = try values(of: boundsArray)
         return !values.isEmpty && values.allSatisfy { abs($0) < 1e19 } ? values : nil
     }
 }

@@ -1,35 +1,38 @@
-import Mosaic
+import Basics
+import Files
+import Requests
 
-/// A file of NetCDF 3, in any of its three formats: a header, and big-endian samples behind each other.
+/// Reads NetCDF 3 in any of its three variants: a header followed by big-endian samples.
 ///
-/// NetCDF's library reads no file of a peer or a server, and gives zeros where a download ended too early.
+/// The NetCDF library cannot read remote files, and silently returns zeros for a truncated one.
 struct ClassicNetCDF: ArrayStore {
     private var arrays: [ClassicArray] = []
-    private let global: Attributes
+    private let globalAttributes: Attributes
 
     init(_ access: SourceAccess, size: Int) throws {
         var reader = HeaderReader(access: access, size: size)
         let format = try reader.take(4).last
         reader.width = format == 5 ? 8 : 4
-        let records = try reader.count()
+        let recordCount = try reader.count()
         let dimensions = try reader.list { (name: try $0.name(), size: try $0.count()) }
-        global = try reader.attributes()
+        globalAttributes = try reader.attributes()
         let variables = try reader.list { reader in
             let name = try reader.name()
-            let own = try (0..<reader.count(upTo: 32)).map { _ in
+            let axes = try (0..<reader.count(upTo: 32)).map { _ in
                 dimensions[try reader.count(upTo: dimensions.count - 1)]
             }
-            let shape = own.map { $0.size == 0 ? records : $0.size }
+            let shape = axes.map { $0.size == 0 ? recordCount : $0.size }
             var header = ArrayHeader(
-                path: name, dimensions: own.map(\.name), shape: shape, chunk: ArrayHeader.runs(in: shape))
+                path: name, dimensions: axes.map(\.name), shape: shape,
+                chunk: ArrayHeader.contiguousChunk(in: shape))
             header.attributes = try reader.attributes()
             header.sample = try reader.type()
             _ = try reader.count()
-            guard header.isSane else { throw reader.damage }
+            guard header.isValid else { throw reader.damage }
             header.readAsNetCDF()
             return (
                 header: header, start: try reader.count(bytes: format == 1 ? 4 : 8),
-                hasRecords: own.first?.size == 0
+                hasRecords: axes.first?.size == 0
             )
         }
         let sizes = variables.map {
@@ -37,18 +40,20 @@ struct ClassicNetCDF: ArrayStore {
                 size, $0.header.shape.dropFirst($0.hasRecords ? 1 : 0).reduce($0.header.sample?.bytes ?? 1, *)
             )
         }
-        let parts = zip(variables, sizes).filter(\.0.hasRecords).map(\.1)
-        // A record of a single variable is not padded.
-        let record = parts.count == 1 ? parts[0] : parts.reduce(0) { $0 + ($1 + 3) / 4 * 4 }
+        let recordSizes = zip(variables, sizes).filter(\.0.hasRecords).map(\.1)
+        // Each variable in a record is padded to four bytes, unless it is the only one.
+        let recordBytes =
+            recordSizes.count == 1 ? recordSizes[0] : recordSizes.reduce(0) { $0 + ($1 + 3) / 4 * 4 }
         for (variable, bytes) in zip(variables, sizes) {
             var header = variable.header
             var steps = header.shape.strides.map { $0 * (header.sample?.bytes ?? 1) }
-            if variable.hasRecords { (steps[0], header.chunk[0]) = (record, 1) }
+            if variable.hasRecords { (steps[0], header.chunk[0]) = (recordBytes, 1) }
             guard
                 Double(variable.start + bytes)
-                    + (variable.hasRecords ? Double(records - 1) * Double(record) : 0) <= Double(size)
+                    + (variable.hasRecords ? Double(recordCount - 1) * Double(recordBytes) : 0)
+                    <= Double(size)
             else {
-                throw access.damage(
+                throw access.corruptionError(
                     "it ends before its last values, probably because a download was not finished")
             }
             arrays.append(ClassicArray(header, access, start: variable.start, steps: steps))
@@ -57,14 +62,14 @@ struct ClassicNetCDF: ArrayStore {
 
     func paths() -> [String] { arrays.map(\.header.path) }
     func array(_ path: String) -> (any StoredArray)? { arrays.first { $0.header.path == path } }
-    func attributes(ofGroup path: String) -> Attributes { global }
+    func attributes(ofGroup path: String) -> Attributes { globalAttributes }
 }
 
 private final class ClassicArray: StoredArray {
     let header: ArrayHeader
     private let access: SourceAccess
     private let start: Int
-    /// Bytes from one step to the next, for each dimension.
+    /// The stride of each dimension in bytes.
     private let steps: [Int]
 
     init(_ header: ArrayHeader, _ access: SourceAccess, start: Int, steps: [Int]) {
@@ -72,12 +77,20 @@ private final class ClassicArray: StoredArray {
     }
 
     func read(chunk index: [Int], into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools)
-        throws -> ChunkForm
+        throws -> ChunkLayout
     {
-        let bytes = header.extent(of: index).product * (header.sample?.bytes ?? 1)
+        let bytes = bytes(ofChunk: index)
+        try access.read(into: .init(rebasing: target[..<bytes.count]), at: bytes.lowerBound)
+        return ChunkLayout(strides: header.chunk.strides, isBigEndian: true, bytesRead: bytes.count)
+    }
+
+    func range(ofChunk index: [Int], with tools: DecodingTools) -> ServerRange? {
+        ServerRange(access: access, bytes: bytes(ofChunk: index))
+    }
+
+    private func bytes(ofChunk index: [Int]) -> Range<Int> {
         let offset = index.indices.reduce(start) { $0 + index[$1] * header.chunk[$1] * steps[$1] }
-        try access.read(into: .init(rebasing: target[..<bytes]), at: offset)
-        return ChunkForm(strides: header.chunk.strides, isBigEndian: true, bytesRead: bytes)
+        return offset..<offset + header.extent(of: index).product * (header.sample?.bytes ?? 1)
     }
 
     func texts() throws -> [String]? {
@@ -95,23 +108,24 @@ private final class ClassicArray: StoredArray {
 private struct HeaderReader {
     let access: SourceAccess
     let size: Int
-    /// Bytes of a count.
+    /// The size of a count field in bytes.
     var width = 4
     var bytes: [UInt8] = []
-    var place = 0
+    var offset = 0
 
-    var damage: RasterError { access.damage("its header is damaged") }
+    var damage: RasterError { access.corruptionError("its header is damaged") }
 
     /// Everything is padded to four bytes.
     mutating func take(_ count: Int) throws -> ArraySlice<UInt8> {
-        guard place + count <= min(size, 64 << 20) else { throw damage }
-        if place + count > bytes.count {
-            var more = [UInt8](repeating: 0, count: min(size, max(16_384, 2 * (place + count))) - bytes.count)
+        guard offset + count <= min(size, 64 << 20) else { throw damage }
+        if offset + count > bytes.count {
+            var more = [UInt8](
+                repeating: 0, count: min(size, max(16_384, 2 * (offset + count))) - bytes.count)
             try more.withUnsafeMutableBytes { try access.read(into: $0, at: bytes.count) }
             bytes += more
         }
-        defer { place += (count + 3) / 4 * 4 }
-        return bytes[place..<place + count]
+        defer { offset += (count + 3) / 4 * 4 }
+        return bytes[offset..<offset + count]
     }
 
     mutating func count(bytes: Int? = nil, upTo limit: Int = 1 << 56) throws -> Int {
@@ -124,12 +138,12 @@ private struct HeaderReader {
         String(decoding: try take(count()).prefix { $0 != 0 }, as: UTF8.self)
     }
 
-    /// nil for text.
+    /// Returns nil for text.
     mutating func type() throws -> SampleType? {
-        let all: [SampleType?] = [
+        let typesByCode: [SampleType?] = [
             nil, .int8, nil, .int16, .int32, .float32, .float64, .uint8, .uint16, .uint32, .int64, .uint64,
         ]
-        return all[try count(bytes: 4, upTo: all.count - 1)]
+        return typesByCode[try count(bytes: 4, upTo: typesByCode.count - 1)]
     }
 
     mutating func list<Entry>(_ entry: (inout HeaderReader) throws -> Entry) throws -> [Entry] {
@@ -138,15 +152,17 @@ private struct HeaderReader {
     }
 
     mutating func attributes() throws -> Attributes {
+        var types = Attributes()
         let all = try list { reader -> (String, String) in
             let name = try reader.name().lowercased()
             guard let type = try reader.type() else { return (name, try reader.name()) }
+            if !type.isInteger { types.noteFloats(in: name) }
             let bytes = try reader.take(reader.count() * type.bytes)
             let numbers = stride(from: bytes.startIndex, to: bytes.endIndex, by: type.bytes).map {
                 type.value(bits: bytes[$0..<$0 + type.bytes].reduce(0) { $0 << 8 | UInt64($1) })
             }
             return (name, numbers.map(\.description).joined(separator: ","))
         }
-        return Dictionary(all) { first, _ in first }
+        return types.merging(all) { first, _ in first }
     }
 }

@@ -1,15 +1,17 @@
+import Basics
+import Files
 import Foundation
 
-/// What GDAL does not tell of an HDF5 file that it has open: its chunks as they are stored. The library comes
-/// with GDAL, under a name of each system's own, so its functions are looked up while the program runs.
+/// Binds the HDF5 functions that read raw chunks, which GDAL does not expose. GDAL loads the library under a
+/// name that varies between distributions, so the functions are looked up at run time.
 package struct HDF5Library: Sendable {
     typealias Handle = Int64
     typealias Sizes = UnsafeMutablePointer<UInt64>?
     typealias Raw = UnsafeMutableRawPointer?
-    typealias Question = @convention(c) (Handle) -> Int32
-    typealias Opening = @convention(c) (Handle) -> Handle
+    typealias IntGetter = @convention(c) (Handle) -> Int32
+    typealias HandleGetter = @convention(c) (Handle) -> Handle
 
-    /// nil where GDAL has no HDF5, or one before 1.10.3.
+    /// The library is nil if GDAL has no HDF5, or a version before 1.10.3.
     static let shared = try? HDF5Library()
     private static let lock = NSRecursiveLock()
 
@@ -22,14 +24,21 @@ package struct HDF5Library: Sendable {
     let chunkSize: @convention(c) (Handle, Sizes, Sizes) -> Int32
     let readChunk: @convention(c) (Handle, Handle, Sizes, Raw, Raw) -> Int32
     let typeBytes: @convention(c) (Handle) -> Int
-    let properties: Opening
-    let type: Opening
-    let layout: Question
-    let externalFiles: Question
-    let filterCount: Question
-    let order: Question
-    let sign: Question
-    let release: Question
+    let extent: @convention(c) (Handle, Sizes, Sizes) -> Int32
+    let newSpace: @convention(c) (Int32, Sizes, Sizes) -> Handle
+    let select: @convention(c) (Handle, Int32, Sizes, Sizes, Sizes, Sizes) -> Int32
+    let readSelection: @convention(c) (Handle, Handle, Handle, Handle, Handle, Raw) -> Int32
+    let nativeType: @convention(c) (Handle, Int32) -> Handle
+    let offset: @convention(c) (Handle) -> Int
+    let space: HandleGetter
+    let properties: HandleGetter
+    let type: HandleGetter
+    let layout: IntGetter
+    let externalFiles: IntGetter
+    let filterCount: IntGetter
+    let order: IntGetter
+    let sign: IntGetter
+    let release: IntGetter
 
     private init() throws {
         func find<Function>(_ names: String...) throws -> Function {
@@ -47,6 +56,13 @@ package struct HDF5Library: Sendable {
         chunkSize = try find("H5Dget_chunk_storage_size")
         readChunk = try find("H5Dread_chunk1", "H5Dread_chunk")
         typeBytes = try find("H5Tget_size")
+        extent = try find("H5Sget_simple_extent_dims")
+        newSpace = try find("H5Screate_simple")
+        select = try find("H5Sselect_hyperslab")
+        readSelection = try find("H5Dread")
+        nativeType = try find("H5Tget_native_type")
+        offset = try find("H5Dget_offset")
+        space = try find("H5Dget_space")
         properties = try find("H5Dget_create_plist")
         type = try find("H5Dget_type")
         layout = try find("H5Pget_layout")
@@ -57,7 +73,7 @@ package struct HDF5Library: Sendable {
         release = try find("H5Idec_ref")
     }
 
-    /// Runs `body`, in which the library works. Not all of its builds bear two threads.
+    /// Runs `body` under a global lock, because not all builds of HDF5 are thread-safe.
     package static func locked<T>(_ body: () throws -> T) rethrows -> T {
         lock.lock()
         defer { lock.unlock() }
@@ -65,7 +81,7 @@ package struct HDF5Library: Sendable {
         return try body()
     }
 
-    /// The file that was last opened at a path with this beginning.
+    /// Returns the most recently opened HDF5 file whose path starts with `prefix`.
     func file(beginning prefix: String) -> Handle? {
         var handles = [Handle](repeating: 0, count: 1 << 14)
         let (everywhere, files): (Handle, UInt32) = (0x1F, 1)
@@ -73,9 +89,34 @@ package struct HDF5Library: Sendable {
         return handles.prefix(max(0, count)).sorted().last { path(of: $0)?.hasPrefix(prefix) == true }
     }
 
+    /// Returns the shape that an array has in the file. GDAL reports the sizes of its dimensions instead.
+    func shape(of array: Handle) -> [Int] {
+        let space = space(array)
+        defer { _ = release(space) }
+        var sizes = [UInt64](repeating: 0, count: 32)
+        let rank = extent(space, &sizes, nil)
+        return sizes.prefix(max(0, Int(rank))).map { Int(clamping: $0) }
+    }
+
+    /// Reads a box of an array into the first corner of a buffer of the given shape.
+    func read(
+        _ array: Handle, from start: [UInt64], count: [Int], into target: UnsafeMutableRawBufferPointer,
+        shape: [Int]
+    ) -> Bool {
+        var (start, origin) = (start, [UInt64](repeating: 0, count: start.count))
+        var (count, sizes) = (count.map { UInt64($0) }, shape.map { UInt64($0) })
+        let (file, memory, stored) = (space(array), newSpace(Int32(shape.count), &sizes, nil), type(array))
+        let native = nativeType(stored, 0)
+        defer { for handle in [file, memory, stored, native] { _ = release(handle) } }
+        return typeBytes(native) * shape.reduce(1, *) == target.count
+            && select(file, 0, &start, nil, &count, nil) >= 0
+            && select(memory, 0, &origin, nil, &count, nil) >= 0
+            && readSelection(array, native, memory, file, 0, target.baseAddress) >= 0
+    }
+
     func path(of object: Handle) -> String? { text { fileName(object, $0, $1) } }
 
-    /// The names in a group in the order of their making; none where the file does not keep it.
+    /// Returns the names in a group in creation order, or none if the file does not track that order.
     func names(in group: String, of file: Handle) -> [String] {
         var names: [String] = []
         while let name = text({ linkName(file, "/" + group, 1, 0, UInt64(names.count), $0, $1, 0) }) {

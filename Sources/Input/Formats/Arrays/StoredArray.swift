@@ -1,39 +1,48 @@
+import Basics
 import CKernels
-import Mosaic
+import Files
+import Requests
 
-/// Attributes by their names in small letters. Numbers are written out, with commas between them.
+// The types that the NetCDF, HDF5 and Zarr readers share: array metadata, and protocols for reading chunks.
+
+/// Maps lowercase attribute names to values. Numbers are stored as comma-separated text.
 typealias Attributes = [String: String]
 
 extension Attributes {
-    /// Empty unless all of the attribute is numbers.
+    /// Returns the numbers in an attribute, or none if any part of it is not a number.
     func numbers(_ name: String) -> [Double] {
-        let words = (self[name] ?? "").split { $0 == "," || $0 == " " }
-        let numbers = words.compactMap { Double($0) }
-        return numbers.count == words.count ? numbers : []
+        let items = (self[name] ?? "").split { $0 == "," || $0 == " " }
+        let numbers = items.compactMap { Double($0) }
+        return numbers.count == items.count ? numbers : []
     }
 
-    func words(_ name: String) -> [String] {
+    /// Records that an attribute has a floating-point type, where that decides its meaning.
+    mutating func noteFloats(in name: String) {
+        if ["valid_range", "valid_min", "valid_max"].contains(name) { self["valid_range_type"] = "float" }
+    }
+
+    func names(_ name: String) -> [String] {
         (self[name] ?? "").split { " ,:".contains($0) }.map(String.init)
     }
 }
 
-/// What a file says of one of its arrays.
+/// The metadata of a multidimensional array.
 struct ArrayHeader: Sendable {
-    /// With its groups: `Grid/precipitation`.
+    /// The name of the array with its groups, such as `Grid/precipitation`.
     var path: String
     var dimensions: [String]
     var shape: [Int]
     var chunk: [Int]
-    /// nil where it holds no numbers that we read.
+    /// The sample type, or nil if it is not a supported numeric type.
     var sample: SampleType?
     var attributes: Attributes = [:]
-    /// What it has where nothing was written, if that means no data although no attribute says so.
+    /// The default fill value of unwritten samples, if it means nodata without an attribute that says so.
     var fill: Double?
 
     var name: String { String(path.split(separator: "/").last ?? "") }
 
-    /// Whether its sizes can be multiplied, and a chunk can be held.
-    var isSane: Bool {
+    /// Whether the sizes are consistent, do not overflow, and let a chunk fit in memory.
+    var isValid: Bool {
         chunk.count == shape.count && dimensions.count == shape.count && shape.allSatisfy { $0 >= 0 }
             && chunk.allSatisfy { $0 > 0 } && shape.reduce(1) { $0 * Double(max(1, $1)) } < 0x1p56
             && chunk.reduce(Double(sample?.bytes ?? 1)) { $0 * Double($1) } <= Double(BandChunks.maxBytes)
@@ -41,22 +50,22 @@ struct ArrayHeader: Sendable {
 
     var chunkBytes: Int { chunk.product * (sample?.bytes ?? 1) }
 
-    /// The part of a chunk that lies in the array.
+    /// Returns the shape of the chunk at `index`, clipped to the bounds of the array.
     func extent(of index: [Int]) -> [Int] {
         index.indices.map { min(chunk[$0], shape[$0] - index[$0] * chunk[$0]) }
     }
 
-    /// Chunks for an array that has none: runs of its samples, which lie behind each other in the file.
-    static func runs(in shape: [Int]) -> [Int] {
-        var room = 1 << 18
+    /// Returns a chunk shape for an unchunked array, such that each chunk is contiguous in the file.
+    static func contiguousChunk(in shape: [Int]) -> [Int] {
+        var samplesLeft = 1 << 18
         return shape.reversed().map { size in
-            let taken = max(1, min(size, room))
-            room = taken < size ? 1 : room / taken
+            let taken = max(1, min(size, samplesLeft))
+            samplesLeft = taken < size ? 1 : samplesLeft / taken
             return taken
         }.reversed()
     }
 
-    /// Follows NetCDF's conventions for numbers without a sign, and for samples that nobody wrote.
+    /// Applies NetCDF's conventions for unsigned integers and default fill values.
     mutating func readAsNetCDF() {
         let isUnsigned =
             attributes["_unsigned"].map { $0.lowercased() == "true" }
@@ -64,6 +73,7 @@ struct ArrayHeader: Sendable {
         if isUnsigned { sample = sample.map { SampleType(rawValue: "u" + $0.rawValue) ?? $0 } }
         guard let sample else { return }
         let range = sample.range
+        // NetCDF fills floats with 9.97e36, and integers with about the extreme of their type.
         fill =
             !sample.isInteger
             ? 0x1.ep122 : sample.bytes == 1 ? nil : range.low < 0 ? range.low + 1 : range.high
@@ -77,17 +87,17 @@ struct ArrayHeader: Sendable {
     }
 }
 
-/// How the samples of a chunk lie in memory once it is inflated.
-struct ChunkForm: Sendable {
-    /// Samples from one step to the next, for each dimension.
+/// The memory layout of a chunk's samples after decompression.
+struct ChunkLayout: Sendable {
+    /// The stride of each dimension in samples.
     var strides: [Int]
-    /// The samples of the chunk if its bytes are still shuffled, else 0.
+    /// The number of samples in the chunk if its bytes are still shuffled, or else 0.
     var shuffled = 0
     var isBigEndian = false
-    /// Of the file.
+    /// The number of bytes that were read from the file.
     var bytesRead = 0
 
-    /// One sample of such a chunk, which the caller may extend to a rectangle.
+    /// Returns a view of the sample at index `place` in a chunk, which may be extended to a rectangle.
     func plane(in chunk: UnsafeRawPointer?, of sample: SampleType, at place: [Int]) -> arb_chunk_plane {
         arb_chunk_plane(
             chunk: chunk, sample_bytes: sample.bytes, shuffled: shuffled, is_big_endian: isBigEndian,
@@ -100,25 +110,31 @@ struct ChunkForm: Sendable {
 protocol ChunkedArray: AnyObject {
     var header: ArrayHeader { get }
 
-    /// - Parameter target: has `header.chunkBytes`.
+    /// - Parameter target: a buffer of `header.chunkBytes` bytes.
     /// - Throws: `RasterError` when the chunk cannot be read.
     func read(chunk index: [Int], into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools)
-        throws -> ChunkForm
+        throws -> ChunkLayout
+    /// Returns what to download for a chunk at a server, or nil if that is unknown.
+    func range(ofChunk index: [Int], with tools: DecodingTools) throws -> ServerRange?
+}
+
+extension ChunkedArray {
+    func range(ofChunk index: [Int], with tools: DecodingTools) throws -> ServerRange? { nil }
 }
 
 /// An array of NetCDF or Zarr. Any thread may read it.
 protocol StoredArray: ChunkedArray, Sendable {
-    /// The names along an axis; nil where it has none that we read.
+    /// Returns the strings of a text array, such as the labels of an axis, or nil if it has no readable text.
     func texts() throws -> [String]?
-    /// Changes with its samples, where the size and the date of one file do not tell that.
+    /// Returns a version of the samples, for formats where one file's size and date do not reveal changes.
     func version() throws -> String?
 }
 
 /// The arrays of a file or a store.
 protocol ArrayStore: Sendable {
-    /// In the order of the file.
+    /// Returns the paths of all arrays in file order.
     func paths() throws -> [String]
-    /// nil where there is none.
+    /// Returns the array at a path, or nil if there is none.
     func array(_ path: String) throws -> (any StoredArray)?
     func attributes(ofGroup path: String) throws -> Attributes
 }
@@ -126,22 +142,22 @@ protocol ArrayStore: Sendable {
 extension StoredArray {
     func version() throws -> String? { nil }
 
-    /// All values of a small array, scaled, and NaN where it has none.
+    /// Returns all values of a small array, scaled, with NaN for nodata.
     func values() throws -> [Double] {
         let (header, tools) = (header, DecodingTools())
         guard let sample = header.sample, header.shape.product <= 1 << 24 else { return [] }
         var values = [Double](repeating: .nan, count: header.shape.product)
         let (buffer, strides) = (tools.chunks(header.chunkBytes), header.shape.strides)
         for index in zip(header.shape, header.chunk).map({ ($0 + $1 - 1) / $1 }).places {
-            let form = try read(chunk: index, into: buffer, with: tools)
+            let layout = try read(chunk: index, into: buffer, with: tools)
             for place in header.extent(of: index).places {
                 let number = place.indices.reduce(0) {
                     $0 + (index[$1] * header.chunk[$1] + place[$1]) * strides[$1]
                 }
-                values[number] = sample.value(form.plane(in: buffer.baseAddress, of: sample, at: place))
+                values[number] = sample.value(layout.plane(in: buffer.baseAddress, of: sample, at: place))
             }
         }
-        // Zarr gives coordinates the fill 0 unless it is told otherwise.
+        // Zarr gives coordinate arrays a default fill value of 0, which does not mean nodata.
         let fills = header.attributes.numbers("_fillvalue").filter { $0 != 0 }
         let scale = header.attributes.numbers("scale_factor").first ?? 1
         let offset = header.attributes.numbers("add_offset").first ?? 0
@@ -150,7 +166,7 @@ extension StoredArray {
 }
 
 extension SampleType {
-    /// - Parameter plane: of one sample.
+    /// Returns the value of a plane that has a single sample.
     func value(_ plane: arb_chunk_plane) -> Double {
         var bits: UInt64 = 0
         arb_gather_plane(plane, &bits, 1)
@@ -174,13 +190,13 @@ extension SampleType {
     }
 }
 
-// These take a list for the shape of an array, whose last dimension changes fastest.
+// Treats a list of integers as the shape of an array whose last dimension changes fastest.
 extension [Int] {
     var product: Int { reduce(1, *) }
 
     var strides: [Int] { indices.map { self[($0 + 1)...].reduce(1, *) } }
 
-    /// The place of each sample.
+    /// The multidimensional index of each sample.
     var places: some Sequence<[Int]> { (0..<product).lazy.map(place) }
 
     func place(of number: Int) -> [Int] {
@@ -193,7 +209,7 @@ extension [Int] {
 }
 
 extension SourceAccess {
-    func damage(_ reason: String) -> RasterError {
+    func corruptionError(_ reason: String) -> RasterError {
         RasterError(
             "cannot read \(address.onOneLine): \(reason); restore the file or remove it from the job",
             .damaged, file: address.onOneLine)
@@ -203,7 +219,7 @@ extension SourceAccess {
     func read(into target: UnsafeMutableRawBufferPointer, at offset: Int) throws {
         guard let start = target.baseAddress, !target.isEmpty else { return }
         let read = GDALRuntime.capturing {
-            OpaqueFile(opening: path)?.read(into: start, at: offset, count: target.count)
+            RandomAccessFile(opening: path)?.read(into: start, at: offset, count: target.count)
         }
         guard read.value == true else { throw error(at: "byte \(offset)", read, "the file ends too early") }
     }

@@ -1,8 +1,10 @@
+import Basics
+import Files
 import Foundation
-import Mosaic
+import Requests
 import Synchronization
 
-/// An array of a Zarr store.
+/// Reads the metadata and the chunks of one array in a Zarr store of version 2 or 3.
 final class ZarrArray: StoredArray {
     let header: ArrayHeader
     private let metadata: Json
@@ -10,9 +12,9 @@ final class ZarrArray: StoredArray {
     private let codecs: ZarrCodecs
     /// The part of the array in one file: a chunk or a shard.
     private let fileShape: [Int]
-    /// What a missing chunk has.
+    /// The value of all samples in a missing chunk.
     private let fill: Double
-    /// Its files on a disk, as `version` has seen them.
+    /// The sizes and dates of its files when `version()` was called, for detecting later changes.
     private let files = Mutex<[String: VirtualFile.Status]>([:])
 
     init(_ metadata: Json, _ attributes: Attributes, at path: String, in folder: ZarrFolder) {
@@ -41,14 +43,15 @@ final class ZarrArray: StoredArray {
             }
             return UInt64(text.dropFirst(2), radix: 16).flatMap { header.sample?.value(bits: $0) }
         }
-        fill = stated ?? (header.sample?.isInteger == true ? 0 : .nan)
-        // xarray writes the fill of floats in Base64.
+        // Without a fill value, zarr-python omits the chunks that are all 0.
+        fill = stated ?? 0
+        // xarray writes the fill value of a floating-point array in Base64.
         if attributes.numbers("_fillvalue").isEmpty,
             let bytes = Data(base64Encoded: attributes["_fillvalue"] ?? ""), bytes.count == 8
         {
             header.attributes["_fillvalue"] = "\(bytes.withUnsafeBytes { $0.loadUnaligned(as: Double.self) })"
         }
-        // Version 3 must have a fill, and has 0 where nobody chose one.
+        // Zarr 3 requires a fill value and defaults to 0, so 0 means nodata only in version 2.
         let declared = stated.flatMap { $0 != 0 || metadata["dtype"] != nil ? "\($0)" : nil }
         header.attributes["_fillvalue"] =
             header.attributes["_fillvalue"] ?? declared ?? attributes["fill_value"]
@@ -80,50 +83,65 @@ final class ZarrArray: StoredArray {
     private func checkCodecs() throws {
         guard let name = codecs.unknown else { return }
         let known = ZarrCodecs.available.joined(separator: ", ")
-        let other =
+        let gdalAdvice =
             ["blosc", "lz4", "lzma", "zstd"].contains(name) ? ", or use Debian's GDAL, which has it" : ""
         throw RasterError(
             "cannot read \(folder.file(header.path).address.onOneLine): "
-                + "the Zarr codec \(name.quoted) is not among those of this GDAL (\(known)); "
-                + "save the store with one of these\(other)"
+                + "the Zarr codec \(name.quoted) is not supported by this GDAL (it has \(known)); "
+                + "save the store with one of these\(gdalAdvice)"
         )
     }
 
     func read(chunk index: [Int], into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools)
-        throws -> ChunkForm
+        throws -> ChunkLayout
     {
         guard let stored = try stored(index, limit: 2 * target.count + 1024) else {
             withUnsafeBytes(of: header.sample?.bits(of: fill) ?? 0) {
                 target.copyBytes(from: $0.prefix(target.count))
             }
-            return ChunkForm(strides: index.map { _ in 0 })
+            return ChunkLayout(strides: index.map { _ in 0 })
         }
         guard codecs.decode(stored, into: target, with: tools) == target.count else {
-            throw folder.file(key(of: index)).damage("its compressed data is damaged")
+            throw folder.file(key(of: index)).corruptionError("its compressed data is damaged")
         }
-        var form = codecs.form(of: header.chunk)
-        form.bytesRead = stored.count
-        return form
+        var layout = codecs.layout(of: header.chunk)
+        layout.bytesRead = stored.count
+        return layout
+    }
+
+    func range(ofChunk index: [Int], with tools: DecodingTools) throws -> ServerRange? {
+        // The size of a chunk's own file is unknown, but compression hardly ever enlarges it.
+        let (key, size) = (key(of: index), header.chunkBytes + 1024)
+        var range = ServerRange(access: folder.file(key), bytes: 0..<size)
+        if codecs.sharding != nil {
+            range.lookup = ServerRange.Lookup(chunk: index) { [self] in
+                try byteRange(index, ofShard: key, limit: 2 * size)
+            }
+        }
+        return range
     }
 
     private var chunksInFile: [Int] { zip(fileShape, header.chunk).map(/) }
 
     private func key(of index: [Int]) -> String {
         let encoding = metadata["chunk_key_encoding"]
-        let isOld = metadata["dtype"] != nil || encoding?["name"]?.string == "v2"
+        let hasVersion2Keys = metadata["dtype"] != nil || encoding?["name"]?.string == "v2"
         let separator = (encoding?["configuration"]?["separator"] ?? metadata["dimension_separator"])?.string
         let parts =
-            (isOld ? (index.isEmpty ? ["0"] : []) : ["c"]) + zip(index, chunksInFile).map { String($0 / $1) }
-        return header.path + "/" + parts.joined(separator: separator.map { $0 == "." } ?? isOld ? "." : "/")
+            (hasVersion2Keys ? (index.isEmpty ? ["0"] : []) : ["c"])
+            + zip(index, chunksInFile).map { String($0 / $1) }
+        return header.path + "/"
+            + parts.joined(separator: separator.map { $0 == "." } ?? hasVersion2Keys ? "." : "/")
     }
 
-    /// nil for a chunk that nobody wrote.
+    /// Returns the stored bytes of a chunk, or nil if it was never written.
     private func stored(_ index: [Int], limit: Int) throws -> [UInt8]? {
         try checkCodecs()
         let key = key(of: index)
         let bytes =
             try codecs.sharding == nil
-            ? folder.read(key, limit: limit) : part(index, ofShard: key, limit: limit)
+            ? folder.read(key, limit: limit)
+            : byteRange(index, ofShard: key, limit: limit).map { try folder.read($0, of: key) }
         if let planned = files.withLock({ $0[key] }), try folder.status(key) != planned {
             throw RasterError(
                 "\(folder.file(key).address.onOneLine) changed while it was read; submit the job again",
@@ -132,20 +150,23 @@ final class ZarrArray: StoredArray {
         return bytes
     }
 
-    private func part(_ index: [Int], ofShard key: String, limit: Int) throws -> [UInt8]? {
+    private func byteRange(_ index: [Int], ofShard key: String, limit: Int) throws -> Range<Int>? {
         guard let sharding = codecs.sharding, let size = try folder.status(key)?.size else { return nil }
-        let (counts, damage) = (chunksInFile, folder.file(key).damage("its list of chunks is damaged"))
+        let (counts, damage) = (
+            chunksInFile, folder.file(key).corruptionError("its list of chunks is damaged")
+        )
+        // The index has a 64-bit offset and length for each chunk. An offset of -1 marks a missing one.
         let length = 16 * counts.product + (sharding.hasChecksum ? 4 : 0)
         guard length <= size else { throw damage }
-        var list = try folder.read(sharding.isIndexFirst ? 0..<length : size - length..<size, of: key)
-        guard !sharding.hasChecksum || ZarrCodecs.removeChecksum(&list) else { throw damage }
+        var shardIndex = try folder.read(sharding.isIndexFirst ? 0..<length : size - length..<size, of: key)
+        guard !sharding.hasChecksum || ZarrCodecs.removeChecksum(&shardIndex) else { throw damage }
         let place = zip(index, counts).reduce(0) { $0 * $1.1 + $1.0 % $1.1 }
-        let (start, count) = list.withUnsafeBytes {
+        let (start, count) = shardIndex.withUnsafeBytes {
             $0.loadUnaligned(fromByteOffset: 16 * place, as: (Int, Int).self)
         }
         guard start != -1 else { return nil }
         guard (0...size).contains(start), (0...min(limit, size - start)).contains(count) else { throw damage }
-        return try folder.read(start..<start + count, of: key)
+        return start..<start + count
     }
 
     func texts() throws -> [String]? {
@@ -158,7 +179,7 @@ final class ZarrArray: StoredArray {
                 codecs.decode(stored, into: $0, with: DecodingTools())
             }), count >= header.shape[0]
         else { return nil }
-        // Texts of any length have it before them. The others are padded with zeros, as is ASCII in UTF-32.
+        // Variable-length strings have a length prefix. Others are padded with zeros, as is ASCII in UTF-32.
         let hasLengths = ["|O", "string"].contains(metadata[first: "dtype", "data_type"]?.string)
         var rest = bytes[..<count].dropFirst(hasLengths ? 4 : 0)
         return (0..<header.shape[0]).map { _ in
@@ -171,14 +192,14 @@ final class ZarrArray: StoredArray {
         }
     }
 
-    /// On a disk every file counts. At a server the file of its metadata stands for all.
+    /// The version covers every file on a disk, but only the metadata file on a server.
     func version() throws -> String? {
         try checkCodecs()
         var (found, waiting) = ([String: VirtualFile.Status](), folder.isOnDisk ? [(header.path, 0)] : [])
         while let (next, depth) = waiting.popLast() {
             for key in try folder.list(next).map({ "\(next)/\($0)" }) {
                 guard let status = try folder.status(key) else {
-                    throw folder.file(key).damage("it is a link that cannot be followed")
+                    throw folder.file(key).corruptionError("it is a link that cannot be followed")
                 }
                 if !status.isFolder {
                     found[key] = status

@@ -1,18 +1,19 @@
+import Basics
 import CGDAL
 import CISAL
-import Mosaic
+import Files
 
-/// How the chunks of a Zarr array are encoded. GDAL has the compressors.
+/// Parses the codecs of a Zarr array and decodes its chunks, using GDAL's decompressors.
 struct ZarrCodecs: Sendable {
     /// The dimensions from the slowest to the fastest.
     private var order: [Int]
     private var isBigEndian = false
     private var isShuffled = false
-    /// In the order of their writing.
+    /// The compressors in the order in which the writer applied them.
     private var compressors: [String] = []
-    /// Of an array in shards: the shape of a chunk, and where a shard lists its chunks.
+    /// For a sharded array, the shape of an inner chunk and the format of the shard index.
     private(set) var sharding: (chunk: [Int], isIndexFirst: Bool, hasChecksum: Bool)?
-    /// The first that we cannot undo.
+    /// The name of the first unsupported codec.
     private(set) var unknown: String?
 
     /// The compressors of this GDAL.
@@ -47,20 +48,21 @@ struct ZarrCodecs: Sendable {
                 index.count > 1
             )
             for inner in settings["codecs"]?.array ?? [] { add(inner, sampleBytes) }
-        // Rounding leaves nothing to undo, and texts are read by whoever wants them.
+        // Rounding needs no decoding, and `ZarrArray.texts` parses strings.
         case "bitround", "vlen-utf8": break
         case _ where name == "crc32c" || Self.available.contains(name): compressors.append(name)
         default: unknown = unknown ?? name
         }
     }
 
-    func form(of chunk: [Int]) -> ChunkForm {
+    func layout(of chunk: [Int]) -> ChunkLayout {
         var strides = chunk
         for (axis, stride) in zip(order, order.map { chunk[$0] }.strides) { strides[axis] = stride }
-        return ChunkForm(strides: strides, shuffled: isShuffled ? chunk.product : 0, isBigEndian: isBigEndian)
+        return ChunkLayout(
+            strides: strides, shuffled: isShuffled ? chunk.product : 0, isBigEndian: isBigEndian)
     }
 
-    /// - Returns: how many bytes of `target` it has filled; nil for damage.
+    /// - Returns: the number of bytes written to `target`, or nil if the chunk is damaged.
     func decode(_ stored: [UInt8], into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools)
         -> Int?
     {
@@ -87,7 +89,7 @@ struct ZarrCodecs: Sendable {
         guard let codec = CPLGetDecompressor(name)?.pointee, !bytes.isEmpty else { return nil }
         var (start, count) = (target.baseAddress, target.count)
         func attempt() -> Bool { codec.pfnFunc(bytes, bytes.count, &start, &count, nil, codec.user_data) }
-        // Blosc refuses more room than it needs, and tells the size.
+        // Blosc refuses a buffer that is too large, but reports the right size.
         let isDone = GDALRuntime.capturing { attempt() || (1..<target.count).contains(count) && attempt() }
         return isDone.value && count <= target.count ? count : nil
     }
@@ -102,6 +104,6 @@ struct ZarrCodecs: Sendable {
 }
 
 extension Json {
-    /// A list of sizes, with −1 for what is none.
+    /// The array as integers, with −1 for any other element.
     var counts: [Int] { (array ?? []).map { $0.number.flatMap { Int(exactly: $0) } ?? -1 } }
 }

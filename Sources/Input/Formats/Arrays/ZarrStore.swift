@@ -1,7 +1,8 @@
-import Mosaic
+import Basics
+import Files
 
-/// A Zarr store of version 2 or 3, from one of its groups or arrays on. Coordinates and the coordinate
-/// system may lie in the groups above, so paths count from the store's root.
+/// Finds the groups and arrays of a Zarr store of version 2 or 3. It may be opened at an inner group or
+/// array, but paths are relative to the root, because parent groups may hold the coordinates and the CRS.
 struct ZarrStore: ArrayStore {
     /// A group or an array.
     private struct Node {
@@ -10,37 +11,38 @@ struct ZarrStore: ArrayStore {
         var isArray: Bool { metadata["shape"] != nil }
     }
 
-    /// The path of what the address names.
+    /// The path of the group or array that was opened.
     private(set) var start: String
     private var folder: ZarrFolder
-    /// The consolidated metadata of a server's store. On a disk the files count, which may be newer.
+    /// The consolidated metadata of a remote store. On a disk the individual files are read, as they may be
+    /// newer.
     private var nodes: [String: Node]?
     private var versions = [2, 3]
 
     init(_ access: SourceAccess) throws {
-        let parts = access.address.prefix { $0 != "?" || PeerAddress.isOnDisk(access.address) }.split(
+        let parts = access.address.prefix { $0 != "?" || Location(fileOf: access.address).isOnDisk }.split(
             separator: "/")
         let inner = parts.lastIndex { $0.lowercased().hasSuffix(".zarr") }.map { parts[($0 + 1)...] } ?? []
-        (folder, start) = (ZarrFolder(access: access).above(inner.count), inner.joined(separator: "/"))
+        (folder, start) = try (ZarrFolder(access).above(inner.count), inner.joined(separator: "/"))
         if !folder.isOnDisk {
             nodes = try consolidated(at: "") ?? (start.isEmpty ? nil : consolidated(at: start))
         }
-        guard let own = try node(start) else {
-            // This throws where the server refuses everything.
+        guard let entry = try node(start) else {
+            // If the server denies all access, this throws that error instead of the one below.
             _ = try folder.json(Self.join(start, "zarr.json"))
             throw RasterError(
                 "cannot read \(access.address.onOneLine): there is no Zarr store (no zarr.json, "
                     + ".zgroup or .zarray); check the path",
                 .absent)
         }
-        versions = versions.filter { Double($0) == own.metadata["zarr_format"]?.number }
+        versions = versions.filter { Double($0) == entry.metadata["zarr_format"]?.number }
         guard !versions.isEmpty else {
             throw RasterError(
                 "cannot read \(access.address.onOneLine): its version of Zarr is unknown; "
                     + "save it as version 2 or 3"
             )
         }
-        if own.isArray, start.isEmpty, inner.isEmpty, nodes == nil, let name = parts.last {
+        if entry.isArray, start.isEmpty, inner.isEmpty, nodes == nil, let name = parts.last {
             (folder, start) = (folder.above(1), String(name))
         }
     }
@@ -49,13 +51,13 @@ struct ZarrStore: ArrayStore {
         group.isEmpty || name.isEmpty ? group + name : "\(group)/\(name)"
     }
 
-    /// A bucket that may not be listed refuses what it does not have.
+    /// Treats 403 as missing, because that is how a bucket without list permission reports a missing key.
     private func document(_ name: String, in path: String) throws -> Json? {
-        let mark = ReadWatch.mark
+        let mark = ReadWatch.faultCount
         do { return try folder.json(Self.join(path, name)) } catch let error as RasterError
             where error.failure == .refused(status: 403)
         {
-            ReadWatch.retry(since: mark)
+            ReadWatch.discardFaults(since: mark)
             return nil
         }
     }
@@ -81,13 +83,13 @@ struct ZarrStore: ArrayStore {
     private func node(_ path: String) throws -> Node? {
         guard !path.split(separator: "/").contains("..") else { return nil }
         if let nodes { return nodes[path] }
-        if versions.contains(3), let own = try document("zarr.json", in: path) {
-            return Node(metadata: own, attributes: own["attributes"])
+        if versions.contains(3), let metadata = try document("zarr.json", in: path) {
+            return Node(metadata: metadata, attributes: metadata["attributes"])
         }
         guard versions.contains(2),
-            let own = try document(".zarray", in: path) ?? document(".zgroup", in: path)
+            let metadata = try document(".zarray", in: path) ?? document(".zgroup", in: path)
         else { return nil }
-        return Node(metadata: own, attributes: try document(".zattrs", in: path))
+        return Node(metadata: metadata, attributes: try document(".zattrs", in: path))
     }
 
     /// ESA's products have masks with the names of their bands, so their measurements come first.
@@ -100,14 +102,15 @@ struct ZarrStore: ArrayStore {
     }
 
     private func paths(below path: String, depth: Int) throws -> [String] {
-        guard depth < 8, let own = try node(path) else { return [] }
-        guard !own.isArray else { return [path] }
+        guard depth < 8, let entry = try node(path) else { return [] }
+        guard !entry.isArray else { return [path] }
         let names = folder.isOnDisk ? try folder.list(path) : (try? folder.list(path)) ?? []
         guard !names.isEmpty else {
             throw RasterError(
-                "cannot read \(folder.file(path).address.onOneLine): "
-                    + "this Zarr store has no consolidated metadata, and its server lists no files; "
-                    + "give the address of a variable, or run zarr.consolidate_metadata")
+                "cannot read \(folder.file(path).address.onOneLine): this Zarr store has no consolidated "
+                    + "metadata, and its server lists no files; give the URL of a variable, or run "
+                    + "zarr.consolidate_metadata"
+            )
         }
         return try names.filter { !$0.hasPrefix(".") && $0 != "zarr.json" }.flatMap {
             try paths(below: Self.join(path, $0), depth: depth + 1)
@@ -115,13 +118,13 @@ struct ZarrStore: ArrayStore {
     }
 
     func array(_ path: String) throws -> (any StoredArray)? {
-        guard let own = try node(path), own.isArray else { return nil }
-        return ZarrArray(own.metadata, Self.flat(own.attributes), at: path, in: folder)
+        guard let entry = try node(path), entry.isArray else { return nil }
+        return ZarrArray(entry.metadata, Self.flat(entry.attributes), at: path, in: folder)
     }
 
     func attributes(ofGroup path: String) throws -> Attributes { Self.flat(try node(path)?.attributes) }
 
-    /// The members of an object have its name and a dot before theirs.
+    /// Flattens JSON to attributes. The members of a nested object are named `object.member`.
     private static func flat(_ json: Json?, prefix: String = "") -> Attributes {
         (json?.members ?? []).reduce(into: [:]) { found, member in
             let name = prefix + member.key.lowercased()
@@ -129,6 +132,7 @@ struct ZarrStore: ArrayStore {
                 $0.string ?? $0.number?.description
             }
             if !texts.isEmpty { found[name] = texts.joined(separator: ",") }
+            if member.value.text.contains(UInt8(ascii: ".")) { found.noteFloats(in: name) }
             if prefix.isEmpty { found.merge(flat(member.value, prefix: name + ".")) { $1 } }
         }
     }

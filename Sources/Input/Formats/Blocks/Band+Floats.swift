@@ -1,31 +1,30 @@
 import CKernels
-import Mosaic
+import Requests
 
+/// Converts the stored samples of a band to the floats that rendering works with.
 extension Band {
     /// Turns rows of stored samples into float32, with NaN where the band has no data.
     ///
-    /// - Returns: how many of them are no data only because they are the usual fill.
+    /// - Returns: how many samples became nodata only because they equal an assumed, undeclared fill value.
     func convert(
         _ source: UnsafeRawPointer, strideBytes: Int, into target: UnsafeMutablePointer<Float>, stride: Int,
         columns: Int, rows: Int
     ) -> Int {
-        let (code, fill) = (
-            wrapsBelowZero ? ARB_W16 : sample.code, assumesFill == true ? sample.usualFill : nil
-        )
-        var met = 0
+        let (code, fill) = (wrapsBelowZero ? ARB_W16 : sample.code, assumedFill)
+        var fillCount = 0
         for row in 0..<rows {
             let (from, to) = (source + row * strideBytes, target + row * stride)
             arb_to_float(
-                from, code, to, columns, nodata == nil ? 0 : 1, nodata ?? 0,
-                zero == nil || zero == .dark ? 0 : 1)
-            _ = gaps?.blank(from, code, to, columns)
-            met += fill?.blank(from, code, to, columns) ?? 0
+                from, code, to, columns, nodata.value == nil ? 0 : 1, nodata.value ?? 0,
+                nodata.includesZero ? 0 : 1)
+            _ = nodata.gaps?.blank(from, code, to, columns)
+            fillCount += fill?.blank(from, code, to, columns) ?? 0
         }
-        return met
+        return fillCount
     }
 }
 
-extension SampleGaps {
+extension NodataSet {
     fileprivate func blank(
         _ source: UnsafeRawPointer, _ code: arb_sample, _ target: UnsafeMutablePointer<Float>, _ count: Int
     ) -> Int {
@@ -39,7 +38,7 @@ extension SampleGaps {
 }
 
 extension SampleType {
-    /// The type as the kernels count it.
+    /// The constant for this type in the C kernels.
     var code: arb_sample {
         switch self {
         case .uint8: ARB_U8

@@ -2,32 +2,32 @@ import CISAL
 import CKernels
 
 /// Inflates the blocks of noisy bands with our own kernel, in two thirds of ISA-L's time (Reading.md,
-/// Inflating). Its memory is reused. One thread at a time.
+/// Inflating). Its memory is reused. It is not thread-safe.
 ///
-/// Whatever else comes up, damage among it, is left to `Inflater`, which has the words for it.
+/// Unsupported or damaged streams are left to `Inflater`, which reports the errors.
 final class BandInflater {
-    /// The kernel's last round and its end cost as much as some thousand bytes.
+    /// Smaller inputs do not pay, because the kernel's fixed overhead equals several thousand bytes.
     static let minBytes = 1 << 16
     private let space = UnsafeMutableRawPointer.allocate(byteCount: arb_inflate_space(), alignment: 64)
 
     deinit { space.deallocate() }
 
-    /// Whether the kernel is the faster one. ISA-L is for long matches, and for the literals alone that
-    /// samples of other sizes leave.
+    /// Whether our kernel beats ISA-L. ISA-L is faster for long matches, and for the streams of only literals
+    /// that other sample sizes produce.
     static func suits(_ compressedBytes: Int, of bytes: Int, sampleBytes: Int) -> Bool {
         sampleBytes == 2 && compressedBytes >= max(minBytes, bytes / 6)
     }
 
     /// Fills `output` with exactly what the zlib stream `input` holds (RFC 1950).
     ///
-    /// - Parameter checked: gets the output in pieces of `pieceBytes`, each right after it went into the
-    ///   checksum, while the processor has it at hand.
-    /// - Returns: false when it did not; what `output` then contains means nothing.
+    /// - Parameter checked: receives the output in pieces of `pieceBytes`, right after each is checksummed
+    ///   and while it is in the CPU cache.
+    /// - Returns: false on failure, which leaves `output` undefined.
     func inflate(
         _ input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer, pieceBytes: Int = .max,
         checked: (UnsafeMutableRawBufferPointer) -> Void = { _ in }
     ) -> Bool {
-        // Deflate, no dictionary, and a header that checks.
+        // The header must specify deflate without a dictionary, and have valid check bits.
         guard input.count > 6, input[0] & 0x8F == 8, input[1] & 0x20 == 0,
             (Int(input[0]) << 8 | Int(input[1])) % 31 == 0
         else { return false }

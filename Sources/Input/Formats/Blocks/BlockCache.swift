@@ -1,5 +1,6 @@
+public import Basics
 import Foundation
-public import Mosaic
+import Platform
 import Threads
 
 /// A decoded block of a source band: samples in the file's own type, row by row, native byte order. Its
@@ -7,39 +8,40 @@ import Threads
 final class DecodedBlock: Sendable {
     /// Samples in a row of the buffer.
     let width: Int
-    /// The pixels of the job grid that may want it; nil when nobody knows.
+    /// The pixels of the output grid that depend on this block, or nil if they are unknown.
     let jobWindow: PixelWindow?
     private let buffer: BufferPool.Buffer
     private let pool: BufferPool
-    private let isCut: Bool
+    private let isSlice: Bool
 
     var bytes: UnsafeMutableRawBufferPointer { buffer.bytes }
 
-    /// - Parameter isOneOfMany: of a cube, which holds thousands of its size at once.
+    /// - Parameter isOneOfMany: whether it belongs to a data cube, which keeps thousands of equal-sized
+    ///   blocks at once.
     init(byteCount: Int, width: Int, jobWindow: PixelWindow?, pool: BufferPool, isOneOfMany: Bool = false) {
-        let cut = isOneOfMany ? pool.takeCut(byteCount) : nil
-        (buffer, isCut) = (BufferPool.Buffer(bytes: cut ?? pool.take(byteCount)), cut != nil)
+        let slice = isOneOfMany ? pool.takeSlice(byteCount) : nil
+        (buffer, isSlice) = (BufferPool.Buffer(bytes: slice ?? pool.take(byteCount)), slice != nil)
         self.width = width
         self.jobWindow = jobWindow
         self.pool = pool
     }
 
-    deinit { if isCut { pool.give(cut: buffer) } else { pool.give(buffer.bytes) } }
+    deinit { if isSlice { pool.recycle(slice: buffer) } else { pool.recycle(buffer.bytes) } }
 }
 
-/// Which block of which band of which file.
+/// Identifies a block of a band of a file in the cache.
 struct BlockKey: Hashable, Sendable {
     let address: String
     let band: Int
     let column: Int
     let row: Int
-    /// As the band has them.
+    /// How many times the band's resolution is halved.
     var halvings: Int?
-    /// Of a block of a cube, whose `column` and `row` are pixels.
+    /// The size of a data cube's block. Its `column` and `row` are then in pixels.
     var size = SIMD2<Int32>.zero
 }
 
-/// Decoded source blocks that all workers share, so that each block is decoded once a node.
+/// Caches the decoded source blocks that all workers share, so that each block is decoded once per node.
 ///
 /// Mosaic windows do not align with source blocks: neighbours want the same block at nearly the same time
 /// (Reading.md). The cache is bounded in bytes. It first forgets the blocks that no unfinished task can want
@@ -47,36 +49,37 @@ struct BlockKey: Hashable, Sendable {
 /// not decoded again.
 public final class BlockCache: Sendable {
     private struct Entry {
-        /// Nil while somebody decodes it.
+        /// The block is nil while a thread decodes it.
         var block: DecodedBlock?
         var lastUse: UInt64
-        /// It stays until nobody wants it, for a whole chunk would have to be decoded again.
+        /// A pinned block stays while any task needs it, because a whole chunk would have to be decoded
+        /// again.
         var isPinned = false
     }
 
     private struct State {
         var entries: [BlockKey: Entry] = [:]
-        var held = 0
-        var pinned = 0
+        var heldBytes = 0
+        var pinnedBytes = 0
         var spilled: [BlockKey: SpilledBlock] = [:]
         var spilledBytes = 0
-        var nextSpillLook = 0
+        var nextSpillEviction = 0
         /// Tiles of cubes that a thread is decoding.
-        var tiles: Set<BlockKey> = []
-        /// Bytes above which it next looks for blocks to forget.
-        var nextLook: Int
-        var clock: UInt64 = 0
+        var tilesBeingDecoded: Set<BlockKey> = []
+        /// The size in bytes that triggers the next eviction.
+        var nextEviction: Int
+        var useCounter: UInt64 = 0
         var decodedCount = 0
 
-        /// The block is going to be decoded by whoever asks.
+        /// Records that the calling thread will decode the block.
         mutating func claim(_ key: BlockKey) {
-            clock += 1
-            entries[key] = Entry(block: nil, lastUse: clock)
+            useCounter += 1
+            entries[key] = Entry(block: nil, lastUse: useCounter)
         }
 
         mutating func forget(_ key: BlockKey, _ block: DecodedBlock) {
-            held -= block.bytes.count
-            if entries.removeValue(forKey: key)?.isPinned == true { pinned -= block.bytes.count }
+            heldBytes -= block.bytes.count
+            if entries.removeValue(forKey: key)?.isPinned == true { pinnedBytes -= block.bytes.count }
         }
 
         mutating func forgetSpilled(_ key: BlockKey) {
@@ -84,37 +87,40 @@ public final class BlockCache: Sendable {
         }
     }
 
-    /// What forgotten blocks leave for the next ones, inside the same limit.
+    /// Recycles the memory of evicted blocks, within the same limit.
     let pool: BufferPool
     private let state: Monitor<State>
     private let limit: Int
     private let spill: SpillFile
-    /// Whether it serves a look at some pixels, and keeps of a chunk only what is asked for.
-    let isProbing: Bool
-    private let tidyingAbove: Int
+    /// Whether the cache serves a query of a few pixels, and keeps only the requested part of a chunk.
+    package let isForPointQuery: Bool
+    private let trimThreshold: Int
+    private let spillsAllBlocks: Bool
     private let isWanted: @Sendable (_ file: String, PixelWindow) -> Bool
 
     /// - Parameters:
     ///   - limit: bytes of decoded samples to keep.
-    ///   - tidyingAbove: bytes from which on it forgets what no unfinished work wants; at the limit it does
-    ///     so anyway.
-    ///   - spillFolder: where blocks of cubes wait for which there is no memory; nil: it is probing.
+    ///   - trimThreshold: the size in bytes above which blocks that no task needs are evicted, ahead of the
+    ///     limit.
+    ///   - spillFolder: where blocks of cubes go when memory is full. nil sets `isForPointQuery`.
+    ///   - spillsAllBlocks: whether blocks of ordinary rasters go there too. A function's task reads all
+    ///     dates before its neighbour begins, so the blocks that they share rarely fit in memory.
     ///   - isWanted: whether unfinished work reads a file in a window of the job grid; called with the cache
     ///     locked.
     public init(
-        limit: Int, tidyingAbove: Int = .max, spillFolder: String? = nil,
+        limit: Int, trimThreshold: Int = .max, spillFolder: String? = nil, spillsAllBlocks: Bool = false,
         isWanted: @escaping @Sendable (_ file: String, PixelWindow) -> Bool = { _, _ in true }
     ) {
-        self.limit = limit
-        (spill, isProbing) = (SpillFile(in: spillFolder ?? NSTemporaryDirectory()), spillFolder == nil)
-        self.tidyingAbove = min(limit, tidyingAbove)
-        state = Monitor(State(nextLook: min(limit, tidyingAbove)))
+        (self.limit, self.spillsAllBlocks) = (limit, spillsAllBlocks)
+        (spill, isForPointQuery) = (SpillFile(in: spillFolder ?? NSTemporaryDirectory()), spillFolder == nil)
+        self.trimThreshold = min(limit, trimThreshold)
+        state = Monitor(State(nextEviction: min(limit, trimThreshold)))
         pool = BufferPool(limit: limit, isCache: true)
         self.isWanted = isWanted
         MemoryBudget.shared.onShortage(.blocks, of: self) { $0.shrink(by: $1) }
     }
 
-    /// Returns a fraction of its memory to the system, the blocks that were used longest ago first.
+    /// Frees a fraction of the cache's memory, starting with the least recently used blocks.
     private func shrink(by fraction: Double) {
         guard fraction > 0 else { return }
         let goal = Int(Double(pool.held) * (1 - fraction))
@@ -123,7 +129,7 @@ public final class BlockCache: Sendable {
     }
 
     /// Forgets all blocks in memory, also those that are costly to decode again.
-    func removeAll() {
+    package func removeAll() {
         state.withLock { state in
             for (key, entry) in state.entries { if let block = entry.block { state.forget(key, block) } }
         }
@@ -134,7 +140,7 @@ public final class BlockCache: Sendable {
     /// small.
     public var decoded: Int { state.withLock { $0.decodedCount } }
 
-    /// The block under `key`, decoded by `decode` when nobody has done so.
+    /// Returns the block under `key`, and calls `decode` unless another thread has decoded or is decoding it.
     func block(_ key: BlockKey, decode: () throws -> DecodedBlock) throws -> DecodedBlock {
         let known = state.wait { state -> DecodedBlock?? in
             guard let entry = state.entries[key] else {
@@ -142,30 +148,32 @@ public final class BlockCache: Sendable {
                 return .some(nil)
             }
             guard let block = entry.block else { return nil }
-            state.clock += 1
-            state.entries[key]?.lastUse = state.clock
+            state.useCounter += 1
+            state.entries[key]?.lastUse = state.useCounter
             return block
         }
         return try known ?? fill(key, decode)
     }
 
-    /// Whether somebody has decoded the block under `key`, or is at it.
-    func has(_ key: BlockKey) -> Bool { state.withLock { $0.entries[key] != nil } }
+    /// Whether the block is cached or being decoded.
+    func has(_ key: BlockKey) -> Bool {
+        state.withLock { $0.entries[key] != nil || $0.spilled[key] != nil }
+    }
 
-    /// Decodes the block under `key`, unless somebody has done so or is at it.
+    /// Decodes the block, unless it is cached or being decoded.
     func decodeAhead(_ key: BlockKey, decode: () throws -> DecodedBlock) throws {
         let isFree = state.withLock { state in
-            guard state.entries[key] == nil else { return false }
+            guard state.entries[key] == nil, state.spilled[key] == nil else { return false }
             state.claim(key)
             return true
         }
         if isFree { _ = try fill(key, decode) }
     }
 
-    /// Forgets blocks that a task is through with, unless other work wants them. So the next scene is decoded
-    /// into memory that the processor still has at hand.
+    /// Evicts blocks that a task has finished with, unless others need them. The next scene is then decoded
+    /// into memory that is still in the CPU cache.
     ///
-    /// - Parameter windows: of the job grid, that have all they need of the blocks.
+    /// - Parameter windows: the windows of the job grid that no longer need the blocks.
     func release(_ keys: some Sequence<BlockKey>, usedFor windows: [PixelWindow]) {
         state.withLock { state in
             for key in keys {
@@ -180,28 +188,37 @@ public final class BlockCache: Sendable {
 
     /// Decodes the block under `key`, which this thread has claimed.
     private func fill(_ key: BlockKey, _ decode: () throws -> DecodedBlock) throws -> DecodedBlock {
-        MemoryBudget.shared.relieve()
+        MemoryBudget.shared.shrinkCaches()
+        let spilled = spillsAllBlocks ? state.withLock { $0.spilled[key] } : nil
         let block: DecodedBlock
-        do { block = try decode() } catch {
+        do { block = try spilled?.load(from: pool) ?? decode() } catch {
             state.change { $0.entries[key] = nil }
             throw error
         }
-        state.change { state in
+        let mustBeKept = spillsAllBlocks && spilled == nil
+        let wantsPin = mustBeKept && mayPin
+        let isPinned = state.change { state in
+            let isPinned = wantsPin && state.pinnedBytes + block.bytes.count <= pinnedLimit
             state.entries[key]?.block = block
-            state.held += block.bytes.count
-            state.decodedCount += 1
-            if state.held > state.nextLook { evict(&state) }
+            state.entries[key]?.isPinned = isPinned
+            state.heldBytes += block.bytes.count
+            if isPinned { state.pinnedBytes += block.bytes.count }
+            if spilled == nil { state.decodedCount += 1 }
+            if state.heldBytes > state.nextEviction { evict(&state) }
+            return isPinned
         }
+        if mustBeKept, !isPinned { writeToDisk(block, as: key) }
         return block
     }
 
-    /// Forgets what nobody wants, then until a tenth of the limit is free, so that the sort is rare.
+    /// Evicts unneeded blocks, and then the oldest until a tenth of the limit is free, so that sorting is
+    /// rare.
     private func evict(_ state: inout State, to size: Int? = nil) {
         let goal = size ?? limit - limit / 10
-        // Not at each block, when all of them are wanted.
+        // Raising the threshold avoids a scan for each new block when all blocks are needed.
         defer {
-            let growth = max(tidyingAbove / 2, state.held / 8)
-            state.nextLook = min(limit, max(tidyingAbove, state.held + growth))
+            let growth = max(trimThreshold / 2, state.heldBytes / 8)
+            state.nextEviction = min(limit, max(trimThreshold, state.heldBytes + growth))
         }
         for (key, entry) in state.entries {
             guard let block = entry.block, let window = block.jobWindow, !isWanted(key.address, window) else {
@@ -209,19 +226,19 @@ public final class BlockCache: Sendable {
             }
             state.forget(key, block)
         }
-        guard state.held > goal else { return }
+        guard state.heldBytes > goal else { return }
         let ready = state.entries.filter { $0.value.block != nil && !$0.value.isPinned }
             .sorted { $0.value.lastUse < $1.value.lastUse }
         for (key, entry) in ready.dropLast() {
-            guard state.held > goal, let block = entry.block else { return }
+            guard state.heldBytes > goal, let block = entry.block else { return }
             state.forget(key, block)
         }
     }
 }
 
-// The blocks of cubes, which are decoded many at once.
+// Caches the blocks of data cubes, where decoding one tile yields many blocks.
 extension BlockCache {
-    /// Beyond this, blocks stay in memory only while the process has some to spare.
+    /// Once this many bytes are pinned, further blocks are pinned only while the process has spare memory.
     private static let minPinnedBytes = 24 << 20
 
     private enum Lookup {
@@ -230,17 +247,17 @@ extension BlockCache {
         case claimed, busy
     }
 
-    /// The block under `key`; nil if another thread decodes its tile, unless this one `waits`.
+    /// Returns the block under `key`, or nil if another thread is decoding its tile and `waits` is false.
     ///
-    /// - Parameter decode: gives it, and has the cache `keep` the other blocks of the tile.
+    /// - Parameter decode: returns the block, and passes the other blocks of the tile to `keep`.
     func block(_ key: BlockKey, of tile: BlockKey, waits: Bool, decode: () throws -> DecodedBlock) throws
         -> DecodedBlock?
     {
-        MemoryBudget.shared.relieve()
+        MemoryBudget.shared.shrinkCaches()
         let found = state.wait { state -> Lookup? in
             if let block = state.entries[key]?.block { return .ready(block) }
             if let block = state.spilled[key] { return .spilled(block) }
-            guard state.tiles.insert(tile).inserted else { return waits ? nil : .busy }
+            guard state.tilesBeingDecoded.insert(tile).inserted else { return waits ? nil : .busy }
             state.decodedCount += 1
             return .claimed
         }
@@ -249,18 +266,18 @@ extension BlockCache {
         case .busy: return nil
         case .spilled(let spilled):
             let block = try spilled.load(from: pool)
-            _ = hold(block, as: key, isPinned: false)
+            _ = insertInMemory(block, as: key, isPinned: false)
             return block
         case .claimed:
-            defer { state.change { _ = $0.tiles.remove(tile) } }
+            defer { state.change { _ = $0.tilesBeingDecoded.remove(tile) } }
             let block = try decode()
-            if !isProbing { keep(block, as: key) }
-            _ = hold(block, as: key, isPinned: false)
+            if !isForPointQuery { keep(block, as: key) }
+            _ = insertInMemory(block, as: key, isPinned: false)
             return block
         }
     }
 
-    /// Whether unfinished work reads a block that it has not.
+    /// Whether a block is missing from the cache and an unfinished task needs it.
     func wants(_ key: BlockKey, in jobWindow: PixelWindow?) -> Bool {
         state.withLock {
             $0.entries[key] == nil && $0.spilled[key] == nil
@@ -268,37 +285,42 @@ extension BlockCache {
         }
     }
 
-    /// Keeps a block in memory, else on the disk. Where that is full too, its chunk is decoded again.
+    /// Keeps a block in memory, or else on disk. If both are full, its chunk has to be decoded again.
     func keep(_ block: DecodedBlock, as key: BlockKey) {
-        let mayPin = state.withLock { $0.pinned } < Self.minPinnedBytes || MemoryBudget.shared.spare > 0
-        guard !(mayPin && hold(block, as: key, isPinned: true)),
-            let spilled = try? SpilledBlock(block, in: spill)
-        else {
-            return
-        }
+        if !(mayPin && insertInMemory(block, as: key, isPinned: true)) { writeToDisk(block, as: key) }
+    }
+
+    private var mayPin: Bool {
+        state.withLock { $0.pinnedBytes } < Self.minPinnedBytes || MemoryBudget.shared.spare > 0
+    }
+
+    private var pinnedLimit: Int { limit / 4 * 3 }
+
+    private func writeToDisk(_ block: DecodedBlock, as key: BlockKey) {
+        guard let spilled = try? SpilledBlock(block, in: spill) else { return }
         state.withLock { state in
             state.spilledBytes +=
                 spilled.count - (state.spilled.updateValue(spilled, forKey: key)?.count ?? 0)
-            guard state.spilledBytes > state.nextSpillLook else { return }
+            guard state.spilledBytes > state.nextSpillEviction else { return }
             for (key, block) in state.spilled
             where block.jobWindow.map({ isWanted(key.address, $0) }) == false { state.forgetSpilled(key) }
-            // Series need the other half of the room. Much of what fills it waits for tasks that other nodes
-            // take.
-            if state.spilledBytes > spill.room / 5 * 2 { (state.spilled, state.spilledBytes) = ([:], 0) }
-            state.nextSpillLook = min(spill.room / 2, limit + 2 * state.spilledBytes)
+            // Time series need the other half of the disk space. Many spilled blocks are for tasks that other
+            // nodes will run.
+            if state.spilledBytes > spill.capacity / 5 * 2 { (state.spilled, state.spilledBytes) = ([:], 0) }
+            state.nextSpillEviction = min(spill.capacity / 2, limit + 2 * state.spilledBytes)
         }
     }
 
-    /// - Returns: false when there is no room for another pinned block.
-    private func hold(_ block: DecodedBlock, as key: BlockKey, isPinned: Bool) -> Bool {
+    /// - Returns: false if the block is to be pinned, and pinned blocks have reached their limit.
+    private func insertInMemory(_ block: DecodedBlock, as key: BlockKey, isPinned: Bool) -> Bool {
         state.withLock { state in
             guard state.entries[key] == nil else { return true }
-            guard !isPinned || state.pinned + block.bytes.count <= limit / 4 * 3 else { return false }
-            state.clock += 1
-            state.entries[key] = Entry(block: block, lastUse: state.clock, isPinned: isPinned)
-            state.held += block.bytes.count
-            if isPinned { state.pinned += block.bytes.count }
-            if state.held > state.nextLook { evict(&state) }
+            guard !isPinned || state.pinnedBytes + block.bytes.count <= pinnedLimit else { return false }
+            state.useCounter += 1
+            state.entries[key] = Entry(block: block, lastUse: state.useCounter, isPinned: isPinned)
+            state.heldBytes += block.bytes.count
+            if isPinned { state.pinnedBytes += block.bytes.count }
+            if state.heldBytes > state.nextEviction { evict(&state) }
             return true
         }
     }

@@ -1,6 +1,7 @@
 import CKernels
+import Platform
 
-/// Buffers and states that a worker keeps for decoding.
+/// The buffers and decoder states that one worker thread reuses for all its blocks.
 final class DecodingTools {
     var tileMemory = arb_jp2_memory()
     private let inflater = Inflater()
@@ -15,7 +16,7 @@ final class DecodingTools {
         arb_jp2_release(&tileMemory)
     }
 
-    /// As `Inflater.inflate`, in the fastest way for samples of that size.
+    /// Inflates a zlib stream with the decoder that is fastest for this sample size.
     ///
     /// - Parameters:
     ///   - padding: bytes of the output beyond the raster. They compress well, however noisy the band is.
@@ -31,13 +32,13 @@ final class DecodingTools {
         finish(output)
     }
 
-    /// The same for a chunk of a cube, where our kernel is the faster one for all types.
+    /// Inflates a chunk of a data cube, for which our decoder beats ISA-L with all sample types.
     func inflate(chunk input: UnsafeRawBufferPointer, into output: UnsafeMutableRawBufferPointer) throws {
         if input.count >= BandInflater.minBytes, bandInflater.inflate(input, into: output) { return }
         try inflater.inflate(input, into: output)
     }
 
-    /// Room for decoded chunks; the same each time.
+    /// Returns a buffer for decoded chunks, which the next call reuses.
     func chunks(_ count: Int) -> UnsafeMutableRawBufferPointer {
         if chunkBuffer.count < count {
             chunkBuffer.deallocate()

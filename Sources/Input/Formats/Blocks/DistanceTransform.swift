@@ -1,10 +1,10 @@
 /// Grows areas by a distance: exact Euclidean distances in two passes (P. Felzenszwalb and D. Huttenlocher,
 /// "Distance transforms of sampled functions", Theory of Computing 8, 2012).
-enum DistanceTransform {
+package enum DistanceTransform {
     /// Sets to 1 every pixel whose centre lies within `radius` pixels of a pixel that is 1.
     ///
     /// - Parameter plane: `width` × `height` bytes, 0 or 1, row by row.
-    static func grow(_ plane: inout [UInt8], width: Int, height: Int, radius: Double) {
+    package static func grow(_ plane: inout [UInt8], width: Int, height: Int, radius: Double) {
         guard radius > 0, plane.contains(1) else { return }
         let far = Float(width + height) * Float(width + height)
         var squared = [Float](repeating: far, count: plane.count)

@@ -1,6 +1,7 @@
-import Mosaic
+import Basics
+import Platform
 
-/// A block of a cube that waits on the disk for its task.
+/// A decoded block that did not fit in memory, and is kept on disk until a task needs it.
 final class SpilledBlock: Sendable {
     let jobWindow: PixelWindow?
     let count: Int
@@ -8,14 +9,14 @@ final class SpilledBlock: Sendable {
     private let offset: Int
     private let file: SpillFile
 
-    /// - Throws: `RasterError` when the disk takes no more.
+    /// - Throws: `RasterError` when the disk is full.
     init(_ block: DecodedBlock, in file: SpillFile) throws {
         (jobWindow, count, width, self.file) = (block.jobWindow, block.bytes.count, block.width, file)
-        offset = try file.take(count)
+        offset = try file.allocate(count)
         try withExtendedLifetime(block) { try file.write(block.bytes.baseAddress!, count: count, at: offset) }
     }
 
-    deinit { file.give(count, at: offset) }
+    deinit { file.release(count, at: offset) }
 
     func load(from pool: BufferPool) throws -> DecodedBlock {
         let block = DecodedBlock(
