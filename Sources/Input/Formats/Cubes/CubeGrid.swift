@@ -1,25 +1,28 @@
-import Mosaic
+import Basics
+import Files
+import Requests
 
-/// Where a variable lies. Its coordinates decide, since a cut in xarray leaves its attributes as they were.
+/// Derives the pixel grid of a NetCDF or Zarr variable. Its coordinates take precedence over its attributes,
+/// which xarray does not update when it takes a subset.
 struct CubeGrid {
     let grid: Grid
-    /// Whether it is stored from east to west, and from south to north.
+    /// Whether the columns are stored from east to west. `isSouthUp` means rows from south to north.
     let isMirrored: Bool
     let isSouthUp: Bool
     private(set) var warnings: [String] = []
 
     /// The pixels along one axis, in the order of the file.
-    private struct Ruler {
-        /// The middles of the first and of the last.
+    private struct Spacing {
+        /// The centres of the first and the last pixel.
         var first: Double
         var last: Double
-        /// nil for a single pixel of unknown size.
+        /// The pixel size, or nil for a single pixel of unknown size.
         var step: Double?
-        /// Pixels by which a coordinate misses its place, at most.
+        /// The largest deviation of a coordinate from even spacing, in pixels.
         var error = 0.0
     }
 
-    /// Gaussian latitudes miss by a hundredth of a pixel, and half cells at the poles by a quarter.
+    /// Gaussian latitudes deviate by a hundredth of a pixel, and half cells at the poles by a quarter.
     private static let maxError = 0.3
 
     init(_ header: ArrayHeader, _ axes: CubeAxes, in file: ArrayFile) throws {
@@ -27,44 +30,47 @@ struct CubeGrid {
             RasterError("cannot use \(file.access.address.onOneLine): \(header.name.onOneLine) \(reason)")
         }
         let mapping = try GridMapping(header, axes, in: file)
-        let (system, stated) = (try mapping.system(), mapping.transform)
-        let isPlaced = stated != nil || axes.coordinates[axes.x] != nil && axes.coordinates[axes.y] != nil
-        guard isPlaced, let system else {
-            throw refusal(Self.lack(header, axes, isPlaced: isPlaced))
+        let (system, geotransform) = (try mapping.system(), mapping.transform)
+        let hasPosition =
+            geotransform != nil || axes.coordinates[axes.x] != nil && axes.coordinates[axes.y] != nil
+        guard hasPosition, let system else {
+            throw refusal(Self.georeferenceProblem(header, axes, hasPosition: hasPosition))
         }
         guard !mapping.isRotated else {
             throw refusal("has a rotated grid; convert it to north-up with gdalwarp")
         }
-        var rulers: [Ruler] = []
-        for (axis, said) in [
-            (axes.x, stated.map { ($0[0], $0[1]) }), (axes.y, stated.map { ($0[3], $0[5]) }),
+        var spacings: [Spacing] = []
+        for (axis, declared) in [
+            (axes.x, geotransform.map { ($0[0], $0[1]) }), (axes.y, geotransform.map { ($0[3], $0[5]) }),
         ] {
             let count = header.shape[axis]
-            let own = try axes.coordinates[axis].flatMap {
-                try Self.ruler(
+            let measured = try axes.coordinates[axis].flatMap {
+                try Self.spacing(
                     $0, count, in: file, unit: mapping.unit(of: $0.header, in: system),
                     wraps: system.isGeographic && axis == axes.x)
             }
-            let other = said.map {
-                Ruler(first: $0 + $1 / 2, last: $0 + $1 * (Double(count) - 0.5), step: $1)
+            let declaredSpacing = declared.map {
+                Spacing(first: $0 + $1 / 2, last: $0 + $1 * (Double(count) - 0.5), step: $1)
             }
             let name = header.dimensions[axis].onOneLine
-            guard var ruler = axes.coordinates[axis] == nil ? other : own, ruler.error <= Self.maxError else {
+            guard var spacing = axes.coordinates[axis] == nil ? declaredSpacing : measured,
+                spacing.error <= Self.maxError
+            else {
                 throw refusal(
-                    "has uneven steps along \(name); sort or regrid it, "
-                        + "such as with sortby or interp of xarray"
+                    "is unevenly spaced along \(name); sort or regrid it, for example with xarray's sortby "
+                        + "or interp"
                 )
             }
-            if ruler.error > 0.05 {
+            if spacing.error > 0.05 {
                 warnings.append(
-                    "\(name) has uneven steps, so pixels lie up to \(Int(100 * ruler.error)) % of their "
-                        + "size from their place"
+                    "\(name) has uneven steps, so pixels are displaced by up to "
+                        + "\(Int(100 * spacing.error)) % of their size"
                 )
             }
-            ruler.step = ruler.step ?? other?.step
-            rulers.append(ruler)
+            spacing.step = spacing.step ?? declaredSpacing?.step
+            spacings.append(spacing)
         }
-        let (x, y) = (rulers[0], rulers[1])
+        let (x, y) = (spacings[0], spacings[1])
         guard let width = (x.step ?? y.step).map(abs), let height = (y.step ?? x.step).map(abs) else {
             throw refusal("is a single pixel of unknown size; save it with its neighbours, or with bounds")
         }
@@ -77,8 +83,8 @@ struct CubeGrid {
                 || max(abs(y.first), abs(y.last)) <= 90.001 && max(abs(x.first), abs(x.last)) <= 721
         else {
             throw refusal(
-                "has coordinates that are no degrees on the globe; assign its coordinate system, "
-                    + "such as with rio.write_crs of rioxarray"
+                "has coordinates that are not valid longitudes and latitudes; assign its CRS, for example "
+                    + "with rioxarray's rio.write_crs"
             )
         }
         (isMirrored, isSouthUp) = (x.last < x.first, y.last > y.first)
@@ -88,34 +94,36 @@ struct CubeGrid {
             pixelWidth: width, pixelHeight: height, columns: header.shape[axes.x], rows: header.shape[axes.y])
     }
 
-    /// Why a variable is no map.
-    private static func lack(_ header: ArrayHeader, _ axes: CubeAxes, isPlaced: Bool) -> String {
+    /// Explains why a variable cannot be georeferenced.
+    private static func georeferenceProblem(_ header: ArrayHeader, _ axes: CubeAxes, hasPosition: Bool)
+        -> String
+    {
         if axes.auxiliary.contains(where: { $0.header.shape.count >= 2 }) {
-            return "has a place for each pixel, and no regular grid; "
-                + "regrid it, such as with gdalwarp -geoloc or cdo remapbil"
+            return
+                "has coordinates for each pixel instead of a regular grid; regrid it, for example with "
+                + "gdalwarp -geoloc or cdo remapbil"
         }
-        return isPlaced
-            ? "has no coordinate reference system; assign one, "
-                + "such as with rio.write_crs of rioxarray"
-            : "has no coordinates of a map along its axes "
-                + "(\(header.dimensions.joined(separator: ", ").onOneLine)); "
-                + "save it with x and y, or lon and lat"
+        return hasPosition
+            ? "has no coordinate reference system; assign one, for example with rioxarray's rio.write_crs"
+            : "has no spatial coordinates along its axes "
+                + "(\(header.dimensions.joined(separator: ", ").onOneLine)); save it with x and y, or lon "
+                + "and lat"
     }
 
     /// - Parameter wraps: the values may jump by 360, at 180° or at Greenwich.
-    private static func ruler(
+    private static func spacing(
         _ array: any StoredArray, _ count: Int, in file: ArrayFile, unit: Double, wraps: Bool
-    ) throws -> Ruler? {
+    ) throws -> Spacing? {
         var values = Array(try file.values(of: array).prefix(count))
         guard values.count == count, values.allSatisfy({ abs($0) < 1e12 }) else { return nil }
         guard count > 1 else {
             let width = try file.bounds(of: array).map { ($0[1] - $0[0]) * unit }
-            return Ruler(first: values[0] * unit, last: values[0] * unit, step: width == 0 ? nil : width)
+            return Spacing(first: values[0] * unit, last: values[0] * unit, step: width == 0 ? nil : width)
         }
         let isRounded =
             array.header.sample == .float32 && Set(zip(values, values.dropFirst()).map(-)).count > 1
         let noise = isRounded ? Double(Float(max(abs(values[0]), abs(values[count - 1]))).ulp) : 0
-        // Who saved 10.1 in 32 bits meant 10.1.
+        // A float32 value that prints as 10.1 was meant to be exactly 10.1.
         for end in [0, count - 1] where isRounded {
             values[end] = Double("\(Float(values[end]))") ?? values[end]
         }
@@ -123,11 +131,11 @@ struct CubeGrid {
             values[place] -= 360 * ((values[place] - values[place - 1]) / 360).rounded()
         }
         let step = (values[count - 1] - values[0]) / Double(count - 1)
-        let miss = values.indices.reduce(0) { max($0, abs(values[$1] - values[0] - Double($1) * step)) }
+        let deviation = values.indices.reduce(0) { max($0, abs(values[$1] - values[0] - Double($1) * step)) }
         return step == 0
             ? nil
-            : Ruler(
+            : Spacing(
                 first: values[0] * unit, last: values[count - 1] * unit, step: step * unit,
-                error: (miss - noise) / abs(step))
+                error: (deviation - noise) / abs(step))
     }
 }

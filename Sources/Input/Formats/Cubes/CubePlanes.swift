@@ -1,56 +1,57 @@
+import Basics
 import CKernels
-import Mosaic
+import Requests
 
-/// An array as bands that lie north-up, whatever the order and the direction of its axes.
+/// Presents a multidimensional array as north-up raster bands, whatever the order and direction of its axes.
 ///
-/// A tile is what is decoded at once: a chunk, or some small ones. Its planes are cut into blocks for the
-/// cache.
+/// A tile is the unit of decoding: one chunk, or several small ones. Each of its bands is split into blocks
+/// for the cache.
 struct CubePlanes {
     /// One axis of the map. Pixels count from the west or from the north.
-    struct Side {
+    struct SpatialAxis {
         let dimension: Int
         let size: Int
         let chunk: Int
         let isReversed: Bool
         var tile: Int
 
-        /// From pixels to places in the file, and back.
-        func turned(_ range: Range<Int>) -> Range<Int> {
+        /// Converts a range of pixels to array indices, or the reverse.
+        func flipped(_ range: Range<Int>) -> Range<Int> {
             isReversed ? size - range.upperBound..<size - range.lowerBound : range
         }
 
-        /// The pixels of the tiles or chunks that touch some, in the order of the file.
+        /// Returns the pixel ranges of the tiles or chunks that overlap `pixels`, in file order.
         func cells(of length: Int, in pixels: Range<Int>) -> [Range<Int>] {
-            let own = turned(pixels)
-            return (own.lowerBound / length...(own.upperBound - 1) / length).map {
-                turned($0 * length..<min(size, ($0 + 1) * length))
+            let stored = flipped(pixels)
+            return (stored.lowerBound / length...(stored.upperBound - 1) / length).map {
+                flipped($0 * length..<min(size, ($0 + 1) * length))
             }
         }
 
         func blocks(of tile: Range<Int>) -> [Range<Int>] {
-            let edge = MosaicPlan.blockEdge
+            let edge = Grid.blockEdge
             return stride(from: tile.lowerBound, to: tile.upperBound, by: edge).map {
                 $0..<min($0 + edge, tile.upperBound)
             }
         }
     }
 
-    /// A decoded chunk. `@unchecked` stands for the rule that nobody writes it any more.
+    /// A decoded chunk. `@unchecked` is safe because its bytes are no longer written.
     struct Chunk: @unchecked Sendable {
         let window: PixelWindow
-        let form: ChunkForm
+        let layout: ChunkLayout
         let bytes: UnsafeRawPointer?
     }
 
     let array: any ChunkedArray
     let header: ArrayHeader
     let sample: SampleType
-    private(set) var x: Side
-    private(set) var y: Side
+    private(set) var x: SpatialAxis
+    private(set) var y: SpatialAxis
     /// The array's shape with 1 for the axes of the map.
-    private var bands: [Int]
+    private var bandShape: [Int]
 
-    /// Chunks are joined to tiles of about so many pixels, for a block costs as much as a thousand.
+    /// Small chunks are joined into tiles of about this size, as a block's overhead equals a thousand pixels.
     private static let tilePixels = 4096
 
     init(
@@ -58,14 +59,14 @@ struct CubePlanes {
         isSouthUp: Bool = false
     ) {
         (self.array, self.sample, header) = (array, sample, array.header)
-        self.x = Side(
+        self.x = SpatialAxis(
             dimension: x, size: header.shape[x], chunk: header.chunk[x], isReversed: isMirrored,
             tile: header.chunk[x])
-        self.y = Side(
+        self.y = SpatialAxis(
             dimension: y, size: header.shape[y], chunk: header.chunk[y], isReversed: isSouthUp,
             tile: header.chunk[y])
-        bands = header.shape
-        (bands[x], bands[y]) = (1, 1)
+        bandShape = header.shape
+        (bandShape[x], bandShape[y]) = (1, 1)
         var bytes = header.chunkBytes
         while self.x.tile * self.y.tile < Self.tilePixels, 2 * bytes <= BandChunks.tileBytes {
             if self.x.tile < self.x.size, self.x.tile <= self.y.tile {
@@ -77,7 +78,8 @@ struct CubePlanes {
         }
     }
 
-    var bandCount: Int { bands.product }
+    var bandCount: Int { bandShape.product }
+    /// The number of bands in one chunk.
     var depth: Int { header.chunk.product / x.chunk / y.chunk }
 
     func tiles(in window: PixelWindow) -> [PixelWindow] {
@@ -92,7 +94,7 @@ struct CubePlanes {
     }
 
     func blocks(of tile: PixelWindow) -> [PixelWindow] {
-        max(tile.width, tile.height) <= MosaicPlan.blockEdge
+        max(tile.width, tile.height) <= Grid.blockEdge
             ? [tile] : Self.windows(x.blocks(of: tile.x..<tile.endX), y.blocks(of: tile.y..<tile.endY))
     }
 
@@ -104,45 +106,51 @@ struct CubePlanes {
         }
     }
 
-    /// Where a band lies in its chunks.
-    func place(of number: Int) -> [Int] { zip(bands.place(of: number - 1), header.chunk).map(%) }
+    /// Returns the multidimensional index of band `number` within each of its chunks.
+    func place(of number: Int) -> [Int] { zip(bandShape.place(of: number - 1), header.chunk).map(%) }
 
-    /// The first of the bands that share their chunks with one.
+    /// Returns the first band that is stored in the same chunks as band `number`.
     func first(beside number: Int) -> Int {
-        number - zip(place(of: number), bands.strides).reduce(0) { $0 + $1.0 * $1.1 }
+        number - zip(place(of: number), bandShape.strides).reduce(0) { $0 + $1.0 * $1.1 }
     }
 
-    /// All of them.
+    /// Returns all bands that are stored in the same chunks as band `number`.
     func bands(beside number: Int) -> [(number: Int, place: [Int])] {
-        let (first, strides) = (first(beside: number), bands.strides)
-        let start = bands.place(of: first - 1)
-        return bands.indices.map { min(header.chunk[$0], bands[$0] - start[$0]) }.places.map {
+        let (first, strides) = (first(beside: number), bandShape.strides)
+        let start = bandShape.place(of: first - 1)
+        return bandShape.indices.map { min(header.chunk[$0], bandShape[$0] - start[$0]) }.places.map {
             (zip($0, strides).reduce(first) { $0 + $1.0 * $1.1 }, $0)
         }
     }
 
-    /// - Parameter buffer: has room for these chunks, and has to outlast them.
+    /// Returns the index, in the array's grid of chunks, of the chunk that holds a window of a band.
+    func index(of window: PixelWindow, band number: Int) -> [Int] {
+        var index = zip(bandShape.place(of: number - 1), header.chunk).map(/)
+        index[x.dimension] = x.flipped(window.x..<window.endX).lowerBound / x.chunk
+        index[y.dimension] = y.flipped(window.y..<window.endY).lowerBound / y.chunk
+        return index
+    }
+
+    /// - Parameter buffer: receives the decoded chunks. It must hold them all, and outlive the result.
     func decode(
         _ chunks: [PixelWindow], of number: Int, into buffer: UnsafeMutableRawBufferPointer,
         with tools: DecodingTools
     ) throws -> [Chunk] {
-        var index = zip(bands.place(of: number - 1), header.chunk).map(/)
         let size = header.chunkBytes
         return try chunks.enumerated().map { place, window in
-            index[x.dimension] = x.turned(window.x..<window.endX).lowerBound / x.chunk
-            index[y.dimension] = y.turned(window.y..<window.endY).lowerBound / y.chunk
-            let own = UnsafeMutableRawBufferPointer(rebasing: buffer[place * size..<(place + 1) * size])
+            let target = UnsafeMutableRawBufferPointer(rebasing: buffer[place * size..<(place + 1) * size])
             return Chunk(
-                window: window, form: try array.read(chunk: index, into: own, with: tools),
-                bytes: own.baseAddress)
+                window: window,
+                layout: try array.read(chunk: index(of: window, band: number), into: target, with: tools),
+                bytes: target.baseAddress)
         }
     }
 
-    /// - Parameter part: inside the chunk's window.
+    /// - Parameter part: a window that must lie inside the chunk's window.
     func plane(_ part: PixelWindow, at place: [Int], of chunk: Chunk) -> arb_chunk_plane {
-        var plane = chunk.form.plane(in: chunk.bytes, of: sample, at: place)
+        var plane = chunk.layout.plane(in: chunk.bytes, of: sample, at: place)
         let (across, down, whole) = (
-            chunk.form.strides[x.dimension], chunk.form.strides[y.dimension], chunk.window
+            chunk.layout.strides[x.dimension], chunk.layout.strides[y.dimension], chunk.window
         )
         plane.first += across * (x.isReversed ? whole.endX - 1 - part.x : part.x - whole.x)
         plane.first += down * (y.isReversed ? whole.endY - 1 - part.y : part.y - whole.y)
@@ -151,7 +159,7 @@ struct CubePlanes {
         return plane
     }
 
-    /// Copies a block of the band at a place out of the chunks of its tile.
+    /// Copies one block of a band out of the decoded chunks of its tile.
     func copy(
         _ block: PixelWindow, at place: [Int], from chunks: [Chunk], to target: UnsafeMutableRawBufferPointer
     ) {

@@ -1,53 +1,57 @@
+import Basics
 import CGDAL
+import Files
 import Foundation
-import Mosaic
+import Projection
 import Synchronization
 
-/// What the attributes of a variable, of its grid mapping and of its groups say of its coordinate system.
+/// Finds the CRS and the geotransform of a NetCDF or Zarr variable in the attributes of the variable, its CF
+/// grid mapping and its groups.
 struct GridMapping {
-    struct System: Sendable {
+    struct ResolvedCRS: Sendable {
         let crs: CRS
         let isGeographic: Bool
         let metresPerUnit: Double
     }
 
     private var mapping: Attributes = [:]
-    /// Those of the mapping, the variable and its groups, in this order.
-    private let holders: [Attributes]
+    /// The attributes of the grid mapping, the variable and its groups, in this order.
+    private let attributeSets: [Attributes]
     private let axes: CubeAxes
     private let access: SourceAccess
 
-    /// CF and rioxarray, GDAL's Zarr, GeoZarr, and ESA's EOPF.
-    private static let exact = [
+    /// The CRS attributes of CF and rioxarray, GDAL's Zarr, GeoZarr, and ESA's EOPF.
+    private static let standardNames = [
         "crs_wkt", "spatial_ref", "_crs.wkt", "proj:code", "proj:epsg", "proj:wkt2",
         "other_metadata.horizontal_crs_code",
     ]
-    /// These count where there are no parameters of CF.
-    private static let loose = [
+    /// The attributes that are tried if there are no CF projection parameters.
+    private static let fallbackNames = [
         "crs", "epsg_code", "epsg", "srid", "esri_pe_string", "proj4", "proj4text", "proj4_params",
     ]
-    /// The files of a series have the same, and PROJ takes long to identify one.
-    private static let known = Mutex<[Attributes: System]>([:])
+    /// Caches each CRS, because the files of a series share it and PROJ is slow to identify it.
+    private static let known = Mutex<[Attributes: ResolvedCRS]>([:])
 
     init(_ header: ArrayHeader, _ axes: CubeAxes, in file: ArrayFile) throws {
         (self.axes, access) = (axes, file.access)
         // Arithmetic in xarray drops the attribute, and keeps the variable that it named.
-        for name in header.attributes.words("grid_mapping").prefix(1)
+        for name in header.attributes.names("grid_mapping").prefix(1)
             + (axes.areGeographic ? [] : ["spatial_ref", "crs"]) where mapping.isEmpty
         {
             mapping = try file.array(name, near: header)?.header.attributes ?? [:]
         }
-        holders =
+        attributeSets =
             [mapping, header.attributes]
             + (try ArrayFile.groups(above: header.path).map(file.store.attributes))
     }
 
-    /// In GDAL's order.
+    /// The geotransform, with its coefficients in GDAL's order.
     var transform: [Double]? {
-        holders.lazy.compactMap { holder -> [Double]? in
-            let affine = holder.numbers("spatial:transform") + holder.numbers("proj:transform")
+        attributeSets.lazy.compactMap { attributes -> [Double]? in
+            let affine = attributes.numbers("spatial:transform") + attributes.numbers("proj:transform")
             let found =
-                affine.count >= 6 ? [2, 0, 1, 5, 3, 4].map { affine[$0] } : holder.numbers("geotransform")
+                affine.count >= 6
+                ? [2, 0, 1, 5, 3, 4].map { affine[$0] } : attributes.numbers("geotransform")
             return found.count == 6 && found.allSatisfy { abs($0) < 1e12 } && found[1] != 0 && found[5] != 0
                 ? found : nil
         }.first
@@ -55,55 +59,98 @@ struct GridMapping {
 
     var isRotated: Bool { transform.map { abs($0[2] / $0[1]) + abs($0[4] / $0[5]) > 1e-7 } ?? false }
 
-    /// Units of the system in one of a coordinate.
-    func unit(of coordinate: ArrayHeader, in system: System) -> Double {
-        let units = coordinate.attributes["units"]?.lowercased() ?? ""
-        guard !system.isGeographic else { return 1 }
-        if units == "km" || units.hasPrefix("kilomet") { return 1000 / system.metresPerUnit }
+    /// Returns the factor that converts a coordinate to the units of the CRS.
+    func unit(of coordinate: ArrayHeader, in system: ResolvedCRS) throws -> Double {
+        let units = coordinate.attributes["units"]?.lowercased().trimmed ?? ""
+        guard !system.isGeographic else { return units.hasPrefix("rad") ? 180 / .pi : 1 }
         let height = mapping.numbers("perspective_point_height").first ?? 1
-        return units.hasPrefix("rad") ? height : units.hasPrefix("microrad") ? height / 1e6 : 1
+        if units.hasPrefix("rad") || units.hasPrefix("microrad") {
+            return units.first == "r" ? height : height / 1e6
+        }
+        // Writers leave these units unchanged whatever the unit of the CRS is, so they imply no conversion.
+        if ["", "1", "-", "m", "none", "unknown"].contains(units)
+            || ["met", "degree"].contains(where: units.hasPrefix)
+        {
+            return 1
+        }
+        let factor = units.prefix { $0.isNumber || $0 == "." }
+        let name = units.dropFirst(factor.count).filter(\.isLetter)
+        guard let metres = Self.metres[name] ?? Self.metres[String(name.dropLast(name.last == "s" ? 1 : 0))]
+        else {
+            throw RasterError(
+                "cannot use \(access.address.onOneLine): the unit \(units.quoted) of its coordinate "
+                    + "\(coordinate.name.onOneLine) is unknown; save it in m or km")
+        }
+        let ratio = (Double(factor) ?? 1) * metres / system.metresPerUnit
+        return abs(ratio - 1) < 1e-5 ? 1 : ratio
     }
 
-    /// nil where nothing says it.
-    func system() throws -> System? {
-        var parameters = mapping
-        parameters["units"] = axes.coordinates[axes.x]?.header.attributes["units"] ?? "m"
+    private static let metres: [String: Double] = [
+        "m": 1, "meter": 1, "metre": 1, "km": 1000, "kilometer": 1000, "kilometre": 1000, "ft": 0.3048,
+        "foot": 0.3048, "feet": 0.3048,
+        "ussurveyfoot": 1200 / 3937, "ussurveyfeet": 1200 / 3937, "usft": 1200 / 3937, "ftus": 1200 / 3937,
+        "footus": 1200 / 3937,
+    ]
+
+    /// Returns the CRS, or nil if the file declares none.
+    func system() throws -> ResolvedCRS? {
         let found =
-            try Self.system(sideCar()) ?? named(by: Self.exact)
-            ?? (mapping["grid_mapping_name"] == nil
-                ? nil : Self.system(for: parameters) { Self.wkt(parameters) }) ?? named(by: Self.loose)
-        // A file that was regridded to degrees may keep the attributes of its former system.
+            try Self.system(sideCar()) ?? named(by: Self.standardNames) ?? systemOfParameters
+            ?? named(by: Self.fallbackNames)
+        if found == nil, !axes.areGeographic, let name = mapping["grid_mapping_name"] {
+            throw RasterError(
+                "cannot use \(access.address.onOneLine): its grid mapping \(name.quoted) is unknown or "
+                    + "incomplete; assign a CRS, for example with rioxarray's rio.write_crs"
+            )
+        }
+        // A file that was regridded to degrees may keep the attributes of its former CRS.
         let isStale = axes.areGeographic && found?.isGeographic != true && (found == nil || mapping.isEmpty)
         return isStale ? Self.system(CRS.wgs84.name) : found
     }
 
-    /// GDAL's tools write a system that they assign beside the file.
+    private var systemOfParameters: ResolvedCRS? {
+        guard let name = mapping["grid_mapping_name"]?.lowercased() else { return nil }
+        var parameters = mapping
+        parameters["units"] = axes.coordinates[axes.x]?.header.attributes["units"] ?? "m"
+        // GDAL needs a radius for a rotated pole, although no position depends on it.
+        if name == "rotated_latitude_longitude", mapping["earth_radius"] ?? mapping["semi_major_axis"] == nil
+        {
+            parameters["earth_radius"] = "6371229"
+        }
+        let system = Self.system(for: parameters) { Self.wkt(parameters) }
+        // For a projection that it does not know, GDAL returns the ellipsoid alone.
+        return system?.isGeographic == true && !name.contains("latitude") && !axes.areGeographic
+            ? nil : system
+    }
+
+    /// Returns the CRS that GDAL's tools have assigned in a sidecar file.
     private func sideCar() throws -> String? {
         let file = access.moved { $0 + ".aux.xml" }
-        guard PeerAddress.isOnDisk(file.path), access.fence.allows(file.path),
-            try VirtualFile.found(file.path) != nil
+        guard Location(fileOf: file.path).isOnDisk, access.fence.allows(file.path),
+            try VirtualFile.checkedStatus(file.path) != nil
         else { return nil }
         return String(decoding: try VirtualFile.read(file, limit: 64 << 20), as: UTF8.self).firstMatch(
             of: /<SRS[^>]*>([^<]+)/
         ).map { String($0.1) }
     }
 
-    private func named(by names: [String]) -> System? {
-        holders.flatMap { holder in names.compactMap { holder[$0] } }.lazy.compactMap { text in
+    private func named(by names: [String]) -> ResolvedCRS? {
+        attributeSets.flatMap { attributes in names.compactMap { attributes[$0] } }.lazy.compactMap { text in
             Self.system(
                 Double(text).flatMap { Int(exactly: $0) }.map { "EPSG:\($0)" }
                     ?? text.replacing("+init=", with: ""))
         }.first
     }
 
-    private static func system(_ text: String?) -> System? {
+    private static func system(_ text: String?) -> ResolvedCRS? {
         text.flatMap { text in system(for: ["": text]) { text } }
     }
 
-    private static func system(for key: Attributes, _ text: () -> String?) -> System? {
+    private static func system(for key: Attributes, _ text: () -> String?) -> ResolvedCRS? {
         if let system = known.withLock({ $0[key] }) { return system }
-        guard let text = text(), let own = try? CoordinateSystem(text: text) else { return nil }
-        let system = System(crs: own.crs, isGeographic: own.isGeographic, metresPerUnit: own.metresPerUnit)
+        guard let text = text(), let parsed = try? CoordinateSystem(text: text) else { return nil }
+        let system = ResolvedCRS(
+            crs: parsed.crs, isGeographic: parsed.isGeographic, metresPerUnit: parsed.metresPerUnit)
         known.withLock { known in
             if known.count >= 256 { known = [:] }
             known[key] = system
@@ -111,9 +158,11 @@ struct GridMapping {
         return system
     }
 
-    /// GDAL knows the parameters of CF in its driver for NetCDF alone, so it gets a tiny file with them.
+    /// Converts CF projection parameters to WKT. Only GDAL's NetCDF driver can, so it is given a tiny file.
     private static func wkt(_ parameters: Attributes) -> String? {
-        let (bytes, path) = (standIn(parameters), "/vsimem/mapping-\(UUID().uuidString).nc")
+        let (bytes, path) = (
+            minimalFile(parameters), Location(.memory, "mapping-\(UUID().uuidString).nc").path
+        )
         guard let copy = VSIMalloc(bytes.count) else { return nil }
         copy.copyMemory(from: bytes, byteCount: bytes.count)
         GDALFileClose(GDALFileTaking(copy, bytes.count, path))
@@ -127,16 +176,16 @@ struct GridMapping {
         }
     }
 
-    /// A file of NetCDF 3 with four pixels.
-    private static func standIn(_ parameters: Attributes) -> [UInt8] {
-        func words(_ numbers: [Int]) -> [UInt8] {
+    /// Builds a NetCDF 3 file of four pixels with these projection parameters.
+    private static func minimalFile(_ parameters: Attributes) -> [UInt8] {
+        func int32s(_ numbers: [Int]) -> [UInt8] {
             numbers.flatMap { withUnsafeBytes(of: UInt32($0).bigEndian, Array.init) }
         }
         func doubles(_ numbers: [Double]) -> [UInt8] {
             numbers.flatMap { withUnsafeBytes(of: $0.bitPattern.bigEndian, Array.init) }
         }
         func text(_ text: String) -> [UInt8] {
-            words([text.utf8.count]) + Array(text.utf8) + [UInt8](repeating: 0, count: -text.utf8.count & 3)
+            int32s([text.utf8.count]) + Array(text.utf8) + [UInt8](repeating: 0, count: -text.utf8.count & 3)
         }
         let (chars, double, dimensionList, variableList, attributeList) = (2, 6, 10, 11, 12)
         let units = parameters["units"] ?? ""
@@ -151,21 +200,21 @@ struct GridMapping {
         ]
         func header(_ start: Int) -> [UInt8] {
             var parts = [
-                [0x43, 0x44, 0x46, 1], words([0, dimensionList, 2]), text("y"), words([2]), text("x"),
-                words([2, 0, 0, variableList, 4]),
+                [0x43, 0x44, 0x46, 1], int32s([0, dimensionList, 2]), text("y"), int32s([2]), text("x"),
+                int32s([2, 0, 0, variableList, 4]),
             ]
             for (place, (name, dimensions, attributes)) in variables.enumerated() {
                 parts += [
-                    text(name), words([dimensions.count] + dimensions + [attributeList, attributes.count]),
+                    text(name), int32s([dimensions.count] + dimensions + [attributeList, attributes.count]),
                 ]
                 for (key, value) in attributes {
                     let numbers = attributes.numbers(key)
                     parts +=
                         numbers.isEmpty
-                        ? [text(key), words([chars]), text(value)]
-                        : [text(key), words([double, numbers.count]), doubles(numbers)]
+                        ? [text(key), int32s([chars]), text(value)]
+                        : [text(key), int32s([double, numbers.count]), doubles(numbers)]
                 }
-                parts.append(words([double, 8 << dimensions.count, start + 16 * place]))
+                parts.append(int32s([double, 8 << dimensions.count, start + 16 * place]))
             }
             return parts.flatMap(\.self)
         }

@@ -1,16 +1,18 @@
-// What planning looks at besides pixels, by the ways that a `SourceOpener` gives: messages name the files by
-// their own addresses.
+public import Files
+
+// Overloads of the file operations that take a `SourceAccess`. They apply its credentials, and name the file
+// in errors by its original path or URL.
 
 extension VirtualFile {
-    /// nil when there is nothing.
+    /// Returns the status of a file, or nil if it does not exist.
     public static func status(_ file: SourceAccess) -> Status? { file.use { status(file.path) } }
 
-    /// Has a file's server asked again before anything that it gave for an earlier plan is used.
+    /// Makes the next read check with the server before it uses data that was cached for an earlier plan.
     public static func revalidate(_ file: SourceAccess) {
-        Downloads.revalidate(ServerFile.whole(file.path), from: ReadWatch.current?.began ?? .now)
+        Downloads.revalidate(ServerFile.container(file.path), from: ReadWatch.current?.began ?? .now)
     }
 
-    /// Lets GDAL ask a server anew for a file.
+    /// Drops the cached status of a remote file.
     public static func forget(_ file: SourceAccess) { forget(file.path) }
 
     /// - Throws: `RasterError` when it is a pipe, a socket or a device.
@@ -18,9 +20,9 @@ extension VirtualFile {
         try refuseSpecial(file.path, called: file.address)
     }
 
-    /// Names in a folder, as `list(_:)` of its path has them.
+    /// Returns the sorted names in a folder.
     ///
-    /// - Throws: `RasterError` when it is no folder or cannot be read.
+    /// - Throws: `RasterError` when it is not a folder or cannot be read.
     public static func list(_ folder: SourceAccess) throws -> [String] {
         try folder.use { try list(folder.path, called: folder.address) }
     }
@@ -50,6 +52,15 @@ extension VirtualFile {
 }
 
 extension Dataset {
-    /// Whether GDAL knows a file's format as one of rasters.
+    /// Returns whether GDAL recognises the file as a raster.
     public static func isRaster(_ file: SourceAccess) -> Bool { file.use { isRaster(file.path) } }
+}
+
+extension MetadataElement {
+    /// Reads and parses a file of at most `sizeLimit` bytes.
+    ///
+    /// - Throws: `RasterError` when the file cannot be read or is not XML.
+    public init(reading file: SourceAccess) throws {
+        try self.init(parsing: VirtualFile.read(file, limit: Self.sizeLimit), called: file.address)
+    }
 }

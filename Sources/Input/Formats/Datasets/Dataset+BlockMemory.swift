@@ -1,5 +1,7 @@
 import CGDAL
+import Files
 
+/// Estimates the extra memory that files with very large blocks need.
 extension Dataset {
     /// The blocks of ordinary files are smaller, and covered by the memory of a task.
     private static let largeBlock = 8 << 20
