@@ -1,45 +1,46 @@
 import CGDAL
 import CKernels
-import Mosaic
+import Files
+import Requests
 
-/// The blocks of a JPEG 2000 file of one band, as Sentinel-2 has them, decoded by our own kernels: the same
-/// samples as GDAL's in a fraction of its time.
+/// Decodes the tiles of a single-band JPEG 2000 file, such as Sentinel-2's, with our own decoder. It gives
+/// the same samples as GDAL in a fraction of the time.
 ///
-/// Only for what `jpeg2000.h` names, and where the file's tiles are GDAL's blocks. Whatever else comes up,
-/// damage among it, is left to GDAL, which has the words for it.
+/// It supports the features listed in `jpeg2000.h`, if the file's tiles are GDAL's blocks. Other files,
+/// including damaged ones, are left to GDAL, which reports the errors.
 final class Jpeg2000Tiles {
-    /// Where the parts of a tile lie.
-    private struct Place {
+    /// The byte ranges of a tile's tile-parts.
+    private struct TileParts {
         var parts: [Range<Int>] = []
-        /// 0 where no part tells.
+        /// The declared number of tile-parts, or 0 if it is unknown.
         var count = 0
     }
 
     private let dataset: Dataset
-    private let file: OpaqueFile
+    private let file: RandomAccessFile
     private var header: arb_jp2_header
-    private var places: [UInt32: Place] = [:]
-    /// Where the next part begins of which the place is not known; nil behind the last.
-    private var end: Int?
+    private var tileParts: [UInt32: TileParts] = [:]
+    /// The offset of the next tile-part to scan, or nil once all are known.
+    private var nextScanOffset: Int?
 
-    /// How many steps of the wavelet can be left out: tiles must not end within a sample.
+    /// How many wavelet levels can be skipped to halve the resolution. Tiles must not end within a sample.
     var halvings: Int {
         let sides = [(header.tile_width, header.width), (header.tile_height, header.height)]
         let tiled = sides.filter { $0 < $1 }.map(\.0.trailingZeroBitCount)
         return min(Int(header.levels), tiled.min() ?? 32)
     }
 
-    /// nil when the file is not of that kind.
+    /// Returns nil if the file has an unsupported format.
     ///
-    /// - Parameter halvings: steps of the wavelet that are left out.
+    /// - Parameter halvings: the number of wavelet levels to skip.
     init?(dataset: Dataset, sample: SampleType, blockWidth: Int, blockHeight: Int, halvings: Int = 0) {
         guard dataset.driver == "JP2OpenJPEG", dataset.bandCount == 1,
-            let file = OpaqueFile(opening: dataset.path)
+            let file = RandomAccessFile(opening: dataset.path)
         else { return nil }
         var header = arb_jp2_header()
         var start: [UInt8] = []
         var result = ARB_JP2_SHORT
-        // Long metadata may stand before the image.
+        // Long metadata may precede the image, so read more if the header is incomplete.
         for size in [1 << 14, 1 << 18] where result == ARB_JP2_SHORT {
             start = file.piece(at: 0, bytes: size)
             result = arb_jp2_read_header(start, start.count, &header)
@@ -51,34 +52,35 @@ final class Jpeg2000Tiles {
         (self.dataset, self.file, self.header) = (dataset, file, header)
         guard halvings <= self.halvings else { return nil }
         self.header.left_out = UInt8(halvings)
-        end = Int(header.first_part)
+        nextScanOffset = Int(header.first_part)
         readLengths(start)
     }
 
-    /// Takes the places of all parts from the header, where it tells them.
+    /// Reads the positions of all tile-parts from the header, if it lists them.
     private func readLengths(_ start: [UInt8]) {
-        let room = start.count / 2
-        var parts = [arb_jp2_part](repeating: arb_jp2_part(), count: room)
-        let count = arb_jp2_read_lengths(start, &header, &parts, room)
+        let capacity = start.count / 2
+        var parts = [arb_jp2_part](repeating: arb_jp2_part(), count: capacity)
+        let count = arb_jp2_read_lengths(start, &header, &parts, capacity)
         guard count > 0, parts[..<count].allSatisfy({ $0.length > 0 }) else { return }
         var offset = Int(header.first_part)
         for part in parts[..<count] { offset = add(part, at: offset) }
-        end = nil
+        nextScanOffset = nil
     }
 
-    /// - Returns: where the part ends.
+    /// - Returns: the file offset at which the tile-part ends.
     private func add(_ part: arb_jp2_part, at offset: Int) -> Int {
         let end = offset + Int(part.length)
-        var place = places[part.tile] ?? Place()
-        place.parts.append(offset..<end)
-        place.count = max(place.count, Int(part.parts))
-        places[part.tile] = place
+        var entry = tileParts[part.tile] ?? TileParts()
+        entry.parts.append(offset..<end)
+        entry.count = max(entry.count, Int(part.parts))
+        tileParts[part.tile] = entry
         return end
     }
 
-    /// Where a block lies, if the file's header tells and it is in one piece.
+    /// Returns the byte range of a block, if the file's header lists it and it is contiguous.
     func bytes(column: Int, row: Int) -> Range<Int>? {
-        guard end == nil, let parts = places[tile(column: column, row: row)]?.parts, let first = parts.first,
+        guard nextScanOffset == nil, let parts = tileParts[tile(column: column, row: row)]?.parts,
+            let first = parts.first,
             zip(parts, parts.dropFirst()).allSatisfy({ $0.upperBound == $1.lowerBound })
         else { return nil }
         return first.lowerBound..<parts[parts.count - 1].upperBound
@@ -88,16 +90,16 @@ final class Jpeg2000Tiles {
         UInt32(row * ((Int(header.width) - 1) / Int(header.tile_width) + 1) + column)
     }
 
-    /// Looks for the parts of a tile from where the last search ended.
+    /// Returns the byte ranges of a tile's tile-parts, and continues to scan the file for them if necessary.
     private func parts(of tile: UInt32) -> [Range<Int>] {
-        while let offset = end {
-            if let place = places[tile], place.parts.count == place.count { return place.parts }
+        while let offset = nextScanOffset {
+            if let entry = tileParts[tile], entry.parts.count == entry.count { return entry.parts }
             let start = file.piece(at: offset, bytes: 12)
             var part = arb_jp2_part()
             let isPart = arb_jp2_read_part(start, start.count, &part) == ARB_JP2_DONE && part.length > 0
-            end = isPart ? add(part, at: offset) : nil
+            nextScanOffset = isPart ? add(part, at: offset) : nil
         }
-        return places[tile]?.parts ?? []
+        return tileParts[tile]?.parts ?? []
     }
 
     /// Decodes a block.

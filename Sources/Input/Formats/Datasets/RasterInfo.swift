@@ -1,13 +1,15 @@
+public import Basics
 import CGDAL
-public import Mosaic
+import Files
+import Projection
+public import Requests
 import Threads
 
-/// What an open raster says of itself: its grid and, for each band, how samples are stored and what they
-/// mean.
+/// The metadata of a raster: its pixel grid and, for each band, how samples are stored and what they mean.
 public struct RasterInfo: Hashable, Sendable {
     /// How one band is stored and what its samples mean.
     public struct Band: Hashable, Sendable {
-        /// From 1.
+        /// The band number, starting at 1.
         public var number: Int
         public var sample: SampleType
         public var nodata: Double?
@@ -22,24 +24,24 @@ public struct RasterInfo: Hashable, Sendable {
         public var blockRows: Int
         /// Columns and rows of each overview, finest first.
         public var overviews: [[Int]]
-        /// Those of `RasterInfo.tagNames` that it has, or that the file has for it.
+        /// The metadata items of the band or its file that `RasterInfo.tagNames` lists.
         public var tags: [String: String] = [:]
-        /// Whether it has a table of colours, or names for its numbers.
+        /// Whether it has a colour table or category names.
         public var hasLegend = false
     }
 
-    /// The bands of a raster. Those of a variable are all alike, and may be millions.
+    /// The bands of a raster. A NetCDF or Zarr variable may have millions, which share one description.
     public struct Bands: RandomAccessCollection, Hashable, Sendable {
-        private let own: [Band]
+        private let stored: [Band]
         public let startIndex = 0
         public let endIndex: Int
 
-        init(_ bands: [Band]) { (own, endIndex) = (bands, bands.count) }
-        init(repeating band: Band, count: Int) { (own, endIndex) = ([band], count) }
+        init(_ bands: [Band]) { (stored, endIndex) = (bands, bands.count) }
+        init(repeating band: Band, count: Int) { (stored, endIndex) = ([band], count) }
 
         /// The band with the number `place + 1`.
         public subscript(place: Int) -> Band {
-            var band = own[own.count == endIndex ? place : 0]
+            var band = stored[stored.count == endIndex ? place : 0]
             band.number = place + 1
             return band
         }
@@ -54,20 +56,20 @@ public struct RasterInfo: Hashable, Sendable {
     public var alpha: Int?
     /// GDAL's `IMAGE_STRUCTURE` metadata: `COMPRESSION`, `INTERLEAVE`, `PREDICTOR` where the driver tells.
     public var structure: [String: String]
-    /// Of a variable of NetCDF or Zarr: its name, and what its bands count.
+    /// The name and the non-spatial axes, if the raster is a NetCDF or Zarr variable.
     public var variable: CubeVariable?
-    /// Of a variable, and of a GeoTIFF whose blocks hold all bands.
+    /// The chunk layout of a variable, or of a GeoTIFF whose blocks hold all bands.
     public var chunks: BandChunks?
-    /// What a raster of several bands says of their dates.
+    /// The metadata items that give the dates of a multi-band raster.
     public var tags: [String: String] = [:]
 
-    /// The attributes of the CF conventions that say what numbers mean, those that our outputs have, and
-    /// those that date a band.
+    /// The metadata items that are kept: the CF attributes that describe values, the tags of Arbutus's
+    /// outputs, and the tags that date a band.
     static let tagNames = [
         "_fillvalue", "missing_value", "valid_range", "valid_min", "valid_max", "scale_factor", "add_offset",
         "units", "unit", "flag_values", "flag_masks", "arbutus_version", "kind", "period", "start_datetime",
         "end_datetime", "grib_element", "grib_short_name", "grib_valid_time", "grib_unit", "netcdf_dim_time",
-        "netcdf_varname",
+        "netcdf_varname", "valid_range_type",
     ]
 }
 
@@ -78,11 +80,11 @@ extension Dataset {
     ///   or stored south-up, and one with samples that are no real numbers of at most 64 bits.
     public func describe() throws -> RasterInfo {
         try access.use {
-            let isTiff = driver == "GTiff" && !PeerAddress.isArchived(path)
+            let isTiff = driver == "GTiff" && !Location(path).isArchived
             let directory = isTiff ? GDALRuntime.capturing { TiffEntries(opening: path) }.value : nil
             var info = try description(directory)
             let isRaw = TiffLayout.remember(self, as: info.file, directory)
-            if isRaw, PeerAddress.isOnDisk(path) { info.file.hasRawBlocks = true }
+            if isRaw, Location(fileOf: path).isOnDisk { info.file.hasRawBlocks = true }
             info.file.blockMemory = blockMemory
             return info
         }
@@ -98,15 +100,18 @@ extension Dataset {
         }
         // A stack may have the attributes of the first file that it was made of.
         let shared = bandCount == 1 ? Self.tags(of: handle) : [:]
-        // For a GeoTIFF without a unit, GDAL would ask PROJ for that of heights.
+        // For a GeoTIFF without a unit, GDAL would ask PROJ for the vertical unit.
         let hasUnits =
-            directory.map { directory in GDALRuntime.capturing { directory.namesUnit }.value } ?? true
+            directory.map { directory in GDALRuntime.capturing { directory.declaresUnit }.value } ?? true
         let structure = GDALMetadataList(handle, "IMAGE_STRUCTURE")
+        let grib = driver == "GRIB" ? try GribFile(access) : nil
+        let (file, grid) = try (sourceFile(), grid(in: system(directory), grib))
+        var bands = try (1...bandCount).map { try describeBand($0, shared, hasUnit: hasUnits) }
+        for (index, tags) in (try grib?.corrected(bands.map(\.tags)) ?? []).enumerated() {
+            bands[index].tags = tags
+        }
         var info = RasterInfo(
-            file: try sourceFile(), driver: driver, grid: try grid(in: system(directory)),
-            bands: RasterInfo.Bands(
-                try (1...bandCount).map { try describeBand($0, shared, hasUnit: hasUnits) }),
-            alpha: alpha,
+            file: file, driver: driver, grid: grid, bands: RasterInfo.Bands(bands), alpha: alpha,
             structure: StringList.dictionary(structure))
         guard bandCount > 1 else { return info }
         info.tags = Self.tags(of: handle, ["dates", "daysofyear", "time#units", "time#calendar"])
@@ -118,7 +123,8 @@ extension Dataset {
         return info
     }
 
-    /// Whether a block holds one of several bands; formats without blocks of their own say nothing.
+    /// Whether GDAL reports band interleaving, so that a block holds only one band. Formats without blocks of
+    /// their own report no interleaving.
     var isBandInterleaved: Bool {
         GDALGetMetadataItem(handle, "INTERLEAVE", "IMAGE_STRUCTURE").map { String(cString: $0) } == "BAND"
     }
@@ -134,29 +140,29 @@ extension Dataset {
         return String(cString: name)
     }
 
-    private typealias System = (crs: CRS, isGeographic: Bool)
+    private typealias CRSInfo = (crs: CRS, isGeographic: Bool)
 
-    /// The systems of GeoTIFFs by their geokeys. The files of a series have the same, and PROJ takes longer
-    /// for them than GDAL for all else of a file, most of all on a thread that has not used it yet.
-    private static let systems = Monitor(Systems())
+    /// Caches the CRS of GeoTIFFs by their geokeys, which the files of a series share. PROJ takes longer to
+    /// identify a CRS than GDAL takes for the rest of the file, especially on a new thread.
+    private static let systems = Monitor(CRSCache())
 
-    private struct Systems {
-        var known: [[[UInt8]]: System] = [:]
-        /// A thread is at each of these.
-        var asked: Set<[[UInt8]]> = []
+    private struct CRSCache {
+        var known: [[[UInt8]]: CRSInfo] = [:]
+        /// The geokeys that some thread is identifying now.
+        var pending: Set<[[UInt8]]> = []
     }
 
-    private func system(_ directory: TiffEntries?) throws -> System {
+    private func system(_ directory: TiffEntries?) throws -> CRSInfo {
         guard let keys = GDALRuntime.capturing({ directory?.geoKeys }).value, !hasSideCars else {
-            return try ownSystem()
+            return try readCRS()
         }
-        let known = Self.systems.wait { systems -> System?? in
+        let known = Self.systems.wait { systems -> CRSInfo?? in
             if let known = systems.known[keys] { return known }
-            return systems.asked.insert(keys).inserted ? .some(nil) : nil
+            return systems.pending.insert(keys).inserted ? .some(nil) : nil
         }
         if let known { return known }
-        defer { Self.systems.change { _ = $0.asked.remove(keys) } }
-        let system = try ownSystem()
+        defer { Self.systems.change { _ = $0.pending.remove(keys) } }
+        let system = try readCRS()
         Self.systems.withLock { systems in
             if systems.known.count >= 1024 { systems.known = [:] }
             systems.known[keys] = system
@@ -164,15 +170,15 @@ extension Dataset {
         return system
     }
 
-    /// Whether GDAL reads files beside this one: an `.aux.xml` may name another system.
+    /// Whether GDAL reads sidecar files. An `.aux.xml` may override the CRS.
     private var hasSideCars: Bool {
-        guard PeerAddress.isOnDisk(path) else { return false }
+        guard Location(fileOf: path).isOnDisk else { return false }
         let names = GDALRuntime.capturing { GDALGetFileList(handle) }.value
         defer { CSLDestroy(names) }
         return CSLCount(names) != 1
     }
 
-    private func ownSystem() throws -> System {
+    private func readCRS() throws -> CRSInfo {
         guard let reference = GDALGetSpatialRef(handle) else {
 
             let hint =
@@ -188,9 +194,9 @@ extension Dataset {
         return (try CoordinateSystem.canonical(copy, called: "\(shownAddress)"), OSRIsGeographic(copy) != 0)
     }
 
-    private func grid(in system: System) throws -> Grid {
+    private func grid(in system: CRSInfo, _ grib: GribFile?) throws -> Grid {
         var t = [Double](repeating: 0, count: 6)
-        // The last is GDAL's way to say that there is none.
+        // GDAL returns the identity for a file without a geotransform.
         guard GDALGetGeoTransform(handle, &t) == CE_None, t.allSatisfy(\.isFinite), t[1] != 0, t[5] != 0,
             t != [0, 1, 0, 0, 0, 1]
         else {
@@ -212,35 +218,38 @@ extension Dataset {
                 "cannot use \(shownAddress): its grid is \(way); convert it to north-up with "
                     + "gdalwarp, or remove the file from the job")
         }
-        let grid = Grid(
+        var grid = Grid(
             crs: system.crs, originX: t[0], originY: t[3], pixelWidth: t[1], pixelHeight: -t[5],
             columns: columns,
             rows: rows)
-        if system.isGeographic { try checkOnGlobe(grid.bounds) }
+        if let grib { grid = try grib.corrected(grid) }
+        if system.isGeographic { try checkOnGlobe(grid) }
         return grid
     }
 
     /// Degrees may run half a pixel past a pole, as global grids do, and longitudes to 360 or past 180.
-    private func checkOnGlobe(_ bounds: Bounds) throws {
-        guard bounds.top <= 91, bounds.bottom >= -91, bounds.left >= -541, bounds.right <= 541 else {
+    private func checkOnGlobe(_ grid: Grid) throws {
+        let (bounds, limit) = (grid.bounds, max(91, 90.001 + grid.pixelHeight / 2))
+        guard bounds.top <= limit, bounds.bottom >= -limit, bounds.left >= -541, bounds.right <= 541 else {
             throw RasterError(
-                "cannot use \(shownAddress): its coordinate system is in degrees, but its "
-                    + "corners \(bounds.left),\(bounds.bottom) and \(bounds.right),\(bounds.top) are "
-                    + "not on the globe; assign the right one with gdal_edit.py -a_srs EPSG:n, or "
-                    + "remove the file from the job")
+                "cannot use \(shownAddress): its CRS is in degrees, but its corners "
+                    + "\(bounds.left),\(bounds.bottom) and \(bounds.right),\(bounds.top) are not on the "
+                    + "globe; assign the right CRS with gdal_edit.py -a_srs EPSG:n, or remove the file from "
+                    + "the job"
+            )
         }
     }
 
     private static func tags(of object: GDALMajorObjectH, _ names: [String] = RasterInfo.tagNames) -> [String:
         String]
     {
-        // The whole list would need PROJ. GDAL finds a name in any case.
+        // Listing all items would need PROJ. GDAL's lookup by name ignores case.
         names.reduce(into: [:]) { tags, name in
             tags[name] = GDALGetMetadataItem(object, name, nil).map { String(cString: $0) }
         }
     }
 
-    /// The value that a band names for no data, as its samples have it.
+    /// Returns the nodata value of a band, in the range of its sample type.
     static func nodata(of band: GDALRasterBandH) -> Double? {
         var has: Int32 = 0
         let value =
@@ -252,7 +261,7 @@ extension Dataset {
         return has == 0 ? nil : signed([value], of: band)[0]
     }
 
-    /// GDAL before 3.7 gives signed bytes as unsigned ones.
+    /// Converts the values of a signed 8-bit band, which GDAL before 3.7 reports as unsigned.
     static func signed(_ values: [Double], of band: GDALRasterBandH) -> [Double] {
         hidesSign(band) ? values.map { (128...255).contains($0) ? $0 - 256 : $0 } : values
     }
@@ -277,7 +286,7 @@ extension Dataset {
         let sample = try sampleType(of: band, number: number)
         try checkBlock(Int(blockColumns), Int(blockRows), sample)
         let description = GDALGetDescription(band).map { String(cString: $0) } ?? ""
-        let overviewCount = Self.alone(path) { GDALGetOverviewCount(band) }
+        let overviewCount = Self.withoutRemoteSideCars(path) { GDALGetOverviewCount(band) }
         let overviews = (0..<overviewCount).compactMap { index -> [Int]? in
             GDALGetOverview(band, index).map {
                 [Int(GDALGetRasterBandXSize($0)), Int(GDALGetRasterBandYSize($0))]
@@ -297,32 +306,32 @@ extension Dataset {
             hasLegend: GDALGetRasterColorTable(band) != nil || GDALGetRasterCategoryNames(band) != nil)
     }
 
-    /// Refuses blocks that no file of this size has and blocks that no machine should hold: GDAL takes memory
-    /// for a whole one before it reads a byte of it, whatever the job may use.
+    /// Refuses implausible or huge blocks. GDAL allocates a whole block before it reads any of it, regardless
+    /// of the job's memory limit.
     private func checkBlock(_ blockColumns: Int, _ blockRows: Int, _ sample: SampleType) throws {
         let (columns, rows) = size
-        // As real numbers: a file may say anything.
+        // Doubles cannot overflow, whatever sizes the file claims.
         let area = Double(blockColumns) * Double(blockRows)
         let bytes = area * Double(sample.bytes * (isBandInterleaved ? 1 : bandCount))
         guard bytes > Self.usualBlockBytes else { return }
-        // Writers keep their usual blocks, however small the raster is.
+        // Writers keep their usual block size even for a small raster, so a block may exceed the raster.
         guard area <= max(0x1p20, 4 * Double(columns) * Double(rows)) else {
             throw RasterError(
-                "cannot use \(shownAddress): its directory specifies blocks of \(blockColumns) "
+                "cannot use \(shownAddress): its header specifies blocks of \(blockColumns) "
                     + "× \(blockRows) pixels, but the raster has \(columns) × \(rows); restore the "
                     + "file or remove it from the job")
         }
         guard bytes <= Self.maxBlockBytes else {
             throw RasterError(
                 "cannot use \(shownAddress): its blocks of \(blockColumns) × \(blockRows) "
-                    + "pixels take \(Int(bytes / 0x1p20)) MiB each; rewrite it in smaller ones with "
+                    + "pixels take \(Int(bytes / 0x1p20)) MiB each; rewrite it with smaller blocks using "
                     + "gdal_translate -co TILED=YES\(bandCount > 1 ? " -co INTERLEAVE=BAND" : "")")
         }
     }
 
-    /// Blocks up to this size are nothing to ask about.
+    /// Blocks up to this size are accepted without further checks.
     private static let usualBlockBytes = 0x1p26
-    /// A granule of doubles in one strip has less.
+    /// This limit allows a Sentinel-2 granule of doubles in one strip.
     private static let maxBlockBytes = 0x1p30
 
     private func sampleType(of band: GDALRasterBandH, number: Int) throws -> SampleType {
@@ -330,9 +339,11 @@ extension Dataset {
         let name = String(cString: GDALGetDataTypeName(type))
         if type == GDALByte { return Self.hidesSign(band) ? .int8 : .uint8 }
         guard let sample = SampleType(rawValue: name.lowercased()) else {
-            throw RasterError(
-                "cannot use \(shownAddress): band \(number) has \(name) samples; convert it to "
-                    + "integers or floating point with gdal_translate -ot Float32")
+            let remedy =
+                GDALDataTypeIsComplex(type) != 0
+                ? ", which are complex numbers; convert them to amplitude or intensity first"
+                : "; convert them with gdal_translate -ot Float32"
+            throw RasterError("cannot use \(shownAddress): band \(number) has \(name) samples\(remedy)")
         }
         return sample
     }

@@ -1,13 +1,15 @@
+import Basics
 import CGDAL
 import CKernels
+import Files
 import Foundation
-import Mosaic
+import Platform
 
-/// The blocks of a tiled deflate GeoTIFF band, read as bytes from the file and inflated here.
+/// Reads and inflates the blocks of a deflate-compressed GeoTIFF band without GDAL's decoder.
 ///
-/// Only for what is certain: compression exactly DEFLATE, predictor 1 or 2, little-endian, whole bytes a
-/// sample, one band a block (Reading.md). Length and checksum of each block are compared, which GDAL does
-/// not do: it takes a damaged block that yields too much.
+/// It supports DEFLATE with predictor 1 or 2, little-endian samples of whole bytes or 9 to 15 bits, and one
+/// band per block (Reading.md). It verifies the length and checksum of each block, whereas GDAL accepts a
+/// damaged block that yields too many bytes.
 final class RawBlocks {
     /// How the blocks are stored.
     struct Format: Sendable {
@@ -15,26 +17,31 @@ final class RawBlocks {
         let height: Int
         let sampleBytes: Int
         let hasPredictor: Bool
+        /// The bits per sample, if they are not a multiple of 8.
+        let packedBits: Int?
 
-        /// Reads the format of a file that planning has found to be of that kind.
+        /// Reads the format of a file that the planner has found to be supported.
         init?(_ directory: TiffEntries, _ index: TiffBlockIndex) {
             (width, height) = (index.width, index.height)
-            (sampleBytes, hasPredictor) = (
-                (directory.side(.bitsPerSample) ?? 0) / 8, directory.side(.predictor) == 2
-            )
-            guard sampleBytes > 0, width * height <= 1 << 24 else { return nil }
+            let bits = directory.positiveInt(.bitsPerSample) ?? 0
+            (sampleBytes, packedBits) = ((bits + 7) / 8, bits % 8 == 0 ? nil : bits)
+            hasPredictor = directory.positiveInt(.predictor) == 2
+            guard sampleBytes > 0, packedBits == nil || sampleBytes == 2, width * height <= 1 << 24 else {
+                return nil
+            }
         }
 
-        /// nil when the band is not of that kind.
+        /// Returns nil if the band has an unsupported format.
         init?(_ dataset: Dataset, band: GDALRasterBandH) {
             let (handle, type) = (dataset.handle, GDALGetRasterDataType(band))
             sampleBytes = Int(GDALGetDataTypeSizeBytes(type))
+            packedBits = RawBlocks.item("NBITS", band, "IMAGE_STRUCTURE").map { Int($0) ?? 0 }
             guard dataset.driver == "GTiff",
                 RawBlocks.item("COMPRESSION", handle, "IMAGE_STRUCTURE") == "DEFLATE",
                 dataset.bandCount == 1 || dataset.isBandInterleaved,
-                RawBlocks.item("NBITS", band, "IMAGE_STRUCTURE") == nil,
                 let predictor = Int(RawBlocks.item("PREDICTOR", handle, "IMAGE_STRUCTURE") ?? "1"),
                 (1...2).contains(predictor),
+                packedBits.map({ (9...15).contains($0) && type == GDT_UInt16 && predictor == 1 }) ?? true,
                 predictor == 1 || (GDALDataTypeIsInteger(type) != 0 && sampleBytes <= 4)
             else { return nil }
             var (width, height): (Int32, Int32) = (0, 0)
@@ -45,30 +52,31 @@ final class RawBlocks {
     }
 
     private let access: SourceAccess
-    private let file: OpaqueFile
+    private let file: RandomAccessFile
     private let beginning: [UInt8]
     private let sampleBytes: Int
     private let hasPredictor: Bool
+    private let packedBits: Int?
     private let width: Int
     private let height: Int
-    /// Of the raster.
+    /// The size of the raster.
     private let columns: Int
     private let rows: Int
 
     /// - Parameter beginning: the file's first bytes, where they are known.
     init(
-        _ format: Format, columns: Int, rows: Int, in file: OpaqueFile, by access: SourceAccess,
+        _ format: Format, columns: Int, rows: Int, in file: RandomAccessFile, by access: SourceAccess,
         beginning: [UInt8] = []
     ) {
         (self.rows, self.file, self.access, self.beginning) = (rows, file, access, beginning)
-        self.columns = columns
+        (self.columns, packedBits) = (columns, format.packedBits)
         (width, height) = (format.width, format.height)
         (sampleBytes, hasPredictor) = (format.sampleBytes, format.hasPredictor)
     }
 
-    /// nil when the file is not of that kind.
+    /// Returns nil if the file has an unsupported format.
     convenience init?(dataset: Dataset, band: GDALRasterBandH) {
-        guard let format = Format(dataset, band: band), let file = OpaqueFile(opening: dataset.path),
+        guard let format = Format(dataset, band: band), let file = RandomAccessFile(opening: dataset.path),
             file.isLittleEndianTiff
         else { return nil }
         self.init(
@@ -76,19 +84,19 @@ final class RawBlocks {
             in: file, by: dataset.access)
     }
 
-    /// Inflates the block that lies at `place` into `target` and undoes its predictor.
+    /// Inflates the block at `byteRange` into `target`, and undoes its predictor.
     func decode(
-        _ place: Range<Int>, column: Int, row: Int, into target: UnsafeMutableRawBufferPointer,
+        _ byteRange: Range<Int>, column: Int, row: Int, into target: UnsafeMutableRawBufferPointer,
         with tools: DecodingTools
     ) throws {
         let size = width * height * sampleBytes
-        let (offset, length) = (place.lowerBound, place.count)
+        let (offset, length) = (byteRange.lowerBound, byteRange.count)
         guard length <= size * 2 + 65_536 else {
-            throw failure(column, row, "its directory specifies \(length) bytes, more than a block can have")
+            throw failure(column, row, "its block index specifies \(length) bytes, too many for one block")
         }
         let compressed = tools.compressed(atLeast: length)
-        if place.upperBound <= beginning.count {
-            compressed.copyBytes(from: beginning[place])
+        if byteRange.upperBound <= beginning.count {
+            compressed.copyBytes(from: beginning[byteRange])
         } else {
             let outcome = GDALRuntime.capturing {
                 file.read(into: compressed.baseAddress!, at: offset, count: length)
@@ -99,36 +107,77 @@ final class RawBlocks {
             }
         }
         // A block at the edge is padded, and nobody reads its samples beyond the raster.
-        let inside = min(width, columns - column * width)
-        let end = target.baseAddress! + bytes(inRowsOf: row)
-        func undoPredictor(_ piece: UnsafeMutableRawBufferPointer) {
-            guard hasPredictor, let first = piece.baseAddress else { return }
-            for line in stride(from: first, to: min(end, first + piece.count), by: width * sampleBytes) {
-                sum(inside, at: line)
-            }
+        let (validColumns, lines) = (min(width, columns - column * width), min(height, rows - row * height))
+        let stored = buffer(for: target, tools)
+        func finish(_ piece: UnsafeMutableRawBufferPointer) {
+            let first = (piece.baseAddress! - stored.baseAddress!) / rowBytes
+            restore(
+                (first..<first + piece.count / rowBytes).clamped(to: 0..<lines), validColumns, from: stored,
+                into: target)
         }
         do {
             try tools.inflate(
                 UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer(compressed)[..<length]),
-                into: UnsafeMutableRawBufferPointer(rebasing: target[..<size]), sampleBytes: sampleBytes,
-                rowBytes: width * sampleBytes, padding: size - bytes(inRowsOf: row) / width * inside,
-                finish: undoPredictor)
+                into: stored, sampleBytes: packedBits == nil ? sampleBytes : 1,
+                rowBytes: rowBytes, padding: stored.count - lines * rowBytes * validColumns / width,
+                finish: finish)
         } catch {
             // The last strip of a file without tiles holds only the rows that there are.
-            guard case InflateError.wrongLength(_, found: bytes(inRowsOf: row)) = error else {
+            guard case InflateError.wrongLength(_, found: lines * rowBytes) = error else {
                 throw failure(column, row, "\(error)")
             }
-            undoPredictor(UnsafeMutableRawBufferPointer(rebasing: target[..<size]))
+            finish(stored)
         }
     }
 
-    /// Bytes of the rows of block row `row` that lie inside the raster.
-    private func bytes(inRowsOf row: Int) -> Int {
-        min(height, rows - row * height) * width * sampleBytes
+    /// Returns the samples of the whole rows that the beginning of a block holds, or nil if it is unreadable.
+    func leadingSamples(in bytes: Range<Int>, column: Int, row: Int) -> [UInt16]? {
+        let (compressed, tools) = (file.piece(at: bytes.lowerBound, bytes: bytes.count), DecodingTools())
+        guard sampleBytes == 2, compressed.count == bytes.count else { return nil }
+        let validColumns = min(width, columns - column * width)
+        var samples = [UInt16](repeating: 0, count: width * height)
+        let lines = samples.withUnsafeMutableBytes { target -> Range<Int>? in
+            let stored = buffer(for: target, tools)
+            guard let count = Inflater().inflate(beginning: compressed, into: stored) else { return nil }
+            let lines = 0..<min(count / rowBytes, rows - row * height)
+            withExtendedLifetime(tools) { restore(lines, validColumns, from: stored, into: target) }
+            return lines
+        }
+        return lines.map { Array($0.map { samples[($0 * width)...].prefix(validColumns) }.joined()) }
     }
 
-    /// Turns so many differences of a row into samples.
-    private func sum(_ count: Int, at base: UnsafeMutableRawPointer) {
+    /// Each row begins at a whole byte.
+    private var rowBytes: Int { (width * (packedBits ?? 8 * sampleBytes) + 7) / 8 }
+
+    /// Returns where to inflate a block. Only packed samples need a buffer of their own.
+    private func buffer(for target: UnsafeMutableRawBufferPointer, _ tools: DecodingTools)
+        -> UnsafeMutableRawBufferPointer
+    {
+        let size = rowBytes * height
+        return UnsafeMutableRawBufferPointer(
+            rebasing: (packedBits == nil ? target : tools.chunks(size + 16))[..<size])
+    }
+
+    /// Undoes the predictor or the packing for the first `count` samples of some rows.
+    private func restore(
+        _ lines: Range<Int>, _ count: Int, from stored: UnsafeMutableRawBufferPointer,
+        into target: UnsafeMutableRawBufferPointer
+    ) {
+        guard hasPredictor || packedBits != nil else { return }
+        for line in lines {
+            let start = target.baseAddress! + line * width * sampleBytes
+            if let packedBits {
+                arb_unpack_samples(
+                    stored.baseAddress! + line * rowBytes, UInt32(packedBits),
+                    start.assumingMemoryBound(to: UInt16.self), count)
+            } else {
+                undoPredictor(count, at: start)
+            }
+        }
+    }
+
+    /// Undoes the horizontal differencing (predictor 2) of the first `count` samples of a row.
+    private func undoPredictor(_ count: Int, at base: UnsafeMutableRawPointer) {
         switch sampleBytes {
         case 1: arb_predictor2_undo_u8(base.assumingMemoryBound(to: UInt8.self), count, 1, 1)
         case 2: arb_predictor2_undo_u16(base.assumingMemoryBound(to: UInt16.self), count, 1, 1)
@@ -136,7 +185,7 @@ final class RawBlocks {
         }
     }
 
-    /// Where a block of a TIFF's band lies in the file; nil when GDAL does not tell.
+    /// Returns the byte range of a block of a TIFF's band, or nil if GDAL does not report it.
     static func bytes(column: Int, row: Int, of band: GDALRasterBandH) -> Range<Int>? {
         func number(_ name: String) -> Int? {
             item("\(name)_\(column)_\(row)", band, "TIFF").flatMap(Int.init)

@@ -1,41 +1,43 @@
+import Basics
 import CGDAL
+package import Files
 import Foundation
-import Mosaic
 
-// What a raster leads GDAL to read besides itself.
+// Checks that the files which GDAL opens indirectly, such as sidecar files and the sources of a VRT, are
+// inside the folders that jobs may read (the scene roots).
 
 extension SceneFence {
-    /// Endings of the files that GDAL reads beside a raster, and beside a vector file.
-    static let besideRasters = [".aux.xml", ".aux", ".msk", ".ovr", ".hdr", ".prj", ".tfw", ".j2w", ".wld"]
-    package static let besideVectors = [
+    /// The suffixes of the sidecar files of rasters and of vector files.
+    static let rasterSideCars = [".aux.xml", ".aux", ".msk", ".ovr", ".hdr", ".prj", ".tfw", ".j2w", ".wld"]
+    package static let vectorSideCars = [
         ".shp", ".shx", ".dbf", ".prj", ".cpg", ".qix", ".sbn", "-wal", "-journal",
     ]
 
-    /// - Throws: `RasterError` when the file, or one beside it with one of these endings, lies outside.
+    /// - Throws: `RasterError` when the file, or a sidecar with one of these suffixes, is outside the roots.
     package func check(_ path: String, beside endings: [String]) throws {
         guard isSet else { return }
         guard allows(path) else { throw RasterError(Self.refusal(path)) }
         let file = SubdatasetName(path)?.file ?? path
-        guard !file.hasPrefix("/vsi") else { return }
+        guard !Location(file).isVirtual else { return }
         let dot = file.lastIndex { $0 == "." || $0 == "/" }.flatMap { file[$0] == "." ? $0 : nil }
         for stem in [file] + (dot.map { [String(file[..<$0])] } ?? []) {
             for name in endings.flatMap({ [stem + $0, stem + $0.uppercased()] }) {
-                var facts = stat()
-                guard lstat(name, &facts) == 0, !allows(name) else { continue }
+                var status = stat()
+                guard lstat(name, &status) == 0, !allows(name) else { continue }
                 throw Self.refusal(of: path, naming: name)
             }
         }
     }
 
-    /// - Throws: `RasterError` for a raster that names a file outside, itself or through other rasters.
+    /// - Throws: `RasterError` when a raster refers to a file outside the roots, directly or indirectly.
     func check(_ dataset: Dataset) throws {
         guard isSet else { return }
         var (waiting, known) = ([dataset], Set([dataset.path]))
         while let next = waiting.popLast() {
             for name in next.namedFiles where known.insert(name).inserted {
                 guard allows(name) else { throw Self.refusal(of: dataset.address, naming: name) }
-                try check(name, beside: Self.besideRasters)
-                // One that cannot be read leads nowhere, and its reader is told why.
+                try check(name, beside: Self.rasterSideCars)
+                // An unreadable file cannot lead to others, and its reader will report the error.
                 guard (try? VirtualFile.isTiff(name)) == false,
                     let inner = try? Dataset(opening: name)
                 else { continue }
@@ -52,7 +54,7 @@ extension SceneFence {
 }
 
 extension Dataset {
-    /// The files whose names are written in this one.
+    /// The other files that this dataset refers to by name.
     fileprivate var namedFiles: [String] {
         GDALRuntime.capturing {
             let overviews = GDALGetMetadataItem(handle, "OVERVIEW_FILE", "OVERVIEWS").map {
@@ -82,9 +84,9 @@ extension Dataset {
             let name = String(cString: plain)
             let part = SubdatasetName(name)
             let file = part?.file ?? name
-            if file.hasPrefix("http://") || file.hasPrefix("https://") { return "/vsicurl/" + file }
+            if file.hasPrefix("http://") || file.hasPrefix("https://") { return Location(.web, file).path }
             let isRelative = element[..<end].contains("relativeToVRT=\"1\"") && !file.hasPrefix("/")
-            // Other orders to GDAL stay as they are, and no root holds them.
+            // Other GDAL connection strings stay unchanged, so they match no root.
             return isRelative && !file.contains(":/")
                 ? part?.moved(to: "\(folder)/\(file)") ?? "\(folder)/\(file)" : name
         }

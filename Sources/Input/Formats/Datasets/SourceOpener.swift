@@ -1,55 +1,57 @@
+import Basics
+public import Files
 import Foundation
-public import Mosaic
+public import Requests
 import Synchronization
 
-/// Says how this process reads a file. Planning, rendering and the child process that renders for a node ask
-/// it, and nothing else decides where a file's bytes come from.
+/// Decides how this process reaches a source file: locally, on another node, or by a signed URL. Planning and
+/// rendering, also in a node's child process, rely on it alone.
 public protocol SourceOpener: Sendable {
-    /// The way to a file now. Called on threads that may wait: it may look at disks, or ask a service.
+    /// Returns a currently valid access to a file. It may block on a disk or a signing service.
     ///
-    /// - Parameter former: an access that was refused or is about to end, and is to be made anew; who has no
-    ///   other gives the same again.
-    /// - Throws: a sentence when there is no way.
+    /// - Parameter former: a refused or expiring access to renew. It is returned again if there is no other.
+    /// - Throws: an error for the user when the file cannot be reached.
     func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess
 }
 
 extension SourceOpener {
-    /// The way to a file now.
+    /// Returns a currently valid access to a file.
     public func access(to file: SourceFile) throws -> SourceAccess { try access(to: file, insteadOf: nil) }
 
-    /// Whether a file is read from another node. If there is no way to it, its reader says why.
+    /// Whether a file is read from another node. Errors are left for the file's reader to report.
     public func isOnPeer(_ file: SourceFile) -> Bool {
-        guard PeerAddress.isOnDisk(file.address), case .peer = try? access(to: file).way else { return false }
+        guard Location(fileOf: file.address).isOnDisk, case .peer = try? access(to: file).way else {
+            return false
+        }
         return true
     }
 
-    /// Opens a raster, once more when its server refuses an access that can be made anew.
+    /// Opens a raster. If the server denies access, it retries once with renewed credentials.
     ///
     /// - Throws: `RasterError` when it cannot be opened.
     public func open(_ file: SourceFile) throws -> Dataset {
         let access = try access(to: file)
-        file.forgetFormer(at: access.path)
-        let mark = ReadWatch.mark
+        file.dropStaleCache(at: access.path)
+        let mark = ReadWatch.faultCount
         do {
             return try Dataset(opening: access)
         } catch let error as RasterError where error.failure?.isRefusal == true {
             let fresh = try self.access(to: file, insteadOf: access)
             guard fresh != access else { throw error }
-            ReadWatch.retry(since: mark)
+            ReadWatch.discardFaults(since: mark)
             return try Dataset(opening: fresh)
         }
     }
 
-    /// The same for a file of a plan.
+    /// Opens a raster, and checks it against the plan.
     ///
-    /// - Throws: `RasterError` also when it is not the planned one any more.
-    func open(planned file: SourceFile) throws -> Dataset { try open(file).checked(as: file) }
+    /// - Throws: `RasterError` also when it has changed since planning.
+    package func open(planned file: SourceFile) throws -> Dataset { try open(file).checked(as: file) }
 }
 
-/// Where the files of a plan are, as planning found out. Whoever has it reads them there; a file that is
-/// missing in it is read at its address.
+/// The locations of a plan's files, as the planner found them. An unlisted file is read at its address.
 public struct SourceLocations: SourceOpener, Codable, Hashable {
-    /// On whose disks files lie, by their addresses.
+    /// The node that provides each file, by the file's address.
     public var disks: [String: PeerDisk]
     /// Paths with the signatures that the user or an item gave, by the addresses without them.
     public var signed: [String: String]
@@ -58,13 +60,13 @@ public struct SourceLocations: SourceOpener, Codable, Hashable {
         (self.disks, self.signed) = (disks, signed)
     }
 
-    /// The way that planning found; there is no other.
+    /// Returns the access that the planner found, which cannot be renewed.
     public func access(to file: SourceFile, insteadOf former: SourceAccess?) -> SourceAccess {
         if let disk = disks[file.address] { return SourceAccess(file.address, by: .peer(disk)) }
         return SourceAccess(file.address, by: signedPath(file.address).map { .signed($0) } ?? .direct)
     }
 
-    /// Takes down a path as it was written.
+    /// Records the signature of a path, if it has one.
     ///
     /// - Returns: the file's own address, without a signature.
     public mutating func take(_ path: String) -> String {
@@ -72,7 +74,7 @@ public struct SourceLocations: SourceOpener, Codable, Hashable {
         guard address != path else { return path }
         if let part = SubdatasetName(path) {
             _ = take(part.file)
-        } else if let archive = PeerAddress.archive(path) {
+        } else if let archive = Location(path).archive {
             _ = take(archive)
         } else {
             signed[address] = path
@@ -85,28 +87,28 @@ public struct SourceLocations: SourceOpener, Codable, Hashable {
         guard !signed.isEmpty else { return nil }
         if let path = signed[address] { return path }
         if let part = SubdatasetName(address) { return signedPath(part.file).map(part.moved) }
-        guard let archive = PeerAddress.archive(address), let path = signed[archive],
+        guard let archive = Location(address).archive, let path = signed[archive],
             let place = address.firstRange(of: archive)
         else { return nil }
-        // GDAL tells the end of such an archive's address by braces alone.
+        // GDAL can find the end of a signed archive URL only if the URL is enclosed in braces.
         let member = address[place.upperBound...].drop { $0 == "}" }
-        return "\(address.prefix("/vsizip/".count)){\(path)}\(member)"
+        return Location(path).opened(as: Location(address).fileSystem, inBraces: true).path + member
     }
 }
 
 /// Asks another opener once for each file, however many threads read it, and again when an access was refused
-/// or is about to end.
-public final class RememberedAccesses: SourceOpener {
+/// or is about to expire.
+public final class CachingSourceOpener: SourceOpener {
     private let opener: any SourceOpener
     private let known = Mutex<[String: SourceAccess]>([:])
 
     public init(_ opener: any SourceOpener) { self.opener = opener }
 
-    /// The way that was found before, unless it is `former` or about to end.
+    /// Returns the cached access, unless it is `former` or about to expire.
     public func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
         let found = known.withLock { $0[file.address] }
-        // Another thread may have had it made anew meanwhile.
-        if let found, found != former, !found.isEnding { return found }
+        // Another thread may have renewed the access meanwhile.
+        if let found, found != former, !found.isExpiring { return found }
         let fresh = try opener.access(to: file, insteadOf: former ?? found)
         known.withLock { $0[file.address] = fresh }
         return fresh

@@ -1,47 +1,49 @@
-import Mosaic
+import Basics
+import Files
 
-/// Where the first directory of a TIFF says that blocks lie (TIFF 6.0, sections 2, 8 and 15; BigTIFF).
+/// The offsets and byte counts of the blocks in a TIFF's first directory (TIFF 6.0, sections 2, 8 and 15;
+/// BigTIFF).
 ///
-/// GDAL takes a byte count that it cannot read for 0, and a block of no bytes for one that the file leaves
-/// out, which is nodata: a damaged directory would become a hole that nobody notices.
+/// It also detects a damaged directory. GDAL treats an unreadable byte count as 0, and thus the block as
+/// sparse, which would silently leave nodata in the mosaic.
 struct TiffBlockIndex: Sendable {
     /// Columns × rows of a block.
     let width: Int
     let height: Int
-    private let across: Int
-    /// Blocks of one band, when bands have blocks of their own; 0 when they share them.
-    private let bandBlocks: Int
+    private let blocksPerRow: Int
+    /// The number of blocks per band, or 0 if the bands are interleaved by pixel.
+    private let blocksPerBand: Int
     private let offsets: [Int]
-    /// nil when the file has no such entry: then a block's bytes follow from its size.
+    /// The byte counts are nil if the file omits them. They then follow from the block size.
     private let counts: [Int]?
 
-    /// - Parameter address: what messages call the file.
-    /// - Throws: `RasterError` when the file is no TIFF or its directory cannot be read, be it damaged or the
-    ///   network.
+    /// - Parameter address: the name of the file in error messages.
+    /// - Throws: `RasterError` when the file is not a TIFF, is damaged or cannot be reached.
     init(reading path: String, called address: String) throws {
         let read = GDALRuntime.capturing { TiffEntries(opening: path).flatMap { Self($0) } }
         if let index = read.value {
             self = index
         } else {
-            throw read.carried
+            throw read.pluginError
                 ?? RasterError(
-                    "cannot read \(address.onOneLine): its directory does not specify the "
+                    "cannot read \(address.onOneLine): its TIFF directory does not specify the "
                         + "positions of its blocks; restore the file or remove it from the job. After "
                         + "a network failure, run the job again",
-                    read.failure ?? (PeerAddress.isOnDisk(path) ? .damaged : .unreachable))
+                    read.failure ?? (Location(fileOf: path).isOnDisk ? .damaged : .unreachable))
         }
     }
 
-    /// nil when the directory cannot be read.
+    /// Returns nil if the directory cannot be read.
     init?(_ directory: TiffEntries) {
-        guard let columns = directory.side(.imageWidth), let rows = directory.side(.imageLength) else {
+        guard let columns = directory.positiveInt(.imageWidth), let rows = directory.positiveInt(.imageLength)
+        else {
             return nil
         }
-        width = directory.side(.tileWidth) ?? columns
-        height = directory.side(.tileLength) ?? min(directory.side(.rowsPerStrip) ?? rows, rows)
-        across = (columns + width - 1) / width
+        width = directory.positiveInt(.tileWidth) ?? columns
+        height = directory.positiveInt(.tileLength) ?? min(directory.positiveInt(.rowsPerStrip) ?? rows, rows)
+        blocksPerRow = (columns + width - 1) / width
         let isBandwise = directory.values(.planarConfiguration, most: 1) == [2]
-        bandBlocks = isBandwise ? across * ((rows + height - 1) / height) : 0
+        blocksPerBand = isBandwise ? blocksPerRow * ((rows + height - 1) / height) : 0
         let isTiled = directory.has(.tileOffsets)
         let tag: TiffEntries.Tag = isTiled ? .tileByteCounts : .stripByteCounts
         let sizes = directory.values(tag)
@@ -49,41 +51,41 @@ struct TiffBlockIndex: Sendable {
             sizes != nil || !directory.has(tag)
         else { return nil }
         offsets = places
-        // libtiff counts the bytes of a file's only strip itself where the file says 0.
+        // If the only strip of a file has a byte count of 0, libtiff computes the count itself.
         counts = !isTiled && places.count == 1 && places[0] > 0 && sizes == [0] ? nil : sizes
     }
 
-    /// Whether all blocks of all bands have a place or are left out.
-    var isWhole: Bool { offsets.indices.allSatisfy(isSound) }
+    /// Whether every block has a valid position or is sparse.
+    var isIntact: Bool { offsets.indices.allSatisfy(hasValidEntry) }
 
     /// Blocks of all bands.
     var count: Int { offsets.count }
 
-    /// Where the block ends that ends first.
+    /// The smallest offset at which a block ends.
     var firstEnd: Int { zip(offsets, counts ?? []).map(+).min() ?? .max }
 
-    /// Whether it has so many blocks of this size, each with a place and bytes.
+    /// Whether the file has exactly this number and size of blocks, and none is sparse or damaged.
     func has(_ blocks: Int, of width: Int, by height: Int) -> Bool {
         (self.width, self.height) == (width, height) && offsets.count == blocks && counts?.count == blocks
-            && isWhole && !offsets.contains(0)
+            && isIntact && !offsets.contains(0)
     }
 
-    /// Where a block lies, in a file that `has` all.
+    /// Returns the byte range of a block. The index must have passed `has(_:of:by:)`.
     ///
-    /// - Parameter band: from 1.
+    /// - Parameter band: the band number, starting at 1.
     func bytes(column: Int, row: Int, band: Int) -> Range<Int> {
-        let block = (band - 1) * bandBlocks + row * across + column
+        let block = (band - 1) * blocksPerBand + row * blocksPerRow + column
         return offsets[block]..<offsets[block] + (counts?[block] ?? 0)
     }
 
-    /// The first pixel of a block that touches `window` and of which the directory tells neither where it
-    /// lies nor that it is left out, which is to have no place and no bytes; nil when all is well.
+    /// Returns the first pixel of a block in `window` whose entry is damaged, or nil if there is none. A
+    /// sparse block, whose offset and byte count are both 0, is valid.
     ///
-    /// - Parameter band: from 1.
-    func firstLost(in window: PixelWindow, band: Int) -> (x: Int, y: Int)? {
+    /// - Parameter band: the band number, starting at 1.
+    func firstDamaged(in window: PixelWindow, band: Int) -> (x: Int, y: Int)? {
         for row in window.y / height...(window.endY - 1) / height {
             for column in window.x / width...(window.endX - 1) / width
-            where !isSound((band - 1) * bandBlocks + row * across + column) {
+            where !hasValidEntry((band - 1) * blocksPerBand + row * blocksPerRow + column) {
                 return (column * width, row * height)
             }
         }
@@ -92,11 +94,11 @@ struct TiffBlockIndex: Sendable {
 
     /// The parts of `window` for which the file has no block.
     ///
-    /// - Parameter band: from 1.
-    func leftOut(in window: PixelWindow, band: Int) -> [PixelWindow] {
+    /// - Parameter band: the band number, starting at 1.
+    func sparseWindows(in window: PixelWindow, band: Int) -> [PixelWindow] {
         (window.y / height...(window.endY - 1) / height).flatMap { row in
             (window.x / width...(window.endX - 1) / width).compactMap { column in
-                let block = (band - 1) * bandBlocks + row * across + column
+                let block = (band - 1) * blocksPerBand + row * blocksPerRow + column
                 guard offsets.indices.contains(block), offsets[block] == 0 else { return nil }
                 return PixelWindow(x: column * width, y: row * height, width: width, height: height)
                     .intersection(window)
@@ -104,7 +106,7 @@ struct TiffBlockIndex: Sendable {
         }
     }
 
-    private func isSound(_ block: Int) -> Bool {
+    private func hasValidEntry(_ block: Int) -> Bool {
         guard offsets.indices.contains(block) else { return false }
         guard let counts else { return offsets[block] > 0 }
         return counts.indices.contains(block) && (offsets[block] == 0) == (counts[block] == 0)

@@ -1,4 +1,6 @@
-/// The entries of a TIFF's first directory (TIFF 6.0, section 2; BigTIFF).
+import Files
+
+/// Reads the tags in the first image file directory of a TIFF (TIFF 6.0, section 2; BigTIFF).
 struct TiffEntries {
     enum Tag: Int {
         case imageWidth = 256
@@ -20,55 +22,56 @@ struct TiffEntries {
         case gdalMetadata = 42112
     }
 
-    let file: OpaqueFile
+    let file: RandomAccessFile
     let isLittleEndian: Bool
-    private var entries: [Int: (type: Int, count: Int, place: Int)] = [:]
+    private var entries: [Int: (type: Int, count: Int, offset: Int)] = [:]
 
-    /// nil when the file cannot be opened or is no TIFF.
+    /// Returns nil if the file cannot be opened or is not a TIFF.
     init?(opening path: String) {
-        guard let file = OpaqueFile(opening: path) else { return nil }
+        guard let file = RandomAccessFile(opening: path) else { return nil }
         let head = file.piece(at: 0, bytes: 16)
         guard head.count >= 8, head[0] == head[1],
             head[0] == UInt8(ascii: "I") || head[0] == UInt8(ascii: "M")
         else { return nil }
         (self.file, isLittleEndian) = (file, head[0] == UInt8(ascii: "I"))
+        // The version is 42 for classic TIFF, and 43 for BigTIFF.
         switch number(head, at: 2, bytes: 2) {
-        case 42: read(at: number(head, at: 4, bytes: 4), countBytes: 2, placeBytes: 4)
-        case 43: read(at: number(head, at: 8, bytes: 8), countBytes: 8, placeBytes: 8)
+        case 42: read(at: number(head, at: 4, bytes: 4), countBytes: 2, offsetBytes: 4)
+        case 43: read(at: number(head, at: 8, bytes: 8), countBytes: 8, offsetBytes: 8)
         default: return nil
         }
     }
 
-    private mutating func read(at directory: Int?, countBytes: Int, placeBytes: Int) {
+    private mutating func read(at directory: Int?, countBytes: Int, offsetBytes: Int) {
         guard let directory,
             let count = number(file.piece(at: directory, bytes: countBytes), at: 0, bytes: countBytes)
         else { return }
-        let size = 4 + 2 * placeBytes
+        let size = 4 + 2 * offsetBytes
         let list = file.piece(at: directory + countBytes, bytes: min(count, 4096) * size)
         for start in stride(from: 0, to: list.count, by: size) {
-            let inside = start + 4 + placeBytes
+            let valueField = start + 4 + offsetBytes
             guard let tag = number(list, at: start, bytes: 2),
                 let type = number(list, at: start + 2, bytes: 2),
-                let values = number(list, at: start + 4, bytes: placeBytes)
+                let values = number(list, at: start + 4, bytes: offsetBytes)
             else { return }
-            let isInside = Self.bytes(of: type) * values <= placeBytes
+            let isInline = Self.bytes(of: type) * values <= offsetBytes
             guard
-                let place = isInside
-                    ? directory + countBytes + inside : number(list, at: inside, bytes: placeBytes)
+                let offset = isInline
+                    ? directory + countBytes + valueField : number(list, at: valueField, bytes: offsetBytes)
             else { return }
-            // Of a tag that is there twice libtiff takes the first.
-            if entries[tag] == nil { entries[tag] = (type, values, place) }
+            // If a tag occurs twice, libtiff takes the first.
+            if entries[tag] == nil { entries[tag] = (type, values, offset) }
         }
     }
 
     func has(_ tag: Tag) -> Bool { entries[tag.rawValue] != nil }
 
-    /// A number of columns or rows; nil for one that no raster has.
-    func side(_ tag: Tag) -> Int? {
+    /// Returns a tag's first value, or nil if it is missing, 0 or too large for 32 bits with a sign.
+    func positiveInt(_ tag: Tag) -> Int? {
         values(tag, most: 1)?.first.flatMap { (1...Int(Int32.max)).contains($0) ? $0 : nil }
     }
 
-    /// nil when the entry is missing, of a type that places and sizes do not have, or outside the file.
+    /// Returns nil if the tag is missing, does not hold unsigned integers, or points outside the file.
     func values(_ tag: Tag, most: Int = 1 << 24) -> [Int]? {
         guard let entry = entries[tag.rawValue], [3, 4, 16].contains(entry.type),
             let bytes = bytes(tag, most: most)
@@ -80,7 +83,7 @@ struct TiffEntries {
         return numbers.count * size == bytes.count ? numbers : nil
     }
 
-    /// All that says which coordinate system the file has (GeoTIFF 1.1, section 7.1); nil without geokeys.
+    /// The bytes of the tags that define the CRS (GeoTIFF 1.1, section 7.1), or nil without geokeys.
     var geoKeys: [[UInt8]]? {
         let most = 1 << 12
         let tags = [Tag.geoKeys, .geoNumbers, .geoText]
@@ -92,12 +95,12 @@ struct TiffEntries {
     }
 
     /// Whether GDAL's metadata give a band a unit.
-    var namesUnit: Bool { bytes(.gdalMetadata, most: 1 << 20)?.firstRange(of: "unittype".utf8) != nil }
+    var declaresUnit: Bool { bytes(.gdalMetadata, most: 1 << 20)?.firstRange(of: "unittype".utf8) != nil }
 
     private func bytes(_ tag: Tag, most: Int) -> [UInt8]? {
         guard let entry = entries[tag.rawValue] else { return nil }
         let count = min(entry.count, most) * Self.bytes(of: entry.type)
-        let bytes = count > 0 ? file.piece(at: entry.place, bytes: count) : []
+        let bytes = count > 0 ? file.piece(at: entry.offset, bytes: count) : []
         return count > 0 && bytes.count == count ? bytes : nil
     }
 
@@ -111,7 +114,7 @@ struct TiffEntries {
         return value < 1 << 48 ? Int(value) : nil
     }
 
-    /// ASCII, SHORT, LONG, DOUBLE and LONG8; 0 for others.
+    /// Returns the size in bytes of the TIFF types ASCII, SHORT, LONG, DOUBLE and LONG8, and 0 for others.
     private static func bytes(of type: Int) -> Int {
         switch type {
         case 2: 1

@@ -1,30 +1,33 @@
+import Basics
 import CGDAL
-import Mosaic
+import Files
+package import Requests
 import Synchronization
 import Threads
 
-/// All that is needed to read a deflate GeoTIFF raw, without GDAL opening it again (Reading.md, Raw blocks).
+/// The block format and offsets of a deflate GeoTIFF, with which it can be read without GDAL opening it again
+/// (Reading.md, Raw blocks).
 ///
 /// A long series has more files than can stay open, and opening one costs as much as decoding a small block;
 /// at a server it costs a request. So the process remembers what it learnt when it first opened the file.
-struct TiffLayout: Sendable {
+package struct TiffLayout: Sendable {
     let columns: Int
     let rows: Int
     let bandCount: Int
     let format: RawBlocks.Format
     let index: TiffBlockIndex
-    /// The first bytes of a server's file where blocks lie among them, as those of small bands do.
+    /// The first bytes of a remote file, if they contain whole blocks, as with small bands.
     let beginning: [UInt8]
 
-    /// Blocks of a file whose layout is kept, at most: a granule has 1,849 of 256 × 256 pixels.
+    /// Files with more blocks are not cached. A Sentinel-2 granule has 1,849 blocks of 256 × 256 pixels.
     private static let maxBlocks = 4096
-    /// Bytes of all layouts, at most: some thousand dates.
+    /// The size limit of the cache, which is enough for several thousand dates.
     private static let maxBytes = MemoryBudget.shared.part(oneIn: 64, upTo: 24 << 20)
     private static let cache = Mutex<(layouts: [SourceFile: TiffLayout], bytes: Int)>(([:], 0))
 
-    /// nil for a file of another kind, with a mask, or with blocks that are left out or lost.
+    /// Returns nil for an unsupported format, and for a file with a mask or with sparse or damaged blocks.
     private init?(_ dataset: Dataset, _ known: TiffEntries?) {
-        guard dataset.bandCount > 0, !PeerAddress.isArchived(dataset.path),
+        guard dataset.bandCount > 0, !Location(dataset.path).isArchived,
             let band = try? dataset.band(1),
             let format = RawBlocks.Format(dataset, band: band)
         else { return nil }
@@ -37,17 +40,18 @@ struct TiffLayout: Sendable {
             let index = TiffBlockIndex(directory), index.has(blocks, of: format.width, by: format.height)
         else { return nil }
         self.index = index
-        let isSmall = ServerRange.isAtServer(dataset.path) && index.firstEnd <= ServerProbe.length
+        let isSmall = Location(dataset.path).isAtServer && index.firstEnd <= ServerProbe.length
         beginning = isSmall ? directory.file.piece(at: 0, bytes: ServerProbe.length) : []
     }
 
     /// Reads the directory of a file that `hasRawBlocks`.
     init?(_ directory: TiffEntries) {
-        guard let columns = directory.side(.imageWidth), let rows = directory.side(.imageLength),
+        guard let columns = directory.positiveInt(.imageWidth),
+            let rows = directory.positiveInt(.imageLength),
             let index = TiffBlockIndex(directory), let format = RawBlocks.Format(directory, index)
         else { return nil }
         (self.columns, self.rows, self.index, self.format) = (columns, rows, index, format)
-        (bandCount, beginning) = (directory.side(.samplesPerPixel) ?? 1, [])
+        (bandCount, beginning) = (directory.positiveInt(.samplesPerPixel) ?? 1, [])
         let blocks = ((columns - 1) / format.width + 1) * ((rows - 1) / format.height + 1)
         guard blocks <= Self.maxBlocks, index.has(blocks * bandCount, of: format.width, by: format.height)
         else { return nil }
@@ -56,12 +60,12 @@ struct TiffLayout: Sendable {
     private var bytes: Int { 512 + 16 * index.count + beginning.count }
 
     /// The layout of a file in its planned state, if this process has seen it.
-    static func known(_ file: SourceFile) -> TiffLayout? { cache.withLock { $0.layouts[key(file)] } }
+    package static func known(_ file: SourceFile) -> TiffLayout? { cache.withLock { $0.layouts[key(file)] } }
 
     /// Returns the known layout, or reads it where the plan says that GDAL is not needed. For a file of
     /// another node, that takes one request instead of dozens. After nil, GDAL opens the file and reports any
     /// error.
-    static func of(_ file: SourceFile, from sources: any SourceOpener) throws -> TiffLayout? {
+    package static func of(_ file: SourceFile, from sources: any SourceOpener) throws -> TiffLayout? {
         if let layout = known(file) { return layout }
         guard file.hasRawBlocks == true else { return nil }
         let access = try sources.access(to: file)
@@ -81,9 +85,9 @@ struct TiffLayout: Sendable {
         return key
     }
 
-    /// Takes down the layout of an open file. Without a version nothing would tell that it has changed.
+    /// Caches the layout of an open file, unless it has no version by which a change could be detected.
     ///
-    /// - Returns: whether the file has one.
+    /// - Returns: whether a layout was cached.
     @discardableResult
     static func remember(_ dataset: Dataset, as file: SourceFile, _ directory: TiffEntries? = nil) -> Bool {
         guard file.version != nil else { return false }
