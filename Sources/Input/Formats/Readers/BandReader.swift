@@ -1,6 +1,9 @@
+import Basics
 import CGDAL
 import CKernels
-import Mosaic
+import Files
+import Platform
+import Requests
 
 /// Reads blocks of one band of one open file, by the fastest way that the file allows.
 ///
@@ -17,29 +20,29 @@ final class BandReader: BlockSource {
     /// The file's own mask, where it has one: 0 is no data, whatever the sample says.
     private let mask: GDALRasterBandH?
     let hasFloats: Bool
-    /// Of a TIFF; read when GDAL is first asked for a block.
+    /// The block index of a TIFF. It is read when GDAL is first asked for a block.
     private var index: TiffBlockIndex?
-    /// Whether the files that a VRT names, or the end of a JP2, were looked at.
-    private var knowsParts = false
+    /// Whether the sources of a VRT, or the end of a JP2, have been checked for damage.
+    private var isIntegrityChecked = false
     var isSlow: Bool { raw == nil }
     let blockWidth: Int
     let blockHeight: Int
     /// Whether `blockWidth` × `blockHeight` is the file's own block.
-    private let isNatural: Bool
+    private let usesFileBlocks: Bool
     private let isRemote: Bool
-    /// Whether the file itself has a value for no data.
-    private let namesNodata: Bool
+    /// Whether the file declares a nodata value.
+    private let declaresNodata: Bool
 
-    /// The scene's other bands where each has a file of its own.
+    /// The files of the scene's other bands, which are read to tell whether a 0 is a dark pixel or fill.
     private let companions: [Dataset]
 
     init(dataset: Dataset, band: Band, companions: [Dataset] = []) throws {
         self.companions = companions
         self.dataset = dataset
         self.band = band
-        isRemote = ServerRange.isRemote(dataset.path)
+        isRemote = Location(dataset.path).isRemote
         handle = try Self.handle(of: band, in: dataset)
-        namesNodata = Dataset.nodata(of: handle) != nil
+        declaresNodata = Dataset.nodata(of: handle) != nil
         let size = dataset.size
         let planned = (columns: band.grid.columns, rows: band.grid.rows)
         guard (band.count(of: size.columns), band.count(of: size.rows)) == planned else {
@@ -53,17 +56,18 @@ final class BandReader: BlockSource {
                 "the sample type of \(dataset.shownAddress) has changed since the job was "
                     + "planned; restore the file or submit the job again", .changed)
         }
-        // GDAL may take a spectral band for alpha; the plan knows.
-        mask = band.zero == .value || band.zero == .fill ? nil : try dataset.mask(of: band.number)
-        hasFloats = band.zero == .fill || band.zero == .masked
+        // GDAL may mistake a spectral band for alpha, so the plan decides whether the mask applies.
+        mask =
+            band.nodata.zero == .value || band.nodata.zero == .fill ? nil : try dataset.mask(of: band.number)
+        hasFloats = band.nodata.needsOtherBands
         var width: Int32 = 0
         var height: Int32 = 0
         GDALGetBlockSize(handle, &width, &height)
         raw = RawBlocks(dataset: dataset, band: handle)
         let area = Int(width) * Int(height)
-        isNatural = raw != nil || (width >= 64 && height >= 64 && area <= 1 << 22)
+        usesFileBlocks = raw != nil || (width >= 64 && height >= 64 && area <= 1 << 22)
         tiles =
-            isNatural && raw == nil
+            usesFileBlocks && raw == nil
             ? Jpeg2000Tiles(
                 dataset: dataset, sample: band.sample, blockWidth: Int(width), blockHeight: Int(height),
                 halvings: band.halvings ?? 0)
@@ -74,9 +78,11 @@ final class BandReader: BlockSource {
                     + "submit the job again",
                 .changed)
         }
-        let isLevel = band.coarser == .overview
-        blockWidth = isNatural ? isLevel ? Int(width) : band.count(of: Int(width)) : min(1024, size.columns)
-        blockHeight = isNatural ? isLevel ? Int(height) : band.count(of: Int(height)) : min(256, size.rows)
+        let isOverview = band.coarser == .overview
+        blockWidth =
+            usesFileBlocks ? isOverview ? Int(width) : band.count(of: Int(width)) : min(1024, size.columns)
+        blockHeight =
+            usesFileBlocks ? isOverview ? Int(height) : band.count(of: Int(height)) : min(256, size.rows)
     }
 
     func decode(
@@ -100,37 +106,39 @@ final class BandReader: BlockSource {
             ? try ServerReads.shared.reading(part(column: column, row: row), decode)
             : try decode()
         if hasFloats { return (try floats(block, window, from: pool), read) }
-        if let mask { hide(where: try self.read(mask, window), window, in: block.bytes) }
+        if let mask { applyMask(where: try self.read(mask, window), window, in: block.bytes) }
         if band.coarser == .wavelet, let times = band.halvings {
-            spreadNothing(over: window, times, in: block.bytes)
+            growNodata(over: window, times, in: block.bytes)
         }
         return (block, read)
     }
 
-    func isNear(column: Int, row: Int) -> Bool { !isRemote }
+    func isLocal(column: Int, row: Int) -> Bool { !isRemote }
 
     func part(column: Int, row: Int) -> ServerRange? {
-        guard isRemote, isNatural else { return nil }
+        guard isRemote, usesFileBlocks else { return nil }
         let bytes =
             dataset.driver == "GTiff"
             ? RawBlocks.bytes(column: column, row: row, of: handle) : tiles?.bytes(column: column, row: row)
         return bytes.map { ServerRange(access: dataset.access, bytes: $0) }
     }
 
-    /// How often the band can be `halved`, and by what.
+    /// How many times the resolution can be halved, and whether by overviews or wavelet levels.
     var halvings: (times: Int, by: CoarserLevels) {
-        let isUsual =
-            band.sample == .uint16 && (band.nodata ?? 0) == 0 && [nil, .dark].contains(band.zero)
-            && band.gaps == nil
-        guard isUsual, raw != nil else { return (isUsual ? tiles?.halvings ?? 0 : 0, .wavelet) }
-        // Where no value means no data, an overview mixes some into the values at the edge.
-        guard namesNodata, mask == nil else { return (0, .overview) }
+        let isUInt16WithZeroNodata =
+            band.sample == .uint16 && (band.nodata.value ?? 0) == 0 && band.nodata.includesZero
+            && band.nodata.gaps == nil
+        guard isUInt16WithZeroNodata, raw != nil else {
+            return (isUInt16WithZeroNodata ? tiles?.halvings ?? 0 : 0, .wavelet)
+        }
+        // Without a nodata value, an overview mixes empty pixels into the values at the edge.
+        guard declaresNodata, mask == nil else { return (0, .overview) }
         var times = 0
         while Self.overview(times + 1, of: handle, in: dataset) != nil { times += 1 }
         return (times, .overview)
     }
 
-    /// The band's own samples, or those of the overview that it stands for.
+    /// Returns the GDAL band, or its overview if `band` has a reduced resolution.
     private static func handle(of band: Band, in dataset: Dataset) throws -> GDALRasterBandH {
         let whole = try dataset.band(band.number)
         guard band.coarser == .overview, let times = band.halvings else { return whole }
@@ -172,8 +180,8 @@ final class BandReader: BlockSource {
         }
     }
 
-    /// Makes no data of the samples of a halved band that the wavelet mixed with some.
-    private func spreadNothing(
+    /// Sets to nodata the reduced-resolution samples that the wavelet has mixed with nodata.
+    private func growNodata(
         over window: PixelWindow, _ times: Int, in bytes: UnsafeMutableRawBufferPointer
     ) {
         let samples = bytes.bindMemory(to: UInt16.self)
@@ -181,7 +189,7 @@ final class BandReader: BlockSource {
             samples[place / window.width * blockWidth + place % window.width] == 0 ? 1 : 0
         }
         guard empty.contains(1) else { return }
-        // From the last sample that is made of no data alone to the first without any.
+        // The radius spans from the last sample of pure nodata to the first unaffected one.
         let radius = (2 * Double(band.reach) / Double(1 << times)).rounded(.up)
         DistanceTransform.grow(&empty, width: window.width, height: window.height, radius: radius)
         for place in empty.indices where empty[place] == 1 {
@@ -200,15 +208,16 @@ final class BandReader: BlockSource {
         if let source = block.bytes.baseAddress, let target = values.baseAddress {
             _ = band.convert(source, strideBytes: 0, into: target, stride: 0, columns: count, rows: 1)
         }
-        let kept = try mask.map { try read($0, window) } ?? highest(window, values)
-        for place in kept.indices where kept[place] == 0 {
+        let validity = try mask.map { try read($0, window) } ?? firstNonzero(window, values)
+        for place in validity.indices where validity[place] == 0 {
             values[place / window.width * blockWidth + place % window.width] = .nan
         }
         return result
     }
 
-    /// The samples of `window`, and for those that are 0 what another band has there: 0 where all are 0.
-    private func highest(_ window: PixelWindow, _ values: UnsafeMutableBufferPointer<Float>) throws -> [Float]
+    /// Returns the first nonzero value of any band for each pixel of `window`, or 0 where all bands are 0.
+    private func firstNonzero(_ window: PixelWindow, _ values: UnsafeMutableBufferPointer<Float>) throws
+        -> [Float]
     {
         var found = (0..<window.count).map { values[$0 / window.width * blockWidth + $0 % window.width] }
         let others = try (1...dataset.bandCount).filter { $0 != band.number }.map(dataset.band)
@@ -220,8 +229,8 @@ final class BandReader: BlockSource {
         return found
     }
 
-    /// - Returns: the compressed bytes read; nil for a block whose place GDAL does not tell: left out, or the
-    ///   file's directory is damaged.
+    /// - Returns: the compressed bytes read, or nil if GDAL reports no offset because the block is sparse or
+    ///   the directory is damaged.
     private func decodeRaw(
         column: Int, row: Int, into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools
     ) throws -> Int? {
@@ -236,7 +245,7 @@ final class BandReader: BlockSource {
         with tools: DecodingTools
     ) throws -> Int? {
         guard let tiles else { return nil }
-        try checkPlaces(window)
+        try checkIntegrity(window)
         let read = try tiles.decode(column: column, row: row, into: target, with: tools)
         guard read != nil || band.halvings == nil else {
             throw RasterError(
@@ -246,14 +255,14 @@ final class BandReader: BlockSource {
         return read
     }
 
-    /// - Returns: about how many bytes of the file were read: the window's share of it.
+    /// - Returns: an estimate of the bytes read, from the window's fraction of the file.
     private func decodeByGDAL(
         _ window: PixelWindow, column: Int, row: Int, into target: UnsafeMutableRawBufferPointer
     ) throws -> Int {
-        try checkPlaces(window)
+        try checkIntegrity(window)
         let sampleBytes = band.sample.bytes
         let read = { [self] in
-            isNatural
+            usesFileBlocks
                 ? GDALReadBlock(handle, Int32(column), Int32(row), target.baseAddress)
                 : GDALRasterIOEx(
                     handle, GF_Read, Int32(window.x), Int32(window.y), Int32(window.width),
@@ -264,24 +273,24 @@ final class BandReader: BlockSource {
             dataset.driver == "VRT" ? Dataset.withSideCars(of: dataset.path, read) : read()
         }
         guard outcome.value == CE_None, outcome.message == nil else { throw failure(window, outcome) }
-        // GDAL gives zeros for what a file leaves out when it names no value for no data.
-        if !band.sample.isInteger, !namesNodata {
-            for hole in index?.leftOut(in: window, band: band.number) ?? [] {
+        // GDAL returns zeros for sparse blocks if the file has no nodata value.
+        if !band.sample.isInteger, !declaresNodata {
+            for hole in index?.sparseWindows(in: window, band: band.number) ?? [] {
                 fillEmpty(hole, of: window, in: target)
             }
         }
-        // What a file read raw has no place for is left out.
+        // If the file is read raw, only sparse blocks get here, and they have no bytes.
         guard raw == nil else { return 0 }
         let whole = Double(band.grid.window.count) * Double(sampleBytes)
-        let packed = band.file.size.map { min(1, Double($0) / whole) } ?? 1
-        return Int(Double(window.count * sampleBytes) * packed)
+        let compressionRatio = band.file.size.map { min(1, Double($0) / whole) } ?? 1
+        return Int(Double(window.count * sampleBytes) * compressionRatio)
     }
 
     /// Reads a window of all bands of the file, one band after the other.
     func readAllBands(_ window: PixelWindow, into target: UnsafeMutableRawBufferPointer) throws {
-        try checkPlaces(window)
-        if !band.sample.isInteger, !namesNodata,
-            index?.leftOut(in: window, band: band.number).isEmpty == false
+        try checkIntegrity(window)
+        if !band.sample.isInteger, !declaresNodata,
+            index?.sparseWindows(in: window, band: band.number).isEmpty == false
         {
             _ = target.initializeMemory(as: UInt8.self, repeating: 0xFF)
             return
@@ -295,33 +304,33 @@ final class BandReader: BlockSource {
         guard outcome.value == CE_None, outcome.message == nil else { throw failure(window, outcome) }
     }
 
-    /// Gives the samples of `hole` the value that means no data: 0, for floats NaN.
+    /// Fills the window `hole` with the nodata value: 0 for integers, and NaN for floats.
     private func fillEmpty(
         _ hole: PixelWindow, of window: PixelWindow, in samples: UnsafeMutableRawBufferPointer
     ) {
         let size = band.sample.bytes
         for y in hole.y..<hole.endY {
             let start = ((y - window.y) * blockWidth + hole.x - window.x) * size
-            // All bits set are a NaN, too.
+            // A float with all bits set is a NaN.
             for byte in start..<start + hole.width * size {
                 samples[byte] = band.sample.isInteger ? 0 : 0xFF
             }
         }
     }
 
-    /// Gives the samples that the file's mask leaves out the value that means no data.
-    private func hide(
-        where kept: [Float], _ window: PixelWindow, in samples: UnsafeMutableRawBufferPointer
+    /// Sets the samples that the file's mask excludes to the nodata value.
+    private func applyMask(
+        where validity: [Float], _ window: PixelWindow, in samples: UnsafeMutableRawBufferPointer
     ) {
-        for place in kept.indices where kept[place] == 0 {
+        for place in validity.indices where validity[place] == 0 {
             let pixel = PixelWindow(
                 x: window.x + place % window.width, y: window.y + place / window.width, width: 1, height: 1)
             fillEmpty(pixel, of: window, in: samples)
         }
     }
 
-    /// Another band of the file, or its mask. Whole numbers would take a half for nothing: an alpha band may
-    /// have shares.
+    /// Reads another band or the mask as floats, because an alpha band may hold fractions that would round to
+    /// 0.
     private func read(_ other: GDALRasterBandH, _ window: PixelWindow) throws -> [Float] {
         var values = [Float](repeating: 0, count: window.count)
         let outcome = GDALRuntime.capturing {
@@ -337,39 +346,39 @@ final class BandReader: BlockSource {
         dataset.access.error(at: "pixel \(window.x),\(window.y)", outcome, "GDAL gave no reason")
     }
 
-    /// GDAL takes a block without a place for one that is left out, and gives no data.
+    /// Detects damage that GDAL would silently read as nodata, such as a block without an offset.
     ///
     /// - Throws: `RasterError` when the file's directory does not tell where a block of `window` lies, or
     ///   that of a TIFF which a VRT names is damaged.
-    private func checkPlaces(_ window: PixelWindow) throws {
+    private func checkIntegrity(_ window: PixelWindow) throws {
         switch dataset.driver {
         case "GTiff" where band.coarser != .overview:
             let index = try self.index ?? TiffBlockIndex(reading: dataset.path, called: dataset.address)
             self.index = index
-            guard let lost = index.firstLost(in: window, band: band.number) else { return }
-            throw damaged(dataset.shownAddress, "at pixel \(lost.x),\(lost.y)")
-        case "JP2OpenJPEG" where !knowsParts:
-            guard try !VirtualFile.endsEmpty(dataset.path) else {
+            guard let damagedBlock = index.firstDamaged(in: window, band: band.number) else { return }
+            throw damaged(dataset.shownAddress, "at pixel \(damagedBlock.x),\(damagedBlock.y)")
+        case "JP2OpenJPEG" where !isIntegrityChecked:
+            guard try !VirtualFile.endsInZeros(dataset.path) else {
                 throw RasterError(
-                    "cannot read \(dataset.shownAddress): its end is empty, probably because a "
+                    "cannot read \(dataset.shownAddress): the end of the file is empty, probably because a "
                         + "download was not finished; download it again or remove it from the job", .damaged)
             }
-            knowsParts = true
-        case "VRT" where !knowsParts:
-            for part in dataset.parts where try VirtualFile.isTiff(part) {
-                let name = PeerAddress.named(part)
-                guard try TiffBlockIndex(reading: part, called: name).isWhole else {
+            isIntegrityChecked = true
+        case "VRT" where !isIntegrityChecked:
+            for part in dataset.dependencies where try VirtualFile.isTiff(part) {
+                let name = Location.restoringPaths(in: part)
+                guard try TiffBlockIndex(reading: part, called: name).isIntact else {
                     throw damaged(name.onOneLine, "for \(dataset.shownAddress)")
                 }
             }
-            knowsParts = true
+            isIntegrityChecked = true
         default: return
         }
     }
 
     private func damaged(_ file: String, _ place: String) -> RasterError {
         RasterError(
-            "cannot read \(file) \(place): its directory does not specify the position of a "
+            "cannot read \(file) \(place): its TIFF directory does not specify the position of a "
                 + "block; restore the file or remove it from the job", .damaged, file: file)
     }
 }

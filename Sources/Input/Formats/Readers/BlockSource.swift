@@ -1,60 +1,65 @@
-import Mosaic
+package import Basics
+import Files
+import Platform
+import Requests
 
-/// The blocks of one band of an open file. Used by one thread at a time.
+/// Decodes the blocks of one band of an open file. It is used by one thread at a time.
 protocol BlockSource: AnyObject {
     var band: Band { get }
     var access: SourceAccess { get }
     /// Samples in a block, columns × rows.
     var blockWidth: Int { get }
     var blockHeight: Int { get }
-    /// Whether all whole numbers are values, so that blocks are floats, which have NaN for no data.
+    /// Whether blocks are decoded to floats with NaN for nodata, because no integer is free to mean nodata.
     var hasFloats: Bool { get }
-    /// Blocks are costly to decode, as those of JP2 are: no thread should wait for another's.
+    /// Whether blocks are so costly to decode, as in JPEG 2000, that threads should not wait for each other.
     var isSlow: Bool { get }
 
-    /// Decodes one block. The parts of edge blocks outside the raster hold anything.
+    /// Decodes one block. The samples of an edge block that lie outside the raster are undefined.
     ///
     /// - Returns: the block and the compressed bytes read for it (an estimate where GDAL reads).
     func decode(
         column: Int, row: Int, with tools: DecodingTools, jobWindow: PixelWindow?, from pool: BufferPool
     ) throws -> (block: DecodedBlock, bytesRead: Int)
 
-    /// Where a block lies at its server; nil when that is not known, and for one that `isNear`.
+    /// Returns the byte range to download for a block, or nil if it is unknown or the block is local.
     func part(column: Int, row: Int) -> ServerRange?
 
-    /// Whether a block is read without a server.
-    func isNear(column: Int, row: Int) -> Bool
+    /// Whether a block can be read without a network request.
+    func isLocal(column: Int, row: Int) -> Bool
 }
 
-/// What a reader has read.
-struct SourceReads: Sendable {
-    struct Part: Hashable {
+/// Records which files a reader has used, and how much it has read.
+package struct SourceReads: Sendable {
+    package struct Part: Hashable {
         let address: String
         let band: Int
         let window: PixelWindow
     }
 
     /// Compressed bytes.
-    var bytes = 0
-    /// Samples that were taken for the usual fill. A part that is read again counts once.
-    var fill: [Part: Int] = [:]
+    package var bytes = 0
+    /// The number of samples that were assumed to be fill values. A part that is read again counts once.
+    package var fill: [Part: Int] = [:]
     var files: [SourceFile: SourceAccess] = [:]
     /// How often a file was opened.
-    var opened = 0
+    package var opened = 0
 
-    mutating func add(_ other: SourceReads) {
+    package init() {}
+
+    package mutating func add(_ other: SourceReads) {
         bytes += other.bytes
         opened += other.opened
         fill.merge(other.fill) { $1 }
         files.merge(other.files) { $1 }
     }
 
-    /// An error for each file that is not the planned one any more: what was read may be of the one or the
-    /// other.
-    var changedFiles: [RasterError] {
+    /// An error for each file that has changed since planning, so that the reads may mix two versions.
+    package var changedFiles: [RasterError] {
         files.filter { file, access in
-            // Nodes watch the files that they give to peers.
-            let isWatched = PeerAddress.isOnDisk(access.path) && access.ofFile.path.hasPrefix("/vsi")
+            // A file on another node needs no check here, because that node watches it for changes.
+            let isWatched =
+                Location(fileOf: access.path).isOnDisk && Location(access.containingFile.path).isVirtual
             return !isWatched && access.use { file.hasChanged(at: access) }
         }.keys.map(\.address.onOneLine).sorted().map {
             RasterError("\($0) changed while it was read; restore the file or submit the job again", .changed)

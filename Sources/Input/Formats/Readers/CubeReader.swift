@@ -1,7 +1,10 @@
-import Mosaic
+import Basics
+import Files
+import Plans
+import Requests
 
-/// One worker's way to the blocks of a cube. Who decodes a chunk gives the cache all of its dates that tasks
-/// still want, so it is decoded once (Cubes.md, Chunks).
+/// Reads the blocks of a data cube for one worker thread. When it decodes a chunk, it caches every date in it
+/// that tasks still need, so each chunk is decoded once (Cubes.md, Chunks).
 struct CubeReader {
     let planes: CubePlanes
     let access: SourceAccess
@@ -11,7 +14,7 @@ struct CubeReader {
     /// Hands `body` each block that touches a window.
     ///
     /// - Parameters:
-    ///   - jobWindow: the pixels of the job grid that may want a block.
+    ///   - jobWindow: returns the pixels of the output grid that depend on a block.
     ///   - attempt: runs a read of the file, and may repeat it.
     /// - Returns: the bytes that were read from the file.
     func forEachBlock(
@@ -22,7 +25,7 @@ struct CubeReader {
         let (name, first) = (band.cacheName, planes.first(beside: band.number))
         var bytes = 0
         func blocks(of tile: PixelWindow) -> [PixelWindow] {
-            cache.isProbing ? [tile.intersection(window)] : planes.blocks(of: tile)
+            cache.isForPointQuery ? [tile.intersection(window)] : planes.blocks(of: tile)
         }
         func visit(_ block: PixelWindow, of tile: PixelWindow, waits: Bool) throws -> Bool {
             let key = BlockKey(name, band.number, block)
@@ -35,8 +38,8 @@ struct CubeReader {
                         try planes.decode(windows, of: band.number, into: buffer, with: tools)
                     }
                 }
-                bytes += chunks.reduce(0) { $0 + $1.form.bytesRead }
-                try share(
+                bytes += chunks.reduce(0) { $0 + $1.layout.bytesRead }
+                try cacheOtherBands(
                     chunks, as: blocks(of: tile).map { ($0, try jobWindow($0)) }, beside: key, of: band, cache
                 )
                 return cut(
@@ -45,7 +48,8 @@ struct CubeReader {
             if let found { try body(key, block, found) }
             return found != nil
         }
-        // Threads at neighbouring dates want the same tiles, so each first takes those at which nobody is.
+        // Threads on neighbouring dates need the same tiles, so each starts with those that no other is
+        // decoding.
         var busy: [(PixelWindow, PixelWindow)] = []
         for tile in planes.tiles(in: window) {
             for block in blocks(of: tile) where !block.intersection(window).isEmpty {
@@ -56,7 +60,25 @@ struct CubeReader {
         return bytes
     }
 
-    private func share(
+    /// Returns what to download for a window of a band, without the tiles that are decoded already.
+    ///
+    /// - Parameter announced: the tiles of earlier calls. The dates in one chunk need it only once.
+    func ranges(
+        of band: Band, in window: PixelWindow, _ cache: BlockCache, _ tools: DecodingTools,
+        announced: inout Set<BlockKey>
+    ) throws -> [ServerRange] {
+        let tiles = planes.tiles(in: window).filter { tile in
+            announced.insert(BlockKey(band.file.address, planes.first(beside: band.number), tile)).inserted
+                && !planes.blocks(of: tile).contains { cache.has(BlockKey(band.cacheName, band.number, $0)) }
+        }
+        return try access.use {
+            try tiles.flatMap(planes.chunks).compactMap {
+                try planes.array.range(ofChunk: planes.index(of: $0, band: band.number), with: tools)
+            }
+        }
+    }
+
+    private func cacheOtherBands(
         _ chunks: [CubePlanes.Chunk], as blocks: [(PixelWindow, PixelWindow?)], beside asked: BlockKey,
         of band: Band, _ cache: BlockCache
     ) {
@@ -77,7 +99,7 @@ struct CubeReader {
     ) -> DecodedBlock {
         let decoded = DecodedBlock(
             byteCount: block.count * planes.sample.bytes, width: block.width, jobWindow: jobWindow,
-            pool: cache.pool, isOneOfMany: planes.depth > 1 && !cache.isProbing)
+            pool: cache.pool, isOneOfMany: planes.depth > 1 && !cache.isForPointQuery)
         planes.copy(block, at: place, from: chunks, to: decoded.bytes)
         return decoded
     }

@@ -1,18 +1,21 @@
+import Basics
 import Blobs
+import Files
 import Foundation
 import Models
-public import Mosaic
+package import Plans
+public import Requests
 import Synchronization
 import Threads
 
-/// Reads the files of models. Planning, tasks and the sheets of a job share what was read last.
+/// Loads trained ONNX models, and caches the most recent ones for planning and for all tasks.
 public enum ModelStore {
     package static let maxFileBytes = 1 << 30
     private static let maxCachedBytes = 64 << 20
 
     private typealias Loaded = (digest: String, model: Model, loadingBytes: Int)
 
-    /// The newest is last.
+    /// The loaded models, with the newest last.
     private static let cache = {
         let cache = Monitor<[Loaded]>([])
         MemoryBudget.shared.onShortage(.idle, of: cache) { cache, _ in cache.withLock { $0 = [] } }
@@ -32,7 +35,9 @@ public enum ModelStore {
     }
 
     /// - Throws: `RasterError`, also when a file has changed since it was planned.
-    static func evaluators(of plan: MosaicPlan, from sources: any SourceOpener) throws -> ModelEvaluators {
+    package static func evaluators(of plan: MosaicPlan, from sources: any SourceOpener) throws
+        -> ModelEvaluators
+    {
         try (plan.rules.models ?? [:]).reduce(into: [:]) { all, entry in
             let (name, planned) = entry
             let (digest, model, _) =
@@ -70,21 +75,22 @@ public enum ModelStore {
         _ name: String, at source: String, from sources: any SourceOpener, reserve: (Int) throws -> Void
     ) throws -> Loaded {
         var reserved = 3 * source.utf8.count
-        let start =
+        let errorPrefix =
             "cannot use model \(name)" + (PlannedModel.isAddress(source) ? " (\(source.onOneLine))" : "")
         var bytes: [UInt8] = []
         if PlannedModel.isAddress(source) {
             let file = try sources.access(to: SourceFile(address: source))
-            if !PeerAddress.isOnDisk(source) { VirtualFile.revalidate(file) }
+            if !Location(fileOf: source).isOnDisk { VirtualFile.revalidate(file) }
             let size = VirtualFile.status(file)?.size ?? 0
-            // This is what a forest needs. Reserving it at once keeps two loads from waiting for each other.
+            // Loading a random forest takes 2.75 times its file size. Reserving all of it at once keeps two
+            // loads from waiting for each other.
             reserved = size > maxFileBytes ? 0 : size * 11 / 4
             try reserve(reserved)
             bytes.reserveCapacity(min(size, maxFileBytes))
             try VirtualFile.forEachPiece(of: file, bytes: 4 << 20) { piece in
                 guard max(size, bytes.count + piece.count) <= maxFileBytes else {
                     throw RasterError(
-                        "\(start): it is larger than \(maxFileBytes >> 20) MiB; "
+                        "\(errorPrefix): it is larger than \(maxFileBytes >> 20) MiB; "
                             + "train fewer or shallower trees"
                     )
                 }
@@ -110,19 +116,21 @@ public enum ModelStore {
                 cache.append((digest, model, needed))
             }
             return (digest, model, needed)
-        } catch { throw RasterError("\(start): \(error)") }
+        } catch { throw RasterError("\(errorPrefix): \(error)") }
     }
 }
 
 /// The models of one plan, read when the first pixel needs them. A failure is not remembered.
-final class PlanModels: Sendable {
+package final class PlanModels: Sendable {
     private let loaded = Mutex<ModelEvaluators?>(nil)
 
-    func use(_ models: ModelEvaluators) { loaded.withLock { $0 = models } }
+    package init() {}
 
-    func unload() { _ = loaded.withLockIfAvailable { $0 = nil } }
+    package func use(_ models: ModelEvaluators) { loaded.withLock { $0 = models } }
 
-    func get(of plan: MosaicPlan, from sources: any SourceOpener) throws -> ModelEvaluators {
+    package func unload() { _ = loaded.withLockIfAvailable { $0 = nil } }
+
+    package func get(of plan: MosaicPlan, from sources: any SourceOpener) throws -> ModelEvaluators {
         try loaded.withLock { loaded in
             let all = try loaded ?? ModelStore.evaluators(of: plan, from: sources)
             loaded = all

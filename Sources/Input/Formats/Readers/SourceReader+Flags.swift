@@ -1,17 +1,19 @@
-import Mosaic
+import Basics
+import Requests
 import Synchronization
 
+/// Translates cloud masks with bit flags or in several files to Sentinel-2 scene classes (SCL).
 extension SourceReader {
-    /// Of each band of a coding, `MaskCoding.ranks`. A job has one or two codings.
+    /// Caches the lookup tables of `MaskCoding.ranks` for each band of a coding. A job has one or two
+    /// codings.
     private static let ranks = Mutex<[MaskCoding: [[UInt8]]]>([:])
 
-    /// For each class its place among all, from clear land to the one that hides most.
+    /// The rank of each class, from clear land to nodata. Where mask files disagree, the higher rank wins.
     private static let severity = (0...UInt8.max).map {
         [4, 5, 7, 2, 6, 11, 8, 3, 10, 9, 1, 0].firstIndex(of: $0) ?? 12
     }
 
-    /// Reads `window` of a mask that lies in several files as SCL classes. Beyond its edge a part has no
-    /// data.
+    /// Reads `window` of a mask that consists of several files. Pixels outside any of them are nodata.
     func readParts(
         of mask: Band, _ window: PixelWindow, into target: UnsafeMutablePointer<UInt8>, stride: Int
     ) throws {
@@ -19,24 +21,28 @@ extension SourceReader {
         first.parts = nil
         try readClasses(first, window, into: target, stride: stride)
         for part in mask.parts ?? [] where !window.isEmpty {
-            let (own, other, severity) = (mask.grid, part.grid, Self.severity)
-            func places(_ pixels: Range<Int>, _ shift: Double, _ size: Double, _ otherSize: Double) -> [Int] {
+            let (grid, partGrid, severity) = (mask.grid, part.grid, Self.severity)
+            func partPixels(_ pixels: Range<Int>, _ shift: Double, _ size: Double, _ otherSize: Double)
+                -> [Int]
+            {
                 pixels.map {
                     Int(min(1e9, max(-1, (shift + (Double($0) + 0.5) * size) / otherSize)).rounded(.down))
                 }
             }
-            let columns = places(
-                window.x..<window.endX, own.originX - other.originX, own.pixelWidth, other.pixelWidth)
-            let rows = places(
-                window.y..<window.endY, other.originY - own.originY, own.pixelHeight, other.pixelHeight)
-            let held = other.windowCovering(own.bounds(of: window)).intersection(other.window)
-            var classes = [UInt8](repeating: 0, count: held.count)
-            if !held.isEmpty { try readClasses(part, held, into: &classes, stride: held.width) }
+            let columns = partPixels(
+                window.x..<window.endX, grid.originX - partGrid.originX, grid.pixelWidth, partGrid.pixelWidth)
+            let rows = partPixels(
+                window.y..<window.endY, partGrid.originY - grid.originY, grid.pixelHeight,
+                partGrid.pixelHeight)
+            let covered = partGrid.windowCovering(grid.bounds(of: window)).intersection(partGrid.window)
+            var classes = [UInt8](repeating: 0, count: covered.count)
+            if !covered.isEmpty { try readClasses(part, covered, into: &classes, stride: covered.width) }
             for (row, y) in rows.enumerated() {
                 for (column, x) in columns.enumerated() {
-                    let isInside = x >= held.x && x < held.endX && y >= held.y && y < held.endY
+                    let isInside = x >= covered.x && x < covered.endX && y >= covered.y && y < covered.endY
                     let (found, place) = (
-                        isInside ? classes[(y - held.y) * held.width + x - held.x] : 0, row * stride + column
+                        isInside ? classes[(y - covered.y) * covered.width + x - covered.x] : 0,
+                        row * stride + column
                     )
                     if severity[Int(found)] > severity[Int(target[place])] { target[place] = found }
                 }
@@ -56,9 +62,9 @@ extension SourceReader {
             }
             return known[coding] ?? []
         }
-        // No data and numbers beyond the tables go before all flags.
+        // The lowest rank wins. Nodata is 0 and a value beyond the tables 1, so the flags begin at 2.
         let classes = [MaskCoding.Meaning.nodata, .unknown].map(\.sclClass) + coding.classes
-        var first = [UInt8](repeating: UInt8(classes.count - 1), count: window.count)
+        var bestRanks = [UInt8](repeating: UInt8(classes.count - 1), count: window.count)
         var numbers = [Float](repeating: 0, count: window.count)
         for (number, table) in zip(coding.bands, tables) {
             var band = mask
@@ -70,12 +76,12 @@ extension SourceReader {
                 let value = numbers[place]
                 let rank =
                     value.isNaN ? 0 : value >= 0 && value < Float(table.count) ? table[Int(value)] + 2 : 1
-                first[place] = min(first[place], rank)
+                bestRanks[place] = min(bestRanks[place], rank)
             }
         }
         for row in 0..<window.height {
             for column in 0..<window.width {
-                target[row * stride + column] = classes[Int(first[row * window.width + column])]
+                target[row * stride + column] = classes[Int(bestRanks[row * window.width + column])]
             }
         }
     }

@@ -1,11 +1,15 @@
+package import Basics
 import CKernels
-public import Mosaic
+package import Files
+public import Plans
+import Projection
+package import Requests
 import Threads
 
-/// One worker's way to the scenes: its own GDAL handles and buffers over the node's shared cache of decoded
-/// blocks.
+/// Reads windows of source bands for one worker thread. It has its own GDAL handles and buffers, and shares
+/// the node's cache of decoded blocks.
 public final class SourceReader {
-    private struct Open {
+    private struct OpenReader {
         let reader: any BlockSource
         var lastUse: Int
     }
@@ -22,60 +26,63 @@ public final class SourceReader {
 
     private let cache: BlockCache
     private let sources: any SourceOpener
-    private let job: Grid
+    private let jobGrid: Grid
     private var transforms: [CRS: CoordinateTransform] = [:]
     private let tools = DecodingTools()
     private var datasets: [String: Dataset] = [:]
-    private var open: [BandKey: Open] = [:]
+    private var readers: [BandKey: OpenReader] = [:]
     private var cubes: [String: CubeReader] = [:]
     private let plan: MosaicPlan
     /// The numbers of the bands that the job reads of each cube.
     private lazy var cubeBands = plan.cubeBands.reduce(into: [String: Set<Int>]()) {
         $0[$1.file.address, default: []].insert($1.number)
     }
-    private var uses = 0
-    /// Files of which a block could not be had: for the others no time is lost on asking again.
-    private var givenUp: Set<String> = []
+    private var useCounter = 0
+    private var announcedTiles: Set<BlockKey> = []
+    /// The files in which a block has failed. Reads of their other blocks are not retried, to save time.
+    private var failedFiles: Set<String> = []
     /// Files kept open by a worker; the ones used longest ago are closed.
     private static let maxOpen = 96
 
-    /// Since `takeReads`.
+    /// The reads since the last call of `takeReads`.
     private var reads = SourceReads()
     private var usedBlocks: Set<BlockKey> = []
 
     /// - Parameters:
-    ///   - sources: says how files are read here.
-    ///   - plan: of the job that the blocks are for.
+    ///   - sources: decides how this process reaches the files.
+    ///   - plan: the plan of the job.
     public init(cache: BlockCache, sources: any SourceOpener, plan: MosaicPlan) {
         self.cache = cache
         self.sources = sources
-        (self.plan, job) = (plan, plan.grid)
+        (self.plan, jobGrid) = (plan, plan.grid)
     }
 
-    /// What was read since the last call.
-    func takeReads() -> SourceReads {
+    /// Returns the reads since the last call.
+    package func takeReads() -> SourceReads {
         defer { (reads, usedBlocks) = (SourceReads(), []) }
         return reads
     }
 
-    /// Closes all but the files that were just read and may have the next date, too.
-    func closeFiles() {
+    /// Closes all files except the multi-band files and cubes just read, which may also hold the next date.
+    package func closeFiles() {
         let read = reads.files.keys.map(\.address)
-        open = [:]
+        readers = [:]
         datasets = datasets.filter { $1.bandCount > 1 && read.contains($0) }
         if cubes.count > read.count { cubes = cubes.filter { read.contains($0.key) } }
     }
 
-    /// The blocks that were read since `takeReads` are of no use to these windows of the job grid any more.
-    func releaseBlocks(usedFor windows: [PixelWindow]) { cache.release(usedBlocks, usedFor: windows) }
+    /// Tells the cache that these windows no longer need the blocks that were read since `takeReads`.
+    package func releaseBlocks(usedFor windows: [PixelWindow]) { cache.release(usedBlocks, usedFor: windows) }
 
     /// Reads `window` of `band` as float32 digital numbers, NaN where the band has no data.
     ///
     /// - Parameters:
-    ///   - window: inside the band's grid.
+    ///   - window: must be inside the band's grid.
     ///   - target: the window's first sample; rows are `stride` floats apart.
     /// - Throws: `RasterError` when a block cannot be read.
-    func read(_ band: Band, _ window: PixelWindow, into target: UnsafeMutablePointer<Float>, stride: Int)
+    package func read(
+        _ band: Band, _ window: PixelWindow, into target: UnsafeMutablePointer<Float>, stride: Int
+    )
         throws
     {
         try forEachBlock(of: band, in: window) { part, source, sourceStride, hasFloats in
@@ -87,38 +94,38 @@ public final class SourceReader {
                 }
                 return
             }
-            let met = band.convert(
+            let fillCount = band.convert(
                 source, strideBytes: sourceStride, into: start, stride: stride, columns: part.width,
                 rows: part.height)
-            if met > 0 {
+            if fillCount > 0 {
                 reads.fill[SourceReads.Part(address: band.file.address, band: band.number, window: part)] =
-                    met
+                    fillCount
             }
         }
     }
 
-    /// Reads `window` of a classification or mask as SCL classes; what no byte can hold is 255, which is no
-    /// class.
-    func readClasses(
+    /// Reads `window` of a classification or mask as SCL classes. Values outside a byte become 255, which is
+    /// not a class.
+    package func readClasses(
         _ band: Band, _ window: PixelWindow, into target: UnsafeMutablePointer<UInt8>, stride: Int
     ) throws {
         if band.parts != nil { return try readParts(of: band, window, into: target, stride: stride) }
-        if let coding = band.coding ?? band.flags?.coding {
+        if case .flags(let coding) = band.decoding {
             return try decode(band, by: coding, window, into: target, stride: stride)
         }
-        guard band.sample == .uint8, band.maskNumbers == nil else {
-            // Stacks of bands have one sample type for all.
+        guard band.sample == .uint8, band.decoding == nil else {
+            // A mask in a multi-band file has the sample type of the other bands, so read it as floats.
             var numbers = [Float](repeating: 0, count: window.count)
             try numbers.withUnsafeMutableBufferPointer {
                 if let start = $0.baseAddress { try read(band, window, into: start, stride: window.width) }
             }
-            if let own = band.maskNumbers {
-                let classes = (0...255).map { own.sclClass(of: Float($0)) }
+            if case .numbers(let mapping) = band.decoding {
+                let classes = (0...255).map { mapping.sclClass(of: Float($0)) }
                 for place in numbers.indices {
                     let value = numbers[place]
                     let isByte = value >= 0 && value <= 255 && value == value.rounded()
                     target[place / window.width * stride + place % window.width] =
-                        value.isNaN ? 0 : isByte ? classes[Int(value)] : own.sclClass(of: value)
+                        value.isNaN ? 0 : isByte ? classes[Int(value)] : mapping.sclClass(of: value)
                 }
                 return
             }
@@ -139,35 +146,35 @@ public final class SourceReader {
         }
     }
 
-    /// The pixels of the job grid that samples of a window of `source` may reach through the widest kernel;
-    /// nil when PROJ has no answer.
+    /// Returns the pixels of the output grid that a window of `source` can affect with the widest resampling
+    /// kernel, or nil if PROJ cannot transform the window.
     private func jobWindow(of window: PixelWindow, in source: Grid) throws -> PixelWindow? {
-        if let offset = source.offset(in: job) { return window.offset(x: offset.x, y: offset.y) }
+        if let offset = source.offset(in: jobGrid) { return window.offset(x: offset.x, y: offset.y) }
         var extent = source.bounds(of: window)
-        if source.crs != job.crs {
-            let transform = try transforms[source.crs] ?? CoordinateTransform(from: source.crs, to: job.crs)
+        if source.crs != jobGrid.crs {
+            let transform =
+                try transforms[source.crs] ?? CoordinateTransform(from: source.crs, to: jobGrid.crs)
             transforms[source.crs] = transform
             let middle = extent.centre
             var x = [extent.left, middle.x, extent.right].flatMap { [$0, $0, $0] }
             var y = [extent.bottom, middle.y, extent.top]
             y += y + y
             transform.transform(x: &x, y: &y)
-            transform.turn(&x, near: job.bounds.centre.x)
+            transform.wrapLongitudes(&x, near: jobGrid.bounds.centre.x)
             guard !x.contains(where: \.isNaN) else { return nil }
             extent = Bounds(left: x.min()!, bottom: y.min()!, right: x.max()!, top: y.max()!)
         }
-        let covered = job.windowCovering(extent)
+        let covered = jobGrid.windowCovering(extent)
         let halo = 4 + 3 * covered.width / max(1, window.width)
         return PixelWindow(
             x: covered.x - halo, y: covered.y - halo, width: covered.width + 2 * halo,
             height: covered.height + 2 * halo)
     }
 
-    /// Decodes the blocks of `window` that are costly and at which nobody is, so that they are there when the
-    /// window is read.
+    /// Decodes the costly blocks of `window` in advance, except those that another thread is decoding.
     ///
-    /// - Parameter window: inside the band's grid.
-    func decodeAhead(_ band: Band, _ window: PixelWindow) throws {
+    /// - Parameter window: must be inside the band's grid.
+    package func decodeAhead(_ band: Band, _ window: PixelWindow) throws {
         guard !window.isEmpty, band.chunks == nil else { return }
         let reader = try reader(of: band)
         guard reader.isSlow else { return }
@@ -178,37 +185,43 @@ public final class SourceReader {
         }
     }
 
-    /// How often a band can be `halved`, and by what.
-    func halvings(of band: Band) throws -> (times: Int, by: CoarserLevels) {
+    /// Returns how many times a band's resolution can be halved, and whether by overviews or wavelet levels.
+    package func halvings(of band: Band) throws -> (times: Int, by: CoarserLevels) {
         band.chunks != nil
-            ? (0, .wavelet) : try (open[BandKey(band)]?.reader as? BandReader ?? opened(band)).halvings
+            ? (0, .wavelet) : try (readers[BandKey(band)]?.reader as? BandReader ?? opened(band)).halvings
     }
 
     /// Whether blocks of a band are costly to decode.
-    func isSlow(_ band: Band) throws -> Bool { try band.chunks == nil && reader(of: band).isSlow }
+    package func isSlow(_ band: Band) throws -> Bool { try band.chunks == nil && reader(of: band).isSlow }
 
     /// Whether `window` can be read without waiting for a server.
     ///
-    /// - Parameter window: inside the band's grid.
-    func isNear(_ band: Band, _ window: PixelWindow) throws -> Bool {
+    /// - Parameter window: must be inside the band's grid.
+    package func isLocal(_ band: Band, _ window: PixelWindow) throws -> Bool {
         guard !window.isEmpty else { return true }
         guard band.chunks == nil else { return false }
         let reader = try reader(of: band)
-        guard ServerRange.isRemote(reader.access.path) else { return true }
+        guard Location(reader.access.path).isRemote else { return true }
         return reader.access.use {
             blocks(of: reader, in: window).allSatisfy { block in
                 let (column, row) = (block.x / block.width, block.y / block.height)
-                return cache.has(key(of: block, reader)) || reader.isNear(column: column, row: row)
-                    || reader.part(column: column, row: row).map(ServerReads.shared.isHere) ?? false
+                return cache.has(key(of: block, reader)) || reader.isLocal(column: column, row: row)
+                    || reader.part(column: column, row: row).map(ServerReads.shared.isCached) ?? false
             }
         }
     }
 
-    /// Where the blocks of `window` lie at a server, but for those that are decoded.
+    /// Returns the byte ranges to download for the blocks of `window` that are not decoded yet.
     ///
-    /// - Parameter window: inside the band's grid.
-    func partsAhead(_ band: Band, _ window: PixelWindow) throws -> [ServerRange] {
-        guard !window.isEmpty, band.chunks == nil else { return [] }
+    /// - Parameter window: must be inside the band's grid.
+    package func rangesToPrefetch(_ band: Band, _ window: PixelWindow) throws -> [ServerRange] {
+        guard !window.isEmpty else { return [] }
+        if let chunks = band.chunks {
+            let access = try sources.access(to: band.file)
+            guard chunks.isVariable, Location(access.containingFile.path).isAtServer else { return [] }
+            return try cube(of: band, chunks, by: access).ranges(
+                of: band, in: window, cache, tools, announced: &announcedTiles)
+        }
         let reader = try reader(of: band)
         let missing = blocks(of: reader, in: window).filter { !cache.has(key(of: $0, reader)) }
         return reader.access.use {
@@ -216,8 +229,8 @@ public final class SourceReader {
         }
     }
 
-    /// Hands `body` the part of `window` in each block, with its first sample as the file stores it.
-    func forEachBlock(
+    /// Calls `body` with the part of `window` in each block, and that part's first sample as stored.
+    package func forEachBlock(
         of band: Band, in window: PixelWindow,
         _ body: (
             _ part: PixelWindow, _ source: UnsafeRawPointer, _ strideBytes: Int, _ hasFloats: Bool
@@ -256,35 +269,39 @@ public final class SourceReader {
         _ body: (BlockKey, PixelWindow, DecodedBlock) throws -> Void
     ) throws {
         let address = band.file.address
-        if cubes.count >= Self.maxOpen / 4, cubes[address] == nil { cubes = [:] }
         func read(by access: SourceAccess) throws {
-            let cube =
-                try cubes[address].flatMap { $0.access == access ? $0 : nil }
-                ?? opened(band, chunks, by: access)
-            (cubes[address], reads.files[band.file]) = (cube, access)
-            let grid = band.grid
-            guard band.number <= cube.planes.bandCount, band.sample == cube.planes.sample,
-                (grid.columns, grid.rows) == (cube.planes.x.size, cube.planes.y.size)
-            else { throw access.change }
+            let (cube, grid) = (try cube(of: band, chunks, by: access), band.grid)
             let bytes = try cube.forEachBlock(
                 of: band, in: window, cache, tools, jobWindow: { try jobWindow(of: $0, in: grid) },
                 attempt: { read in
                     try TaskMeter.reading(from: access.origin) {
-                        try givenUp.contains(address)
-                            ? read() : ServerFile.persisting(with: access.ofFile.path, read)
+                        try failedFiles.contains(address)
+                            ? read() : ServerFile.retryingIfDamaged(with: access.containingFile.path, read)
                     }
                 }, body)
             reads.bytes += bytes
         }
         let access =
-            try cubes[address].flatMap { $0.access.isEnding ? nil : $0.access }
+            try cubes[address].flatMap { $0.access.isExpiring ? nil : $0.access }
             ?? sources.access(to: band.file)
         do { try read(by: access) } catch let error as RasterError {
-            // A signature may end in the middle of a long job.
-            guard givenUp.insert(address).inserted, error.failure?.isRefusal == true else { throw error }
+            // A signed URL may expire during a long job.
+            guard failedFiles.insert(address).inserted, error.failure?.isRefusal == true else { throw error }
             try read(by: sources.access(to: band.file, insteadOf: access))
-            givenUp.remove(address)
+            failedFiles.remove(address)
         }
+    }
+
+    private func cube(of band: Band, _ chunks: BandChunks, by access: SourceAccess) throws -> CubeReader {
+        let address = band.file.address
+        if cubes.count >= Self.maxOpen / 4, cubes[address] == nil { cubes = [:] }
+        let cube =
+            try cubes[address].flatMap { $0.access == access ? $0 : nil } ?? opened(band, chunks, by: access)
+        (cubes[address], reads.files[band.file]) = (cube, access)
+        guard band.number <= cube.planes.bandCount, band.sample == cube.planes.sample,
+            (band.grid.columns, band.grid.rows) == (cube.planes.x.size, cube.planes.y.size)
+        else { throw access.changedError }
+        return cube
     }
 
     private func opened(_ band: Band, _ chunks: BandChunks, by access: SourceAccess) throws -> CubeReader {
@@ -331,20 +348,20 @@ public final class SourceReader {
 
     private func decode(_ block: PixelWindow, _ reader: any BlockSource) throws -> DecodedBlock {
         let (band, file) = (reader.band, reader.band.file)
-        // It may have been opened anew for the block before.
-        let reader = open[BandKey(band)]?.reader ?? reader
+        // The file may have been reopened while the previous block was read.
+        let reader = readers[BandKey(band)]?.reader ?? reader
         do {
             do {
                 return try decodeOnce(block, reader)
             } catch let error as RasterError where error.failure?.isRefusal == true {
-                // A signature may end in the middle of a long job.
-                guard !givenUp.contains(file.address), try renew(reader.access, of: file) else {
+                // A signed URL may expire during a long job.
+                guard !failedFiles.contains(file.address), try renew(reader.access, of: file) else {
                     throw error
                 }
                 return try decodeOnce(block, self.reader(of: band))
             }
         } catch {
-            givenUp.insert(file.address)
+            failedFiles.insert(file.address)
             throw error
         }
     }
@@ -356,52 +373,52 @@ public final class SourceReader {
                 column: block.x / block.width, row: block.y / block.height, with: self.tools,
                 jobWindow: jobWindow, from: self.cache.pool)
         }
-        let isHopeless = givenUp.contains(reader.band.file.address)
+        let hasFailed = failedFiles.contains(reader.band.file.address)
         let decoded = try reader.access.use {
-            isHopeless ? try read() : try ServerFile.persisting(with: reader.access.path, read)
+            hasFailed ? try read() : try ServerFile.retryingIfDamaged(with: reader.access.path, read)
         }
         reads.bytes += decoded.bytesRead
         return decoded.block
     }
 
     private func reader(of band: Band) throws -> any BlockSource {
-        uses += 1
+        useCounter += 1
         let key = BandKey(band)
-        if let access = open[key]?.reader.access ?? datasets[key.address]?.access, access.isEnding {
+        if let access = readers[key]?.reader.access ?? datasets[key.address]?.access, access.isExpiring {
             _ = try renew(access, of: band.file)
         }
         let reader =
-            try open[key]?.reader
-            ?? TaskMeter.reading(from: open[key]?.reader.access.origin ?? "") {
+            try readers[key]?.reader
+            ?? TaskMeter.reading(from: readers[key]?.reader.access.origin ?? "") {
                 try openedByLayout(band) ?? opened(band)
             }
-        open[key]?.lastUse = uses
+        readers[key]?.lastUse = useCounter
         reads.files[band.file] = reader.access
         return reader
     }
 
-    /// nil where GDAL has to open the file.
+    /// Returns nil if GDAL has to open the file.
     private func openedByLayout(_ band: Band) throws -> (any BlockSource)? {
         guard datasets[band.file.address] == nil, let layout = try TiffLayout.of(band.file, from: sources),
             TiffBandReader.suits(band, layout)
         else { return nil }
-        return try TiffBandReader(band, layout, by: sources.access(to: band.file)).map(keep)
+        return try TiffBandReader(band, layout, by: sources.access(to: band.file)).map(register)
     }
 
     private func opened(_ band: Band) throws -> BandReader {
-        let companions = try (band.companions ?? []).map(dataset(of:))
-        return keep(try BandReader(dataset: dataset(of: band.file), band: band, companions: companions))
+        let companions = try band.nodata.companions.map(dataset(of:))
+        return register(try BandReader(dataset: dataset(of: band.file), band: band, companions: companions))
     }
 
-    private func keep<Reader: BlockSource>(_ reader: Reader) -> Reader {
-        // A stack has a reader for each of its dates.
-        if open.count >= 8 * Self.maxOpen { closeFiles() }
-        if max(open.count, datasets.count) >= Self.maxOpen,
-            Set(open.keys.map(\.address)).union(datasets.keys).count >= Self.maxOpen
+    private func register<Reader: BlockSource>(_ reader: Reader) -> Reader {
+        // A multi-band time series has a reader for each date, so the number of readers is limited too.
+        if readers.count >= 8 * Self.maxOpen { closeFiles() }
+        if max(readers.count, datasets.count) >= Self.maxOpen,
+            Set(readers.keys.map(\.address)).union(datasets.keys).count >= Self.maxOpen
         {
             closeOldest()
         }
-        open[BandKey(reader.band)] = Open(reader: reader, lastUse: uses)
+        readers[BandKey(reader.band)] = OpenReader(reader: reader, lastUse: useCounter)
         reads.opened += 1
         return reader
     }
@@ -409,7 +426,7 @@ public final class SourceReader {
     private func dataset(of file: SourceFile) throws -> Dataset {
         // Each open file with large blocks keeps a buffer of that size.
         if let bytes = file.blockMemory, datasets[file.address] == nil {
-            let others = open.values.map(\.reader.band.file).filter { $0.blockMemory != nil }
+            let others = readers.values.map(\.reader.band.file).filter { $0.blockMemory != nil }
             if MemoryBudget.shared.spare < bytes * others.count {
                 for other in others { close(other.address) }
             }
@@ -419,9 +436,9 @@ public final class SourceReader {
         return dataset
     }
 
-    /// Opens a file anew where there is another access to it than one that is refused, or ends.
+    /// Reopens a file whose access was refused or is expiring.
     ///
-    /// - Returns: whether there is.
+    /// - Returns: false if no new access is available.
     private func renew(_ former: SourceAccess, of file: SourceFile) throws -> Bool {
         let fresh = try sources.access(to: file, insteadOf: former)
         guard fresh != former else { return false }
@@ -431,16 +448,16 @@ public final class SourceReader {
     }
 
     private func close(_ address: String) {
-        for key in open.keys where key.address == address { open[key] = nil }
+        for key in readers.keys where key.address == address { readers[key] = nil }
         datasets[address] = nil
     }
 
     private func closeOldest() {
-        guard let oldest = open.min(by: { $0.value.lastUse < $1.value.lastUse })?.value.reader.band else {
+        guard let oldest = readers.min(by: { $0.value.lastUse < $1.value.lastUse })?.value.reader.band else {
             return
         }
         for file in oldest.files
-        where file == oldest.file || !open.keys.contains(where: { $0.address == file.address }) {
+        where file == oldest.file || !readers.keys.contains(where: { $0.address == file.address }) {
             close(file.address)
         }
     }

@@ -1,12 +1,14 @@
+import Basics
 import CGDAL
-import Mosaic
+import Requests
 
-/// A raster whose blocks hold all of its bands, as an array of such chunks. One thread at a time.
+/// Presents a pixel-interleaved raster as a three-dimensional array whose chunks hold all bands. It is not
+/// thread-safe.
 final class StackArray: ChunkedArray {
     let header: ArrayHeader
     private let reader: BandReader
 
-    /// - Parameter reader: of any of its bands.
+    /// - Parameter reader: a reader for any band of the raster.
     init(_ reader: BandReader, _ chunks: BandChunks) {
         self.reader = reader
         let (size, count) = (reader.dataset.size, reader.dataset.bandCount)
@@ -16,15 +18,15 @@ final class StackArray: ChunkedArray {
     }
 
     func read(chunk index: [Int], into target: UnsafeMutableRawBufferPointer, with tools: DecodingTools)
-        throws -> ChunkForm
+        throws -> ChunkLayout
     {
         let size = header.extent(of: index)
         let window = PixelWindow(
             x: index[1] * header.chunk[1], y: index[0] * header.chunk[0], width: size[1], height: size[0])
-        let share = Double(window.count) / Double(reader.band.grid.window.count)
+        let fraction = Double(window.count) / Double(reader.band.grid.window.count)
         try reader.readAllBands(window, into: target)
-        return ChunkForm(
+        return ChunkLayout(
             strides: [window.width, 1, window.count],
-            bytesRead: Int(share * Double(reader.band.file.size ?? 0)))
+            bytesRead: Int(fraction * Double(reader.band.file.size ?? 0)))
     }
 }

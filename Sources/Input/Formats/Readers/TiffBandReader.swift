@@ -1,7 +1,10 @@
-import Mosaic
+import Basics
+import Files
+import Platform
+import Requests
 
-/// Reads blocks of a band by a `TiffLayout`: the same samples as `BandReader`, with no more than the file
-/// open. Used by one thread at a time.
+/// Reads the blocks of a GeoTIFF band from its cached `TiffLayout`, without opening a GDAL dataset. It gives
+/// the same samples as `BandReader`, and is not thread-safe.
 final class TiffBandReader: BlockSource {
     let band: Band
     let access: SourceAccess
@@ -13,19 +16,19 @@ final class TiffBandReader: BlockSource {
     var blockWidth: Int { layout.format.width }
     var blockHeight: Int { layout.format.height }
 
-    /// Whether a band is read as its file stores it.
+    /// Whether the band matches the layout, and needs neither overviews nor other bands.
     static func suits(_ band: Band, _ layout: TiffLayout) -> Bool {
-        band.halvings == nil && band.zero != .fill && band.zero != .masked
+        band.halvings == nil && !band.nodata.needsOtherBands
             && (1...layout.bandCount).contains(band.number) && band.sample.bytes == layout.format.sampleBytes
             && (band.grid.columns, band.grid.rows) == (layout.columns, layout.rows)
     }
 
-    /// nil when the file cannot be opened or is not the planned one. `BandReader` has the words for that.
+    /// Returns nil if the file cannot be opened or has changed. `BandReader` then reports the error.
     init?(_ band: Band, _ layout: TiffLayout, by access: SourceAccess) {
-        band.file.forgetFormer(at: access.path)
+        band.file.dropStaleCache(at: access.path)
         let file = access.use {
             GDALRuntime.capturing {
-                band.file.hasChanged(at: access) ? nil : OpaqueFile(opening: access.path)
+                band.file.hasChanged(at: access) ? nil : RandomAccessFile(opening: access.path)
             }.value
         }
         guard let file else { return nil }
@@ -54,14 +57,14 @@ final class TiffBandReader: BlockSource {
     }
 
     func part(column: Int, row: Int) -> ServerRange? {
-        isNear(column: column, row: row)
+        isLocal(column: column, row: row)
             ? nil
             : ServerRange(
                 access: access, bytes: layout.index.bytes(column: column, row: row, band: band.number))
     }
 
-    func isNear(column: Int, row: Int) -> Bool {
-        !ServerRange.isRemote(access.path)
+    func isLocal(column: Int, row: Int) -> Bool {
+        !Location(access.path).isRemote
             || layout.index.bytes(column: column, row: row, band: band.number).upperBound
                 <= layout.beginning.count
     }

@@ -1,11 +1,11 @@
 import CGDAL
-import Mosaic
+import Files
 
-/// A band read coarsely: a look at the whole of it for the price of an overview.
+/// A low-resolution sample of a whole band, which costs about as much to read as an overview.
 public struct BandSample: Sendable {
     public let columns: Int
     public let rows: Int
-    /// rows × columns, row by row, as stored (no scale, no offset).
+    /// The stored values in row-major order, without scale and offset.
     public let values: [Double]
 
     public init(columns: Int, rows: Int, values: [Double]) {
@@ -16,8 +16,8 @@ public struct BandSample: Sendable {
 extension Dataset {
     /// Reads every n-th pixel of a band, from overviews where there are any, so that no side exceeds `side`.
     ///
-    /// - Parameter isWhole: whether all parts of the raster are wanted; false: a server's JPEG 2000 may be 0
-    ///   in most of them (`sampleOfTiles`).
+    /// - Parameter isWhole: whether the sample must cover the whole raster. If false, most of a remote JPEG
+    ///   2000 may be left 0 (`sampleOfTiles`).
     /// - Throws: `RasterError` with GDAL's reason when the samples cannot be read.
     public func sample(band number: Int, side: Int = 256, isWhole: Bool = true) throws -> BandSample {
         let band = try band(number)
@@ -31,6 +31,16 @@ extension Dataset {
             })
         {
             return sample
+        }
+        func centres(_ count: Int, of size: Int) -> [Int] {
+            (0..<count).map { (2 * $0 + 1) * size / (2 * count) }
+        }
+        if driver == "GTiff", Self.withoutRemoteSideCars(path, { GDALGetOverviewCount(band) }) == 0,
+            let values = access.use({
+                packedSamples(of: band, columns: centres(columns, of: width), rows: centres(rows, of: height))
+            })
+        {
+            return BandSample(columns: columns, rows: rows, values: values)
         }
         var values = [Double](repeating: 0, count: columns * rows)
         let read =

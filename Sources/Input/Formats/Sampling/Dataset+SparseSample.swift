@@ -1,31 +1,33 @@
+import Basics
 import CGDAL
-import Mosaic
+import Files
 import Threads
 
+/// Samples a band cheaply, so that the planner can see what values it holds.
 extension Dataset {
-    /// A coarse look at the whole of a band, for what its numbers are like. Where the file has no overview,
-    /// some of its blocks are read, spread over it, and what lies elsewhere is `rest`.
+    /// Returns a low-resolution sample of a band. Without overviews, only a few evenly spread blocks are
+    /// read, and the other samples are set to `rest`.
     ///
     /// - Parameter side: no side of the sample exceeds it.
     /// - Throws: `RasterError` with GDAL's reason when the samples cannot be read.
-    public func look(band number: Int, side: Int, rest: Double) throws -> BandSample {
-        guard let bytes = blockMemory else { return try lookAtPixels(band: number, side: side, rest: rest) }
+    public func sparseSample(band number: Int, side: Int, rest: Double) throws -> BandSample {
+        guard let bytes = blockMemory else { return try readSample(band: number, side: side, rest: rest) }
         return try MemoryAccount.holdingInTurn(bytes, for: "decoding one strip or tile of \(shownAddress)") {
-            try lookAtPixels(band: number, side: side, rest: rest)
+            try readSample(band: number, side: side, rest: rest)
         }
     }
 
-    private func lookAtPixels(band number: Int, side: Int, rest: Double) throws -> BandSample {
-        let isSmall = size.columns * size.rows <= Self.smallRaster
+    private func readSample(band number: Int, side: Int, rest: Double) throws -> BandSample {
+        let isSmall = size.columns * size.rows <= Self.smallRasterPixels
         guard !isSmall, driver != "JP2OpenJPEG", GDALGetOverviewCount(try band(number)) == 0 else {
             return try sample(band: number, side: side, isWhole: false)
         }
         return try access.use { try sampleOfBlocks(band: number, side: side, rest: rest) }
     }
 
-    /// Pixels of a raster that are read whole for less than a second.
-    private static let smallRaster = 1 << 22
-    /// Blocks in each direction of a tiled raster, and the square root of the lines of another.
+    /// A raster of up to this many pixels is read completely, which takes less than a second.
+    private static let smallRasterPixels = 1 << 22
+    /// A sample reads 4 × 4 blocks of a tiled raster, or 16 rows of a striped one.
     private static let blocksAcross = 4
 
     private func sampleOfBlocks(band number: Int, side: Int, rest: Double) throws -> BandSample {
@@ -35,17 +37,7 @@ extension Dataset {
         var values = [Double](repeating: rest, count: columns * rows)
         let band = try band(number)
         for part in parts(of: band, rows: rows) {
-            var block = [Double](repeating: 0, count: part.width * part.height)
-            let read = access.use {
-                GDALRuntime.capturing {
-                    GDALRasterIO(
-                        band, GF_Read, Int32(part.x), Int32(part.y), Int32(part.width), Int32(part.height),
-                        &block, Int32(part.width), Int32(part.height), GDT_Float64, 0, 0)
-                }
-            }
-            guard read.value == CE_None else {
-                throw access.error(at: "band \(number)", read, "GDAL gave no reason")
-            }
+            let block = try samples(of: band, number, in: part)
             for row in 0..<rows {
                 let y = size.rows * row / rows - part.y
                 guard (0..<part.height).contains(y) else { continue }
@@ -59,7 +51,27 @@ extension Dataset {
         return BandSample(columns: columns, rows: rows, values: Self.signed(values, of: band))
     }
 
-    /// Blocks in a regular pattern; of a raster that is stored line by line, lines that the sample has.
+    private func samples(of band: GDALRasterBandH, _ number: Int, in part: PixelWindow) throws -> [Double] {
+        if let values = packedSamples(
+            of: band, columns: Array(part.x..<part.endX), rows: Array(part.y..<part.endY))
+        {
+            return values
+        }
+        var block = [Double](repeating: 0, count: part.width * part.height)
+        let read = access.use {
+            GDALRuntime.capturing {
+                GDALRasterIO(
+                    band, GF_Read, Int32(part.x), Int32(part.y), Int32(part.width), Int32(part.height),
+                    &block, Int32(part.width), Int32(part.height), GDT_Float64, 0, 0)
+            }
+        }
+        guard read.value == CE_None else {
+            throw access.error(at: "band \(number)", read, "GDAL gave no reason")
+        }
+        return block
+    }
+
+    /// Returns the windows to read: evenly spread blocks, or single rows of a striped raster.
     private func parts(of band: GDALRasterBandH, rows: Int) -> [PixelWindow] {
         var (width, height): (Int32, Int32) = (0, 0)
         GDALGetBlockSize(band, &width, &height)

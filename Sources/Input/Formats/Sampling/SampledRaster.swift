@@ -1,27 +1,31 @@
+import Basics
 import CKernels
-public import Mosaic
+import Files
+import Platform
+public import Requests
 import Synchronization
 
-/// A raster at which planning takes a coarse look.
+/// A raster that the planner can sample cheaply, to see what values its bands hold.
 public protocol SampledRaster {
-    /// Some samples from all over a band, so that no side exceeds `side`. What is not read is `rest`.
-    func look(band number: Int, side: Int, rest: Double) throws -> BandSample
-    /// The same with as few holes as is cheap, or with none if it `isWhole`.
+    /// Returns at most `side` × `side` samples from all over a band. Parts that are not read are set to
+    /// `rest`.
+    func sparseSample(band number: Int, side: Int, rest: Double) throws -> BandSample
+    /// Returns a sample with as few gaps as is cheap, or without gaps if `isWhole` is set.
     func sample(band number: Int, side: Int, isWhole: Bool) throws -> BandSample
 }
 
 extension SampledRaster {
-    /// What is not read is 0.
-    public func look(band number: Int, side: Int) throws -> BandSample {
-        try look(band: number, side: side, rest: 0)
+    /// Returns a sparse sample in which the unread parts are 0.
+    public func sparseSample(band number: Int, side: Int) throws -> BandSample {
+        try sparseSample(band: number, side: side, rest: 0)
     }
 }
 
 extension Dataset: SampledRaster {}
 
 extension Cube: SampledRaster {
-    /// The chunks that were decoded for a look. Planning looks at one date after the other, which share them.
-    private final class Looked: Sendable {
+    /// The decoded chunks of a sample. They are cached, because consecutive dates share them.
+    private final class SampledChunks: Sendable {
         let file: SourceFile
         let first: Int
         let buffer: BufferPool.Buffer
@@ -35,38 +39,38 @@ extension Cube: SampledRaster {
         deinit { buffer.bytes.deallocate() }
     }
 
-    private static let looked = Mutex<[Looked]>([])
-    /// Bytes that a look decodes, unless a single chunk has more.
-    private static let lookBytes = 16 << 20
-    /// As many as a scene has bands that planning looks at.
-    private static let maxLooked = 8
+    private static let sampleCache = Mutex<[SampledChunks]>([])
+    /// The most bytes that one sample decodes, unless a single chunk is larger.
+    private static let maxSampleBytes = 16 << 20
+    /// The cache has an entry for each band of a scene that the planner samples.
+    private static let maxCachedSamples = 8
 
-    /// Frees the chunks of all looks.
-    public static func endLooks() { looked.withLock { $0 = [] } }
+    /// Frees the chunks that were cached for sampling.
+    public static func clearSampleCache() { sampleCache.withLock { $0 = [] } }
 
     /// Reads chunks that are spread over the band.
-    public func look(band number: Int, side: Int, rest: Double) throws -> BandSample {
+    public func sparseSample(band number: Int, side: Int, rest: Double) throws -> BandSample {
         let (grid, first, size) = (info.grid, planes.first(beside: number), planes.header.chunkBytes)
         let windows = spreadChunks(
-            max(1, min(PeerAddress.isOnDisk(access.path) ? 256 : 4, Self.lookBytes / size)))
-        let own = Self.looked.withLock { all in
+            max(1, min(Location(fileOf: access.path).isOnDisk ? 256 : 4, Self.maxSampleBytes / size)))
+        let entry = Self.sampleCache.withLock { all in
             if let known = all.first(where: { $0.first == first && $0.file == info.file }) { return known }
-            let new = Looked(info.file, first: first, bytes: windows.count * size)
-            // Another thread may still be at the dates before.
+            let new = SampledChunks(info.file, first: first, bytes: windows.count * size)
+            // Another thread may still be sampling the previous dates.
             if all.count(where: { $0.file == info.file }) > 1,
                 let old = all.firstIndex(where: { $0.file == info.file })
             {
                 all.remove(at: old)
             }
-            all = all.suffix(Self.maxLooked - 1) + [new]
+            all = all.suffix(Self.maxCachedSamples - 1) + [new]
             return new
         }
-        defer { withExtendedLifetime(own) {} }
-        let chunks = try own.chunks.withLock { known in
+        defer { withExtendedLifetime(entry) {} }
+        let chunks = try entry.chunks.withLock { known in
             let chunks =
                 try known
                 ?? access.use {
-                    try planes.decode(windows, of: number, into: own.buffer.bytes, with: DecodingTools())
+                    try planes.decode(windows, of: number, into: entry.buffer.bytes, with: DecodingTools())
                 }
             known = chunks
             return chunks
@@ -97,9 +101,9 @@ extension Cube: SampledRaster {
         return BandSample(columns: columns, rows: rows, values: values)
     }
 
-    /// A cube has no overviews, so this is a look, too.
+    /// Returns a sparse sample, because a cube has no overviews.
     public func sample(band number: Int, side: Int, isWhole: Bool) throws -> BandSample {
-        try look(band: number, side: side, rest: .nan)
+        try sparseSample(band: number, side: side, rest: .nan)
     }
 
     private func spreadChunks(_ count: Int) -> [PixelWindow] {
@@ -119,7 +123,7 @@ extension Cube: SampledRaster {
 }
 
 extension SourceOpener {
-    /// Opens a raster or a cube for a look.
+    /// Opens a raster or a cube for sampling.
     ///
     /// - Throws: `RasterError` when it cannot be opened.
     public func sampled(_ file: SourceFile) throws -> any SampledRaster {

@@ -1,14 +1,16 @@
+import Basics
 import CGDAL
-import Mosaic
+import Files
+import Requests
 
+/// Samples a remote JPEG 2000 file without downloading all of it, as GDAL would.
 extension Dataset {
-    /// A coarse sample of a band of a server's JPEG 2000 from four of its tiles, one in each quarter; what
-    /// lies elsewhere is 0. GDAL would fetch the whole file for it.
+    /// Returns a low-resolution sample from four tiles, one in each quadrant. All other samples are 0.
     ///
     /// - Returns: nil for other files.
     /// - Throws: `RasterError` when the server fails.
     func sampleOfTiles(band number: Int, columns: Int, rows: Int) throws -> BandSample? {
-        guard ServerRange.isAtServer(path), driver == "JP2OpenJPEG" else { return nil }
+        guard Location(path).isAtServer, driver == "JP2OpenJPEG" else { return nil }
         let band = try band(number)
         var (width, height): (Int32, Int32) = (0, 0)
         GDALGetBlockSize(band, &width, &height)
