@@ -1,58 +1,63 @@
+import Basics
 import Foundation
-import Mosaic
 
-/// Where on the world a reader is: borders, names for maps, and a search of places, as far as their data are
-/// installed.
+/// Provides borders, labels and place search for the web map, from whichever data packages are installed.
 public struct Atlas: Sendable {
-    /// In the form of `Coastline.bytes`; nil without `WorldRegions`.
+    /// The borders, encoded like `Coastline.bytes`, or nil if their data is not installed.
     public let borders: [UInt8]?
-    /// A line for each name on the map: `country`, `province` or `city`, the name, its longitude and
-    /// latitude, and its width in degrees, or the inhabitants of a city; with tabs between them.
+    /// The map labels, one per line, with tab-separated columns: `country`, `province` or `city`, the name,
+    /// longitude, latitude, and the width in degrees or a city's population.
     public let names: String
     public private(set) var gazetteer = Gazetteer()
-    /// What is missing, and what to install.
+    /// Messages that say which data is missing and how to install it.
     public let notes: [String]
+
+    /// These ranks replace a population: countries come first, and provinces equal a city of a million.
+    private static let (countryWeight, provinceWeight) = (1 << 40, 1_000_000)
 
     /// Reads what is installed.
     public init() {
         var notes: [String] = []
-        func part<T>(_ read: () throws -> T) -> T? {
+        func load<T>(_ read: () throws -> T) -> T? {
             do { return try read() } catch {
                 notes.append("\(error)")
                 return nil
             }
         }
-        let regions = part { try WorldRegions() }
-        let table = part { try GeoNames() }
-        self.init(regions: regions, table: table, notes: notes)
+        let regions = load { try WorldRegions() }
+        let geoNames = load { try GeoNames() }
+        self.init(regions: regions, table: geoNames, notes: notes)
     }
 
-    init(regions: WorldRegions?, table: GeoNames?, notes: [String] = []) {
+    init(regions: WorldRegions?, table geoNames: GeoNames?, notes: [String] = []) {
         self.notes = notes
         borders = regions?.bytes
-        names = Self.names(regions, table)
-        let boxes = CityBoxes(table?.cities ?? [])
+        names = Self.names(regions, geoNames)
+        let boxes = CityBoxes(geoNames?.cities ?? [])
         let countries = Dictionary(
             (regions?.countries ?? []).map { ($0.country, $0) }, uniquingKeysWith: { first, _ in first })
-        var titles = countries.mapValues(\.name)
-        for country in table?.countries ?? [] {
-            titles[country.code] = country.name
+        var countryNames = countries.mapValues(\.name)
+        for country in geoNames?.countries ?? [] {
+            countryNames[country.code] = country.name
             guard let box = countries[country.code]?.box ?? boxes[country.code] else { continue }
-            let others = Self.ownNames(of: country) + [countries[country.code]?.name].compactMap { $0 }
-            add(country.name, .country, in: "", box, 1 << 40, others)
+            let others = Self.nativeNames(of: country) + [countries[country.code]?.name].compactMap { $0 }
+            add(country.name, .country, in: "", box, Self.countryWeight, others)
         }
-        if table == nil {
-            for one in countries.values { add(one.name, .country, in: "", one.box, 1 << 40, one.otherNames) }
+        if geoNames == nil {
+            for region in countries.values {
+                add(region.name, .country, in: "", region.box, Self.countryWeight, region.otherNames)
+            }
         }
-        addProvinces(regions?.provinces ?? [], table, boxes, titles)
-        for city in table?.cities ?? [] {
-            let within = [table?.provinces[city.province], titles[city.country]].compactMap { $0 }
-            let reach = city.inhabitants > 500_000 ? 0.15 : 0.06
+        addProvinces(regions?.provinces ?? [], geoNames, boxes, countryNames)
+        for city in geoNames?.cities ?? [] {
+            let within = [geoNames?.provinces[city.province], countryNames[city.country]].compactMap { $0 }
+            let halfHeight = city.inhabitants > 500_000 ? 0.15 : 0.06
             let place = Gazetteer.Place(
                 name: city.name, kind: .city, within: within.joined(separator: ", "),
                 bbox: [
-                    city.longitude - reach * 1.5, city.latitude - reach, city.longitude + reach * 1.5,
-                    city.latitude + reach,
+                    city.longitude - halfHeight * 1.5, city.latitude - halfHeight,
+                    city.longitude + halfHeight * 1.5,
+                    city.latitude + halfHeight,
                 ], weight: city.inhabitants)
             gazetteer.add(place, line: Array(city.name.utf8) + [9] + city.otherNames)
         }
@@ -68,36 +73,39 @@ public struct Atlas: Sendable {
         gazetteer.add(place, names: others)
     }
 
-    /// Provinces on the map with GeoNames' English names, then those that only GeoNames has: the map has the
-    /// counties of England, and not England.
+    /// Adds the map's provinces with their English names from GeoNames, then the provinces that only GeoNames
+    /// lists. For example, the map has the counties of England, but not England.
     private mutating func addProvinces(
-        _ regions: [WorldRegions.Region], _ table: GeoNames?, _ boxes: CityBoxes, _ titles: [String: String]
+        _ regions: [WorldRegions.Region], _ geoNames: GeoNames?, _ boxes: CityBoxes,
+        _ countryNames: [String: String]
     ) {
         let codes = Dictionary(
-            (table?.countries ?? []).map { ($0.oldCode, $0.code) }, uniquingKeysWith: { first, _ in first })
+            (geoNames?.countries ?? []).map { ($0.fipsCode, $0.code) },
+            uniquingKeysWith: { first, _ in first })
         var known: Set<String> = []
         for region in regions {
-            // AU06 is the Styria of AT.06.
+            // Styria, for example, is AU06 on the map and AT.06 in GeoNames.
             let code = codes[String(region.code.prefix(2))].map { "\($0).\(region.code.dropFirst(2))" } ?? ""
-            let title = table?.provinces[code]
+            let title = geoNames?.provinces[code]
             known.formUnion([
                 code, "\(region.country) \(title ?? region.name)", "\(region.country) \(region.name)",
             ])
             add(
-                region.name, .province, in: titles[region.country] ?? "", region.box, 1_000_000,
+                region.name, .province, in: countryNames[region.country] ?? "", region.box,
+                Self.provinceWeight,
                 region.otherNames + [title].compactMap { $0 })
         }
-        for (code, name) in (table?.provinces ?? [:]).sorted(by: { $0.key < $1.key }) {
+        for (code, name) in (geoNames?.provinces ?? [:]).sorted(by: { $0.key < $1.key }) {
             let country = String(code.prefix(2))
             guard !known.contains(code), !known.contains("\(country) \(name)"), let box = boxes[code] else {
                 continue
             }
-            add(name, .province, in: titles[country] ?? "", box, 1_000_000, [])
+            add(name, .province, in: countryNames[country] ?? "", box, Self.provinceWeight, [])
         }
     }
 
-    /// What the people of a country call it: Österreich, Suomi.
-    private static func ownNames(of country: GeoNames.Country) -> [String] {
+    /// Returns a country's names in its own languages, such as Österreich or Suomi.
+    private static func nativeNames(of country: GeoNames.Country) -> [String] {
         country.languages.prefix(4).compactMap {
             Locale(identifier: $0).localizedString(forRegionCode: country.code)
         }
@@ -105,22 +113,23 @@ public struct Atlas: Sendable {
 
     // MARK: Names on the map
 
-    private static func names(_ regions: WorldRegions?, _ table: GeoNames?) -> String {
+    private static func names(_ regions: WorldRegions?, _ geoNames: GeoNames?) -> String {
         func short(_ degrees: Double) -> String { "\((degrees * 1e3).rounded() / 1e3)" }
-        func line(_ kind: String, _ one: WorldRegions.Region) -> String {
-            let width = short(one.box.east - one.box.west)
-            return "\(kind)\t\(one.name)\t\(short(one.middle[0]))\t\(short(one.middle[1]))\t\(width)\n"
+        func line(_ kind: String, _ region: WorldRegions.Region) -> String {
+            let width = short(region.box.east - region.box.west)
+            let (x, y) = (short(region.labelPoint[0]), short(region.labelPoint[1]))
+            return "\(kind)\t\(region.name)\t\(x)\t\(y)\t\(width)\n"
         }
         let countries = (regions?.countries ?? []).map { line("country", $0) }
         let provinces = (regions?.provinces ?? []).map { line("province", $0) }
-        let cities = (table?.cities ?? []).sorted { $0.inhabitants > $1.inhabitants }.map {
+        let cities = (geoNames?.cities ?? []).sorted { $0.inhabitants > $1.inhabitants }.map {
             "city\t\($0.name)\t\(short($0.longitude))\t\(short($0.latitude))\t\($0.inhabitants)\n"
         }
         return (countries + provinces + cities).joined()
     }
 }
 
-/// Boxes around the cities of countries and provinces, for those that are not on the map.
+/// The bounding boxes of the cities in each country and province, for regions without a polygon.
 private struct CityBoxes {
     private var boxes: [String: Area] = [:]
 

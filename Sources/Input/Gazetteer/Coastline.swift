@@ -1,43 +1,47 @@
+import Basics
 import CGDAL
+import Files
+import Formats
 import Foundation
-import Raster
+import Platform
 
-/// The world's coastlines from GSHHG as GMT packs it (Debian: gmt-gshhg-low): bins of ten degrees hold pieces
-/// of shore, which are put together to closed rings here, so that a map without a network has land and sea.
+/// The world's coastlines, which let the web map show land and sea offline. They come from the GSHHG data set
+/// in the format of the Generic Mapping Tools (GMT; Debian: gmt-gshhg-low), which stores shore segments in
+/// bins of ten degrees. This type joins them into closed rings.
 ///
-/// The packing is that of GMT's `gmt_shore.c`: of a segment's word the lowest three bits say where it leaves
-/// the bin, the next three where it enters, the next three its level (1 land, 2 lake, 3 island in a lake, 5
-/// edge of Antarctica's ice), the rest how many points it has.
+/// The format follows GMT's `gmt_shore.c`. In a segment's header word, the lowest three bits say where it
+/// leaves the bin, the next three where it enters, the next three its level (1 land, 2 lake, 3 island in a
+/// lake, 5 edge of Antarctica's ice), and the rest how many points it has.
 public struct Coastline: Sendable {
-    /// A closed ring; or a border, which is open.
+    /// A closed coastline ring, or an open border line.
     public struct Ring: Equatable, Sendable {
         public var level: Int
-        /// Longitude, latitude, longitude, …: in degrees, going on past 180 where the ring crosses that
-        /// meridian.
+        /// Alternating longitudes and latitudes in degrees. Longitudes continue past 180 where the ring
+        /// crosses the antimeridian.
         public var points: [Double]
     }
 
     public let rings: [Ring]
 
-    /// Beside the program, or where Debian's package puts the file.
-    public static let usualPath = ProgramFiles.path(
+    /// The path of the low-resolution file, next to the executable or from Debian's package.
+    public static let defaultPath = ProgramFiles.path(
         "binned_GSHHS_l.nc", else: "/usr/share/gmt-gshhg/binned_GSHHS_l.nc")
 
     init(rings: [Ring]) { self.rings = rings }
 
-    /// The same with smaller bays and lakes, for maps of a province.
+    /// The path of the intermediate-resolution file, which has enough detail for maps of a province.
     public static let finePath = ProgramFiles.path(
         "binned_GSHHS_i.nc", else: "/usr/share/gmt-gshhg/binned_GSHHS_i.nc")
 
     /// Reads GMT's file.
     ///
-    /// - Throws: `RasterError` when it is not there or has another form.
-    public init(path: String = Coastline.usualPath) throws {
+    /// - Throws: `RasterError` if the file is missing or has another format.
+    public init(path: String = Coastline.defaultPath) throws {
         rings = Self.join(try HDF5Library.locked { try BinnedFile(path).segments() })
     }
 
-    /// For each ring its level (2 bytes), the number of its points (4 bytes), and the points as hundred
-    /// thousandths of a degree (4 bytes each); little endian.
+    /// The rings in little-endian binary form. Each has its level (2 bytes), its point count (4 bytes), and
+    /// its coordinates in units of 1e-5 degrees (4 bytes each).
     public var bytes: [UInt8] { Self.bytes(of: rings) }
 
     static func bytes(of rings: [Ring]) -> [UInt8] {
@@ -65,7 +69,7 @@ public struct Coastline: Sendable {
         }
     }
 
-    private struct Place: Hashable {
+    private struct Endpoint: Hashable {
         let shore: Int
         let x: Int
         let y: Int
@@ -80,10 +84,10 @@ public struct Coastline: Sendable {
 
     /// Puts pieces together where one ends and the next begins.
     static func join(_ segments: [Segment]) -> [Ring] {
-        var starts: [Place: [Int]] = [:]
+        var starts: [Endpoint: [Int]] = [:]
         for (number, segment) in segments.enumerated() {
             if let first = segment.points.first {
-                starts[Place(segment.shore, first), default: []].append(number)
+                starts[Endpoint(segment.shore, first), default: []].append(number)
             }
         }
         var isUsed = [Bool](repeating: false, count: segments.count)
@@ -94,7 +98,7 @@ public struct Coastline: Sendable {
             while let at = next, !isUsed[at] {
                 isUsed[at] = true
                 points += segments[at].points
-                let end = Place(segments[at].shore, segments[at].points[segments[at].points.count - 1])
+                let end = Endpoint(segments[at].shore, segments[at].points[segments[at].points.count - 1])
                 next = starts[end]?.first { !isUsed[$0] }
             }
             if points.count > 2 { rings.append(Ring(level: segments[number].level, points: closed(points))) }
@@ -102,7 +106,7 @@ public struct Coastline: Sendable {
         return rings
     }
 
-    /// Longitudes that go on across the 180° meridian; a ring around the pole is closed along it.
+    /// Unwraps longitudes across the antimeridian, and closes a ring around the South Pole along 90° S.
     private static func closed(_ points: [(x: Double, y: Double)]) -> [Double] {
         var result: [Double] = []
         var last = points[0].x > 180 ? points[0].x - 360 : points[0].x
@@ -124,7 +128,6 @@ private final class BinnedFile {
 
     init(_ path: String) throws {
         self.path = path
-
         let opened = GDALRuntime.capturing {
             GDALOpenEx(path, UInt32(GDAL_OF_MULTIDIM_RASTER) | UInt32(GDAL_OF_READONLY), nil, nil, nil)
         }
@@ -149,14 +152,14 @@ private final class BinnedFile {
         let (firsts, counts) = (
             try numbers("Id_of_first_segment_in_a_bin"), try numbers("N_segments_in_a_bin")
         )
-        let words = try numbers("Embedded_npts_levels_exit_entry_for_a_segment")
+        let headers = try numbers("Embedded_npts_levels_exit_entry_for_a_segment")
         let starts = try numbers("Id_of_first_point_in_a_segment")
         let shores = try numbers("Id_of_GSHHS_ID")
         let x = try numbers("Relative_longitude_from_SW_corner_of_bin")
         let y = try numbers("Relative_latitude_from_SW_corner_of_bin")
         guard let bin = minutes.first.map({ Double($0) / 60 }), let columns = across.first, bin > 0,
             columns > 0,
-            firsts.count == counts.count, words.count == starts.count, words.count == shores.count,
+            firsts.count == counts.count, headers.count == starts.count, headers.count == shores.count,
             x.count == y.count
         else { throw damaged }
         var segments: [Coastline.Segment] = []
@@ -164,8 +167,8 @@ private final class BinnedFile {
             let west = Double(number % columns) * bin
             let south = 90 - Double(number / columns + 1) * bin
             for segment in first..<first + counts[number] {
-                guard words.indices.contains(segment) else { throw damaged }
-                let (level, count) = (words[segment] >> 6 & 7, words[segment] >> 9)
+                guard headers.indices.contains(segment) else { throw damaged }
+                let (level, count) = (headers[segment] >> 6 & 7, headers[segment] >> 9)
                 let start = starts[segment]
                 guard start >= 0, count >= 0, start + count <= x.count else { throw damaged }
                 guard [1, 2, 3, 5].contains(level) else { continue }
@@ -184,7 +187,7 @@ private final class BinnedFile {
 
     private var damaged: RasterError {
         RasterError(
-            "the coastlines \(path) do not have the format of GMT; reinstall Debian's gmt-gshhg-low")
+            "the coastlines \(path) are not in GMT's format; reinstall Debian's gmt-gshhg-low")
     }
 
     private func numbers(_ name: String) throws -> [Int] {
@@ -196,10 +199,10 @@ private final class BinnedFile {
         var (start, count, step, stride) = (UInt64(0), total, Int64(1), Int64(1))
         guard let type = GDALExtendedDataTypeCreate(GDT_Int32) else { throw damaged }
         defer { GDALExtendedDataTypeRelease(type) }
-        let isRead = GDALRuntime.capturing {
+        let didRead = GDALRuntime.capturing {
             GDALMDArrayRead(array, &start, &count, &step, &stride, type, &values, nil, 0)
         }
-        guard isRead.value != 0 else { throw damaged }
+        guard didRead.value != 0 else { throw damaged }
         return values.map { Int($0) }
     }
 }

@@ -1,47 +1,46 @@
 import Foundation
-import Mosaic
 
-/// Finds countries, provinces and cities by their names in many languages, without a network: those of
-/// GeoNames (Debian: libtimezonemap-data), and those on the map.
+/// An offline search index of countries, provinces and cities by their names in many languages. The names
+/// come from GeoNames (Debian: libtimezonemap-data) and from `WorldRegions`.
 public struct Gazetteer: Sendable {
-    /// What a name stands for.
+    /// A search result.
     public struct Place: Codable, Equatable, Sendable {
-        /// How large it is among places.
+        /// The administrative level of a place.
         public enum Kind: String, Codable, Sendable { case country, province, city }
 
-        /// In English, or as the place itself writes it.
+        /// The English or the local name.
         public var name: String
         public var kind: Kind
-        /// Such as `Styria, Austria`; empty for a country.
+        /// The enclosing regions, such as `Styria, Austria`. It is empty for a country.
         public var within: String
-        /// West, south, east and north in degrees: what a map shows of it.
+        /// The bounding box to zoom to: west, south, east and north in degrees.
         public var bbox: [Double]
-        /// Of several places with a name, the weightiest is meant first: inhabitants, about.
+        /// The approximate population, which ranks places that have the same name.
         var weight: Int
     }
 
     private var places: [Place] = []
-    /// For each place a line with all its names, in small letters where they are Latin ones: a tab before
-    /// each, another one at the end. After the last line a zero, for `strstr`.
+    /// The search text, with one line per place that lists all its names, Latin letters in lower case. Each
+    /// name is enclosed in tabs. A zero byte terminates the text for `strstr`.
     private var names: [UInt8] = [0]
-    /// Where the lines begin.
+    /// The offset of each place's line in `names`.
     private var starts: [Int] = []
 
-    /// Of no place yet.
     init() {}
 
     mutating func add(_ place: Place, names others: [String]) {
-        let written = ([place.name] + others).map { $0.lowercased() }
-        add(place, line: (written + written.map(Self.plain)).joined(separator: "\t").utf8)
+        let lowercased = ([place.name] + others).map { $0.lowercased() }
+        add(place, line: (lowercased + lowercased.map(Self.folded)).joined(separator: "\t").utf8)
     }
 
-    /// - Parameter line: its names between tabs or commas.
+    /// - Parameter line: the place's names, separated by tabs or commas.
     mutating func add(_ place: Place, line: some Sequence<UInt8>) {
         places.append(place)
         names.removeLast()
         starts.append(names.count)
         names.append(Self.tab)
         for byte in line {
+            // Commas become tabs, and the letters A to Z (from 65) become lower case.
             names.append(byte == Self.comma ? Self.tab : byte &- 65 < 26 ? byte + 32 : byte)
         }
         names += [Self.tab, 0]
@@ -51,20 +50,20 @@ public struct Gazetteer: Sendable {
 
     // MARK: Search
 
-    /// The places that a reader may mean by `Graz`, `wien` or `Paris, Texas`, the likeliest first.
+    /// Returns the places that match a query such as `Graz`, `wien` or `Paris, Texas`, best first.
     public func search(_ text: String, limit: Int = 8) -> [Place] {
-        let parts = text.split(separator: ",").map { Self.plain(String($0)) }.filter { !$0.isEmpty }
+        let parts = text.split(separator: ",").map { Self.folded(String($0)) }.filter { !$0.isEmpty }
         guard let name = parts.first, name.utf8.count > 1 else { return [] }
-        let written = text.split(separator: ",")[0].trimmingCharacters(in: .whitespaces).lowercased()
-        // How well the place's names fit: 3 the whole name, 2 its beginning, 1 a later word's.
-        var fits: [Int: Int] = [:]
-        for wanted in Set([name, written]) {
-            for place in matches("\t" + wanted + "\t") { fits[place] = 3 }
-            for place in matches("\t" + wanted) { fits[place] = max(2, fits[place] ?? 0) }
-            for place in matches(" " + wanted) { fits[place] = max(1, fits[place] ?? 0) }
+        let lowercased = text.split(separator: ",")[0].trimmingCharacters(in: .whitespaces).lowercased()
+        // A match scores 3 for a whole name, 2 for its prefix, and 1 for the prefix of a later word.
+        var scores: [Int: Int] = [:]
+        for wanted in Set([name, lowercased]) {
+            for place in matches("\t" + wanted + "\t") { scores[place] = 3 }
+            for place in matches("\t" + wanted) { scores[place] = max(2, scores[place] ?? 0) }
+            for place in matches(" " + wanted) { scores[place] = max(1, scores[place] ?? 0) }
         }
-        let found = fits.filter { place, _ in
-            let within = Self.plain(places[place].within)
+        let found = scores.filter { place, _ in
+            let within = Self.folded(places[place].within)
             return parts.dropFirst().allSatisfy { within.contains($0) }
         }
         let best = found.sorted { a, b in
@@ -73,9 +72,9 @@ public struct Gazetteer: Sendable {
         return best.prefix(limit).map { places[$0.key] }
     }
 
-    /// The town that people would say a spot is near: the larger, the farther it counts, up to 80 km.
+    /// Returns the town within 80 km that best describes a position, weighing size against distance.
     public func town(longitude: Double, latitude: Double) -> Place? {
-        let near = places.compactMap { place -> (place: Place, pull: Double)? in
+        let near = places.compactMap { place -> (place: Place, score: Double)? in
             guard place.kind == .city, abs(place.bbox[1] - latitude) < 2 else { return nil }
             let east =
                 ((place.bbox[0] + place.bbox[2]) / 2 - longitude).remainder(dividingBy: 360)
@@ -83,16 +82,16 @@ public struct Gazetteer: Sendable {
             let kilometres = 111.2 * hypot(east, (place.bbox[1] + place.bbox[3]) / 2 - latitude)
             return kilometres > 80 ? nil : (place, Double(place.weight).squareRoot() / pow(kilometres + 5, 2))
         }
-        return near.max { $0.pull < $1.pull }?.place
+        return near.max { $0.score < $1.score }?.place
     }
 
-    /// Small letters without accents.
-    private static func plain(_ text: String) -> String {
+    /// Converts text to lower case and removes its accents.
+    private static func folded(_ text: String) -> String {
         text.trimmingCharacters(in: .whitespaces)
             .folding(options: [.diacriticInsensitive, .caseInsensitive], locale: nil)
     }
 
-    /// The places whose lines have a text.
+    /// Returns the indices of the places whose names contain the text.
     private func matches(_ text: String) -> [Int] {
         names.withUnsafeBytes { all in
             guard let start = all.baseAddress?.assumingMemoryBound(to: CChar.self) else { return [] }
@@ -101,7 +100,7 @@ public struct Gazetteer: Sendable {
             while let hit = strstr(start + at, text) {
                 let place = line(at: start.distance(to: hit))
                 found.append(place)
-                // One hit a place is enough.
+                // Skip to the next line, because one match per place is enough.
                 guard place + 1 < starts.count else { break }
                 at = starts[place + 1]
             }
@@ -109,7 +108,7 @@ public struct Gazetteer: Sendable {
         }
     }
 
-    /// The line around an offset: the last one that does not begin behind it.
+    /// Returns the index of the line that contains an offset.
     private func line(at offset: Int) -> Int {
         var (low, high) = (0, starts.count)
         while high - low > 1 {

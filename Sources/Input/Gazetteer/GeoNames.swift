@@ -1,24 +1,25 @@
+import Basics
 import Foundation
-import Raster
+import Platform
 
-/// Countries, provinces and cities of at least 15,000 inhabitants as GeoNames lists them (Debian:
+/// Reads the GeoNames tables of countries, provinces, and cities with at least 15,000 inhabitants (Debian:
 /// libtimezonemap-data).
 struct GeoNames {
     struct Country {
-        /// Two letters, as ISO 3166-1 has them.
+        /// The two-letter ISO 3166-1 code.
         let code: String
-        /// FIPS 10-4's.
-        let oldCode: String
+        /// The FIPS 10-4 code.
+        let fipsCode: String
         let name: String
-        /// Those that are spoken there, such as `de-AT`; the most common one first.
+        /// The languages spoken in the country, such as `de-AT`, the most common first.
         let languages: [String]
     }
     struct City {
         let name: String
-        /// Between commas, in many languages.
+        /// The city's names in many languages, separated by commas.
         let otherNames: [UInt8]
         let country: String
-        /// As in `provinces`.
+        /// The province's code, which is a key of `provinces`.
         let province: String
         let longitude: Double
         let latitude: Double
@@ -26,20 +27,20 @@ struct GeoNames {
     }
 
     private(set) var countries: [Country] = []
-    /// Names by codes such as `AT.06`.
+    /// The province names, keyed by codes such as `AT.06`.
     private(set) var provinces: [String: String] = [:]
     private(set) var cities: [City] = []
 
-    /// Beside the program, or where Debian's package puts the files.
-    static let usualFolder = ProgramFiles.path("geonames", else: "/usr/share/libtimezonemap/ui")
+    /// The folder of the tables, next to the executable or from Debian's package.
+    static let defaultFolder = ProgramFiles.path("geonames", else: "/usr/share/libtimezonemap/ui")
 
     /// - Throws: `RasterError` when a file is not there.
-    init(folder: String = GeoNames.usualFolder) throws {
+    init(folder: String = GeoNames.defaultFolder) throws {
         try Self.lines(folder, "countryInfo.txt") { fields in
             guard fields.count > 15, fields[0].first != UInt8(ascii: "#") else { return }
             countries.append(
                 Country(
-                    code: Self.text(fields[0]), oldCode: Self.text(fields[3]), name: Self.text(fields[4]),
+                    code: Self.text(fields[0]), fipsCode: Self.text(fields[3]), name: Self.text(fields[4]),
                     languages: Self.text(fields[15]).split(separator: ",").map(String.init)))
         }
         try Self.lines(folder, "admin1Codes.txt") { fields in
@@ -62,7 +63,7 @@ struct GeoNames {
 
     private static func text(_ field: Field) -> String { String(decoding: field, as: UTF8.self) }
 
-    /// Reads a table: a line for each row, tabs between its fields.
+    /// Passes each row of a tab-separated file to `take`.
     private static func lines(_ folder: String, _ name: String, _ take: ([Field]) -> Void) throws {
         guard let data = FileManager.default.contents(atPath: "\(folder)/\(name)") else {
             throw RasterError(

@@ -1,22 +1,21 @@
 import CGDAL
-import Raster
 
-/// A polygon of a coarse map.
+/// A polygon of a country or province on the low-resolution world map.
 struct MapPolygon {
-    /// Its corners in hundred thousandths of a degree, the last one equal to the first: neighbours have equal
-    /// corners.
+    /// A closed ring with integer vertices in units of 1e-5 degrees, so that the shared vertices of
+    /// neighbouring polygons compare equal.
     struct Ring {
         var x: [Int]
         var y: [Int]
     }
 
-    /// The outer one first.
+    /// The outer ring, followed by the holes.
     let rings: [Ring]
     let west: Double
     let south: Double
     let east: Double
     let north: Double
-    /// Square degrees, about.
+    /// The approximate area in square degrees.
     let size: Double
 
     init(rings: [Ring]) {
@@ -29,7 +28,6 @@ struct MapPolygon {
         size = Double(abs(sum)) / 2e10
     }
 
-    /// All polygons of a geometry.
     static func all(of geometry: OGRGeometryH) -> [MapPolygon] {
         let kind = OGR_GT_Flatten(OGR_G_GetGeometryType(geometry))
         let parts = (0..<OGR_G_GetGeometryCount(geometry)).compactMap { OGR_G_GetGeometryRef(geometry, $0) }
@@ -43,21 +41,21 @@ struct MapPolygon {
         var (x, y) = ([Double](repeating: 0, count: count), [Double](repeating: 0, count: count))
         let step = Int32(MemoryLayout<Double>.stride)
         _ = OGR_G_GetPoints(geometry, &x, step, &y, step, nil, 0)
-        return Ring(x: x.map { whole($0, 180) }, y: y.map { whole($0, 90) })
+        return Ring(x: x.map { fixedPoint($0, 180) }, y: y.map { fixedPoint($0, 90) })
     }
 
-    private static func whole(_ degrees: Double, _ limit: Double) -> Int {
+    private static func fixedPoint(_ degrees: Double, _ limit: Double) -> Int {
         Int((max(-limit, min(limit, degrees)) * 1e5).rounded())
     }
 
-    /// Whether less than ten degrees lie between the boxes of two.
+    /// Returns whether the two bounding boxes are less than ten degrees apart.
     func isNear(_ other: MapPolygon) -> Bool {
         max(west - other.east, other.west - east, south - other.north, other.south - north) < 10
     }
 
-    /// The middle of the widest stretch inside, on the parallel half way up.
-    var middle: [Double] {
-        // Between two whole numbers, so that no corner lies on it.
+    /// The label position: the centre of the widest interior segment at the polygon's middle latitude.
+    var labelPoint: [Double] {
+        // The scan line runs between two integers, so that it hits no vertex.
         let level = ((south + north) / 2 * 1e5).rounded() + 0.5
         var crossings: [Double] = []
         for ring in rings {
@@ -80,50 +78,49 @@ struct MapPolygon {
 
 /// The lines along which provinces touch.
 struct BorderLines {
-    /// Level 1 between countries, 2 between provinces of one.
+    /// Lines of level 1 separate countries, and lines of level 2 the provinces of one country.
     private(set) var lines: [Coastline.Ring] = []
 
-    /// - Parameter provinces: each with its country.
     init(_ provinces: [(country: String, polygons: [MapPolygon])]) {
-        // Who has an edge last: the one before draws it.
-        var owners: [Int: Int] = [:]
+        // This maps each edge to the last province that has it. The other province draws the edge.
+        var lastProvince: [Int: Int] = [:]
         for (number, province) in provinces.enumerated() {
             for ring in province.polygons.flatMap(\.rings) {
-                for next in 1..<ring.x.count { owners[Self.edge(ring, next)] = number }
+                for next in 1..<ring.x.count { lastProvince[Self.edge(ring, next)] = number }
             }
         }
         for (number, province) in provinces.enumerated() {
             for ring in province.polygons.flatMap(\.rings) {
                 add(ring) { next in
-                    guard let other = owners[Self.edge(ring, next)], other != number else { return 0 }
+                    guard let other = lastProvince[Self.edge(ring, next)], other != number else { return 0 }
                     return provinces[other].country == province.country ? 2 : 1
                 }
             }
         }
     }
 
-    /// What tells the edge that ends at a corner from all others, from whichever side: its middle, for
-    /// borders do not cross.
+    /// Returns a key for the edge that ends at a vertex, independent of its direction. The midpoint is
+    /// unique, because borders do not cross.
     private static func edge(_ ring: MapPolygon.Ring, _ end: Int) -> Int {
         (ring.x[end - 1] + ring.x[end]) << 32 + ring.y[end - 1] + ring.y[end]
     }
 
-    /// Adds the stretches of a ring that have a level.
+    /// Adds a ring's border segments as lines. `level` returns each edge's border level, or 0 to skip it.
     private mutating func add(_ ring: MapPolygon.Ring, level: (Int) -> Int) {
-        var last = 0
+        var previousLevel = 0
         for next in 1..<ring.x.count {
-            let now = level(next)
-            if now != 0 {
-                if now != last {
-                    lines.append(Coastline.Ring(level: now, points: Self.corner(ring, next - 1)))
+            let edgeLevel = level(next)
+            if edgeLevel != 0 {
+                if edgeLevel != previousLevel {
+                    lines.append(Coastline.Ring(level: edgeLevel, points: Self.vertex(ring, next - 1)))
                 }
-                lines[lines.count - 1].points += Self.corner(ring, next)
+                lines[lines.count - 1].points += Self.vertex(ring, next)
             }
-            last = now
+            previousLevel = edgeLevel
         }
     }
 
-    private static func corner(_ ring: MapPolygon.Ring, _ place: Int) -> [Double] {
+    private static func vertex(_ ring: MapPolygon.Ring, _ place: Int) -> [Double] {
         [Double(ring.x[place]) / 1e5, Double(ring.y[place]) / 1e5]
     }
 }

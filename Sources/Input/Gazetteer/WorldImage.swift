@@ -1,25 +1,24 @@
 import Foundation
-import Raster
 
-/// The world's land as a small picture (SVG): what a page shows before its map can draw.
-public struct WorldPicture: Sendable {
-    /// Pixels across, as a web map has them at zoom 2.
+/// A small SVG image of the world's land, which a page shows until its map has loaded.
+public struct WorldImage: Sendable {
+    /// The width in pixels, which equals that of a web map at zoom 2.
     static let width = 1024
-    /// The land is opaque, all else transparent.
+    /// The SVG source. Land is opaque, and everything else is transparent.
     public let text: String
 
     /// Leaves out islands and lakes of a few pixels.
     public init(_ coast: Coastline) {
         var path = ""
         for ring in coast.rings {
-            let corners = Self.corners(of: ring)
-            let across = (corners.map(\.x).max() ?? 0) - (corners.map(\.x).min() ?? 0)
-            guard corners.count > 3, across > 3 else { continue }
-            // The world repeats itself: what crosses 180 degrees lies at both ends.
-            for turn in [-Self.width, 0, Self.width]
-            where corners.contains(where: { (0...Self.width).contains($0.x + turn) }) {
-                path += "M\(corners[0].x + turn) \(corners[0].y)l"
-                path += zip(corners, corners.dropFirst()).map { "\($1.x - $0.x) \($1.y - $0.y)" }
+            let vertices = Self.vertices(of: ring)
+            let ringWidth = (vertices.map(\.x).max() ?? 0) - (vertices.map(\.x).min() ?? 0)
+            guard vertices.count > 3, ringWidth > 3 else { continue }
+            // A ring that crosses the antimeridian is drawn at both edges of the image.
+            for shift in [-Self.width, 0, Self.width]
+            where vertices.contains(where: { (0...Self.width).contains($0.x + shift) }) {
+                path += "M\(vertices[0].x + shift) \(vertices[0].y)l"
+                path += zip(vertices, vertices.dropFirst()).map { "\($1.x - $0.x) \($1.y - $0.y)" }
                     .joined(separator: " ")
                 path += "z"
             }
@@ -30,17 +29,17 @@ public struct WorldPicture: Sendable {
             """
     }
 
-    /// In whole pixels, each another one than the last.
-    private static func corners(of ring: Coastline.Ring) -> [(x: Int, y: Int)] {
-        var corners: [(x: Int, y: Int)] = []
+    /// Projects a ring to integer pixel coordinates and drops consecutive duplicates.
+    private static func vertices(of ring: Coastline.Ring) -> [(x: Int, y: Int)] {
+        var vertices: [(x: Int, y: Int)] = []
         for at in stride(from: 0, to: ring.points.count, by: 2) {
             let latitude = max(-85.06, min(85.06, ring.points[at + 1])) * .pi / 180
             let x = Int(((ring.points[at] / 360 + 0.5) * Double(width)).rounded())
             let south = 0.5 - log(tan(.pi / 4 + latitude / 2)) / (2 * .pi)
             let y = Int((south * Double(width)).rounded())
-            if let last = corners.last, last == (x, y) { continue }
-            corners.append((x, y))
+            if let last = vertices.last, last == (x, y) { continue }
+            vertices.append((x, y))
         }
-        return corners
+        return vertices
     }
 }

@@ -1,39 +1,40 @@
+import Basics
 import CGDAL
 import Foundation
-import Mosaic
-import Raster
+import Platform
+import Projection
 
-/// The world's countries and provinces from Natural Earth as QGIS packs it (Debian: qgis-common), so that a
-/// map without a network has borders and names.
+/// The world's countries and provinces, which give the web map borders and labels offline. They come from the
+/// Natural Earth data that QGIS ships (Debian: qgis-common).
 public struct WorldRegions: Sendable {
     /// A country or a province.
     struct Region: Equatable, Sendable {
-        /// Two letters, as ISO 3166-1 has them; other ones where that has none.
+        /// The two-letter ISO 3166-1 country code, or a substitute if the standard has none.
         var country: String
         var name: String
-        /// In other languages and spellings.
+        /// The name in other languages and spellings.
         var otherNames: [String] = []
-        /// As FIPS 10-4 has it, such as `AU06`; may be empty.
+        /// The FIPS 10-4 code, such as `AU06`. It may be empty.
         var code: String
-        /// Around its main parts: France without Guiana.
+        /// The bounding box of the main parts, for example France without French Guiana.
         var box: Area
-        /// Longitude and latitude of a place well inside, for the name.
-        var middle: [Double]
+        /// The longitude and latitude of the label, well inside the region.
+        var labelPoint: [Double]
     }
 
     let countries: [Region]
     let provinces: [Region]
-    /// Level 1 between countries, 2 between provinces. Shores are no borders.
+    /// Lines of level 1 separate countries, and lines of level 2 provinces. Coasts are not included.
     let borders: [Coastline.Ring]
 
-    /// Beside the program, or where Debian's package puts the file.
-    public static let usualPath = ProgramFiles.path(
+    /// The path of the file, next to the executable or from Debian's package.
+    public static let defaultPath = ProgramFiles.path(
         "world_map.gpkg", else: "/usr/share/qgis/resources/data/world_map.gpkg")
 
     /// Reads QGIS's file.
     ///
-    /// - Throws: `RasterError` when it is not there or has another form.
-    public init(path: String = WorldRegions.usualPath) throws {
+    /// - Throws: `RasterError` if the file is missing or has another format.
+    public init(path: String = WorldRegions.defaultPath) throws {
         let file: VectorFile
         do { file = try VectorFile(opening: path, for: "map") } catch {
             throw RasterError(
@@ -45,7 +46,8 @@ public struct WorldRegions: Sendable {
             of: "states_provinces", in: file, country: "iso_a2", name: "name", code: "fips",
             others: ["gn_name", "woe_name"])
         guard !countries.isEmpty, !provinces.isEmpty else {
-            throw RasterError("\(path) does not have the countries of QGIS; reinstall Debian's qgis-common")
+            throw RasterError(
+                "\(path) does not contain QGIS's country borders; reinstall Debian's qgis-common")
         }
         self.countries = Self.regions(countries)
         self.provinces = Self.regions(provinces)
@@ -55,7 +57,7 @@ public struct WorldRegions: Sendable {
     /// The borders in the form of `Coastline.bytes`.
     public var bytes: [UInt8] { Coastline.bytes(of: borders) }
 
-    /// The largest first.
+    /// Returns the regions sorted by descending area.
     private static func regions(_ rows: [Row]) -> [Region] {
         rows.compactMap { row in row.region.map { ($0, row.polygons.reduce(0) { $0 + $1.size }) } }
             .sorted { $0.1 > $1.1 }.map(\.0)
@@ -63,7 +65,6 @@ public struct WorldRegions: Sendable {
 
     // MARK: Rows
 
-    /// A row of the file.
     private struct Row {
         var country: String
         var name: String
@@ -71,7 +72,7 @@ public struct WorldRegions: Sendable {
         var code: String
         var polygons: [MapPolygon]
 
-        /// nil for one without a name or a place, such as disputed rocks.
+        /// The row's region, or nil if it has no name or no area, as with disputed rocks.
         var region: Region? {
             guard !name.isEmpty, let main = polygons.max(by: { $0.size < $1.size }), main.size > 0 else {
                 return nil
@@ -82,7 +83,8 @@ public struct WorldRegions: Sendable {
                 east: parts.map(\.east).max() ?? main.east, north: parts.map(\.north).max() ?? main.north)
             let others = Set(otherNames).subtracting([name, ""]).sorted()
             return Region(
-                country: country, name: name, otherNames: others, code: code, box: box, middle: main.middle)
+                country: country, name: name, otherNames: others, code: code, box: box,
+                labelPoint: main.labelPoint)
         }
     }
 
