@@ -1,13 +1,14 @@
+import Basics
 import Cipher
-public import Raster
+public import Files
+import Formats
 
-/// The checksums that ESA's manifests use.
+/// Computes the checksums that the manifests of ESA's SAFE products use.
 public enum ChecksumKind: String, Sendable {
     case md5 = "MD5"
     case sha3 = "SHA3-256"
 
-    /// nil for an algorithm that we cannot compute. Names are written in several ways: `MD5`, `SHA3-256`,
-    /// `sha3_256`.
+    /// Parses a name such as `MD5`, `SHA3-256` or `sha3_256`. Returns nil for an unsupported algorithm.
     init?(name: String) {
         switch name.uppercased().filter({ $0.isLetter || $0.isNumber }) {
         case "MD5": self = .md5
@@ -28,7 +29,7 @@ public enum ChecksumKind: String, Sendable {
     /// - Throws: `RasterError` when the file cannot be read.
     public func ofFile(_ path: String) throws -> String { try ofFile(SourceAccess(path)) }
 
-    /// The same by the way that this process has to the file.
+    /// Returns the checksum of a file that may be on a server or on another node.
     ///
     /// - Throws: `RasterError` when the file cannot be read, or this machine does not compute the checksum.
     public func ofFile(_ file: SourceAccess) throws -> String {
@@ -37,7 +38,7 @@ public enum ChecksumKind: String, Sendable {
                 "cannot verify \(file.address.onOneLine): this machine's OpenSSL does not compute "
                     + "\(rawValue); run the job without verifying its inputs")
         }
-        try VirtualFile.forEachPiece(of: file, bytes: 1 << 20) { digest.take($0) }
+        try VirtualFile.forEachPiece(of: file, bytes: 1 << 20) { digest.update($0) }
         return digest.finish()
     }
 }

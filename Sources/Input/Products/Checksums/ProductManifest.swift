@@ -1,21 +1,23 @@
-import Mosaic
-public import Raster
+import Basics
+import Files
+public import Formats
+import Requests
 
-/// A product's `manifest.safe`: size and checksum of each of its files, as the producer wrote them.
+/// Verifies the files of a Sentinel-2 product against the sizes and checksums in its `manifest.safe`.
 ///
-/// It is the only witness of damage inside a JPEG 2000 file: a file that was cut ends in an error when it is
-/// read, one with changed bytes decodes without any to wrong pixels (Reading.md, Damage).
+/// Nothing else detects corruption inside a JPEG 2000 file. A truncated file fails to decode, but one with
+/// changed bytes silently decodes to wrong pixels (Reading.md, Damage).
 public struct ProductManifest {
     private struct Entry {
         var size: Int?
         var checksum: (name: String, digits: String)?
     }
 
-    /// What could be said about a file.
+    /// The result of verifying a file.
     public enum Verdict: Hashable, Sendable {
         /// Size and checksum are those of the manifest.
-        case sound
-        /// Nothing to compare with; why.
+        case intact
+        /// The file could not be verified, for the given reason.
         case unknown(String)
     }
 
@@ -29,7 +31,7 @@ public struct ProductManifest {
     ///
     /// - Parameter sources: says how files are read here.
     /// - Returns: nil for a file outside a product.
-    /// - Throws: `RasterError` when the manifest cannot be read or is no XML.
+    /// - Throws: `RasterError` when the manifest cannot be read or is not XML.
     public init?(around file: String, from sources: any SourceOpener = SourceLocations()) throws {
         var folder = file
         for _ in 0..<6 {
@@ -83,7 +85,7 @@ public struct ProductManifest {
                 file,
                 "its \(kind.rawValue) is \(found), but the product's manifest.safe says \(digits.onOneLine)")
         }
-        return .sound
+        return .intact
     }
 
     private func damaged(_ file: String, _ reason: String) -> SceneError {

@@ -1,54 +1,62 @@
+package import Basics
+package import Formats
 import Foundation
-import Mosaic
-import Raster
+package import Requests
 
-// What files, items and names say of a band, each for itself. `BandDescription` decides between them.
+// Extracts a band's scale, offset, nodata and unit from its file, its STAC item or its name.
+// `BandDescription` resolves conflicts between these sources.
 
 extension BandFacts {
-    /// What GDAL knows of a band, and the attributes of the CF conventions, which conversions carry into any
-    /// format.
-    init(file band: RasterInfo.Band, isNetCDF: Bool) {
-        self = BandFacts(scale: band.scale, offset: band.offset).withoutIdleScale
-        // Floats keep these attributes after they were scaled.
+    /// Reads GDAL's band metadata and the CF attributes, which conversions carry into any format.
+    package init(file band: RasterInfo.Band, isNetCDF: Bool) {
+        self = BandFacts(scale: band.scale, offset: band.offset).withoutIdentityScale
+        // Floating-point files often keep these attributes although their values are already scaled.
         if scale == nil, offset == nil, band.sample.isInteger {
             self =
                 BandFacts(scale: band.numbers("scale_factor").first, offset: band.numbers("add_offset").first)
-                .withoutIdleScale
+                .withoutIdentityScale
         }
         // GDAL gives 0 for an offset that the file lacks.
         if offset == 0 { offset = nil }
         let tagged = band.codes("_fillvalue") + band.codes("missing_value")
-        // NetCDF has one for a variable that names none. Elsewhere, a 0 in the tags may be outdated.
-        let own = isNetCDF && tagged.isEmpty ? [] : [band.nodata].compactMap(\.self)
-        let all =
-            own
-            + Set(tagged.filter { !$0.isNaN }).subtracting(own).sorted().filter {
-                isNetCDF || own.isEmpty || $0 != 0
+        // NetCDF reports a default nodata if none is declared. In other formats, a tagged 0 may be stale.
+        let gdalNodata = isNetCDF && tagged.isEmpty ? [] : [band.nodata].compactMap(\.self)
+        let nodataValues =
+            gdalNodata
+            + Set(tagged.filter { !$0.isNaN }).subtracting(gdalNodata).sorted().filter {
+                isNetCDF || gdalNodata.isEmpty || $0 != 0
             }
-        nodata = all.isEmpty ? nil : Array(all.filter(\.isFinite).prefix(Self.maxNodata))
+        nodata = nodataValues.isEmpty ? nil : Array(nodataValues.filter(\.isFinite).prefix(Self.maxNodata))
         valid = validRange(of: band)
         unit = Self.unit(band.tags["units"] ?? band.tags["unit"])
-        // Measurements have flags, too, but outside their range.
+        // Continuous variables can have flag values too, but only outside their valid range.
         let hasCodes = band.codes("flag_values").contains {
-            SampleGaps(values: nodata ?? [], valid: valid)?.contains($0) != true
+            NodataSet(values: nodata ?? [], valid: valid)?.contains($0) != true
         }
         if scale == nil, band.hasLegend || hasCodes || band.tags["flag_masks"] != nil { isClasses = true }
+        // A floating-point output of this program states in its `kind` tag whether it is categorical.
         guard band.tags["arbutus_version"] != nil, !band.sample.isInteger else { return }
         isReflectance = false
         isClasses = ["classes", "day", "year"].contains(band.tags["kind"]) ? true : nil
     }
 
-    /// In stored numbers, as CF wants it. Some makers write it in the scaled values.
+    /// Returns the valid range in stored values, as CF requires. Some producers write it in scaled values.
     private func validRange(of band: RasterInfo.Band) -> ValueRange? {
-        let both = band.codes("valid_range")
-        let low = both.count == 2 ? both[0] : band.numbers("valid_min").first ?? ValueRange.all.low
-        let high = both.count == 2 ? both[1] : band.codes("valid_max").first ?? ValueRange.all.high
+        let declared = band.codes("valid_range")
+        let low = declared.count == 2 ? declared[0] : band.numbers("valid_min").first ?? ValueRange.all.low
+        let high = declared.count == 2 ? declared[1] : band.codes("valid_max").first ?? ValueRange.all.high
         let range = ValueRange(low: max(low, ValueRange.all.low), high: min(high, ValueRange.all.high))
         guard low < high, range != .all else { return nil }
         guard band.sample.isInteger, let scale else { return range }
         let (type, offset, width) = (band.sample.range, offset ?? 0, high - low)
+        // As in netCDF-Java, the type of the attribute decides, unless the values cannot come near the range.
+        let isTypedScaled =
+            band.tags["valid_range_type"] == "float"
+            && (width > 1e30 || width < 100 * (type.high - type.low) * abs(scale))
+        // Otherwise the range is taken as scaled if its ends are fractions, if scaling would shrink it to
+        // almost nothing, or if it contains the offset and is implausible for the stored type.
         let isScaled =
-            low != low.rounded() || high != high.rounded() || width * abs(scale) < 0.05
+            isTypedScaled || low != low.rounded() || high != high.rounded() || width * abs(scale) < 0.05
             || offset != 0 && (low...high).contains(offset)
                 && (50 * width < type.high - type.low
                     || type.low < 0 && low >= 0 && abs(offset / scale) > 1000)
@@ -58,11 +66,11 @@ extension BandFacts {
         return ValueRange(low: ends[0], high: ends[1])
     }
 
-    /// - Parameter holders: the objects of an item that speak of the band, the nearest first.
-    init(item holders: [Json]) {
+    /// - Parameter objects: the JSON objects of an item that describe the band, the most specific first.
+    package init(item objects: [Json]) {
         func member(_ keys: String...) -> Json? {
-            for holder in holders {
-                for key in keys { if let found = holder[key], !found.isNull { return found } }
+            for object in objects {
+                for key in keys { if let found = object[key], !found.isNull { return found } }
             }
             return nil
         }
@@ -71,12 +79,12 @@ extension BandFacts {
             offset: member("offset", "raster:offset", "scale_add")?.number,
             unit: Self.unit(member("unit")?.string))
         let classes = member("classification:classes", "file:values")?.array ?? []
-        let empty = classes.filter { $0["nodata"]?.bool == true }.compactMap { $0["value"] }
-        let all = ((member("nodata").map { $0.array ?? [$0] } ?? []) + empty).compactMap {
+        let nodataClasses = classes.filter { $0["nodata"]?.bool == true }.compactMap { $0["value"] }
+        let all = ((member("nodata").map { $0.array ?? [$0] } ?? []) + nodataClasses).compactMap {
             $0.number ?? $0.string.flatMap(Double.init)
         }
         nodata = all.isEmpty ? nil : Array(all.filter(\.isFinite).prefix(Self.maxNodata))
-        if scale ?? 1 == 1, classes.count > empty.count || member("classification:bitfields") != nil {
+        if scale ?? 1 == 1, classes.count > nodataClasses.count || member("classification:bitfields") != nil {
             isClasses = true
         }
         if let name = member("common_name", "eo:common_name")?.string, !BandName.common.contains(name),
@@ -86,8 +94,8 @@ extension BandFacts {
         }
     }
 
-    /// - Parameter isOptical: the scene has bands with common names, so `swir1` is one like them.
-    init(name: String, isOptical: Bool) {
+    /// - Parameter isOptical: whether the scene has common band names, so that `swir1` is reflectance too.
+    package init(name: String, isOptical: Bool) {
         self.init()
         if BandName.common.contains(name) || isOptical && Product.plain.reflectances.match(name) != nil {
             isReflectance = true
@@ -104,20 +112,20 @@ extension BandFacts {
 }
 
 extension RasterInfo.Band {
-    /// Those of a tag: `0, 100`, `{0,100}` or `[0 100]`.
+    /// Parses the numbers in a tag: `0, 100`, `{0,100}` or `[0 100]`.
     fileprivate func numbers(_ tag: String) -> [Double] {
         (tags[tag] ?? "").split { "{}[](),;".contains($0) || $0.isWhitespace }.compactMap { Double($0) }
     }
 
-    /// The same as its samples have them: formats without unsigned types write 255 as −1.
+    /// Parses a tag as values of the sample type. Formats without unsigned types write 255 as −1.
     fileprivate func codes(_ tag: String) -> [Double] {
         let (all, type) = (numbers(tag), sample.range)
         guard type.low == 0, all.count != 2 || all[0] > all[1] else { return all }
         return all.map { (-16..<0).contains($0) ? $0 + type.high + 1 : $0 }
     }
 
-    /// The time that one of our outputs stands for.
-    var date: SceneDate? {
+    /// The period that the band covers, if Arbutus wrote it.
+    package var date: SceneDate? {
         guard tags["arbutus_version"] != nil else { return nil }
         return SceneDate(
             period: tags["period"], from: tags["start_datetime"], to: tags["end_datetime"], .file)

@@ -1,14 +1,15 @@
-import Mosaic
-import Raster
+import Basics
 
-/// A pattern for the names of files, items and collections, as profiles write it (Profiles.md, Patterns):
-/// `M[OY]D13??.A{yyyy}{ddd}.{tile}.*`. Capitals do not count, and `_`, `-`, `.` and space are one mark.
+/// Matches the names of files, items and collections against a pattern such as
+/// `M[OY]D13??.A{yyyy}{ddd}.{tile}.*` (Profiles.md, Patterns). Case is ignored, and `_`, `-`, `.` and space
+/// are equivalent.
 ///
-/// It is no regular expression: a stranger's profile must not keep a node busy, and searches match thousands.
-struct NamePattern: Hashable, Sendable {
-    enum Field: String, CaseIterable, Sendable {
+/// Regular expressions are avoided, because a pattern in a user's product definition must not stall a node,
+/// and searches match thousands of names.
+package struct NamePattern: Hashable, Sendable {
+    package enum Field: String, CaseIterable, Sendable {
         case yyyy, mm, dd, ddd, hh, mi, ss, tile, id, band
-        /// What does not matter.
+        /// A wildcard whose text is ignored.
         case rest = "*"
 
         fileprivate var digits: Int? {
@@ -27,17 +28,17 @@ struct NamePattern: Hashable, Sendable {
         case field(Field)
     }
 
-    /// Where the fields lie in a name.
-    struct Match {
+    /// A matched name with the byte range of each field.
+    package struct Match {
         let name: [UInt8]
         fileprivate(set) var places: [(field: Field, range: Range<Int>)] = []
 
-        subscript(_ field: Field) -> String? {
+        package subscript(_ field: Field) -> String? {
             places.first { $0.field == field }.map { String(decoding: name[$0.range], as: UTF8.self) }
         }
 
-        /// `20240703T101559`, or as much of it as the name has; nil without a year.
-        var stamp: String? {
+        /// The timestamp, such as `20240703T101559`, as far as the name has it, or nil without a year.
+        package var stamp: String? {
             guard let year = self[.yyyy] else { return nil }
             let day =
                 self[.ddd].map { Timestamp.calendar(year + $0) } ?? year + (self[.mm] ?? "01")
@@ -47,11 +48,12 @@ struct NamePattern: Hashable, Sendable {
             }
         }
 
-        /// What the files of one scene have in common: the name without its band and what does not matter.
-        func identity(without band: Range<Int>?) -> String {
-            let gone = places.filter { $0.field == .rest || $0.field == .band }.map(\.range) + [band ?? 0..<0]
+        /// Returns the name without its band and wildcards, which all files of one scene share.
+        package func identity(without band: Range<Int>?) -> String {
+            let omitted =
+                places.filter { $0.field == .rest || $0.field == .band }.map(\.range) + [band ?? 0..<0]
             return NameWords.joined(
-                name.indices.filter { place in !gone.contains { $0.contains(place) } }.map { name[$0] })
+                name.indices.filter { place in !omitted.contains { $0.contains(place) } }.map { name[$0] })
         }
     }
 
@@ -60,7 +62,7 @@ struct NamePattern: Hashable, Sendable {
     private static let maxName = 512
 
     /// - Throws: `RequestError` for an unknown field and an open bracket.
-    init(_ text: String) throws {
+    package init(_ text: String) throws {
         var rest = Array(text.utf8)[...]
         func inside(until end: Character) throws -> [UInt8] {
             guard let last = rest.firstIndex(where: { $0 == end.asciiValue }) else {
@@ -91,37 +93,40 @@ struct NamePattern: Hashable, Sendable {
         }
     }
 
+    /// Converts a letter to lower case, and a space, `-` or `.` to `_`.
     private static func folded(_ byte: UInt8) -> UInt8 {
         (65...90).contains(byte) ? byte + 32 : byte == 32 || byte == 45 || byte == 46 ? 95 : byte
     }
 
-    /// nil for a name that does not fit as a whole.
+    /// Returns nil unless the whole name matches.
     func match(_ name: String) -> Match? {
         if case .oneOf(let bytes) = pieces.first, !bytes.contains(Self.folded(name.utf8.first ?? 0)) {
             return nil
         }
         guard name.utf8.count <= Self.maxName else { return nil }
         var (found, failed) = (Match(name: Array(name.utf8)), Set<Int>())
-        return fit(0, at: 0, &found, &failed) ? found : nil
+        return matches(0, at: 0, &found, &failed) ? found : nil
     }
 
-    /// - Parameter failed: pieces and places from which the rest did not fit.
-    private func fit(_ piece: Int, at start: Int, _ found: inout Match, _ failed: inout Set<Int>) -> Bool {
+    /// - Parameter failed: memoises the pairs of piece and position from which matching failed.
+    private func matches(_ piece: Int, at start: Int, _ found: inout Match, _ failed: inout Set<Int>) -> Bool
+    {
         let name = found.name
         guard piece < pieces.count else { return start == name.count }
         switch pieces[piece] {
-        case .any: return start < name.count && fit(piece + 1, at: start + 1, &found, &failed)
+        case .any: return start < name.count && matches(piece + 1, at: start + 1, &found, &failed)
         case .oneOf(let bytes):
             return start < name.count && bytes.contains(Self.folded(name[start]))
-                && fit(piece + 1, at: start + 1, &found, &failed)
+                && matches(piece + 1, at: start + 1, &found, &failed)
         case .field(let field):
             guard failed.insert(piece * (Self.maxName + 1) + start).inserted else { return false }
-            let reach = name[start...].prefix { byte in
+            let candidateBytes = name[start...].prefix { byte in
                 field.digits != nil ? (48...57).contains(byte) : field != .tile || NameWords.isLetter(byte)
             }
-            let least = field.digits ?? (field == .tile || field == .band ? 1 : 0)
-            for count in stride(from: least, through: min(reach.count, field.digits ?? .max), by: 1)
-            where fit(piece + 1, at: start + count, &found, &failed) {
+            let minCount = field.digits ?? (field == .tile || field == .band ? 1 : 0)
+            for count in stride(
+                from: minCount, through: min(candidateBytes.count, field.digits ?? .max), by: 1)
+            where matches(piece + 1, at: start + count, &found, &failed) {
                 found.places.insert((field, start..<start + count), at: 0)
                 return true
             }
@@ -131,15 +136,15 @@ struct NamePattern: Hashable, Sendable {
 }
 
 extension [NamePattern] {
-    /// That of the first pattern that fits.
-    func match(_ name: String) -> NamePattern.Match? {
+    /// Returns the match of the first pattern that fits.
+    package func match(_ name: String) -> NamePattern.Match? {
         for pattern in self { if let found = pattern.match(name) { return found } }
         return nil
     }
 }
 
 extension Timestamp {
-    /// `20200805` of `2020218`, the 218th day of 2020; nil for a day that the year has not.
+    /// Converts a year and day of year such as `2020218` to `20200805`. Returns nil for an invalid day.
     static func calendar(_ dayOfYear: some StringProtocol) -> String? {
         guard dayOfYear.utf8.count == 7, let day = Int(dayOfYear.suffix(3)), day > 0,
             let start = Timestamp.seconds("\(dayOfYear.prefix(4))0101")
