@@ -1,9 +1,9 @@
-import Mosaic
-import Raster
+import Basics
+import Requests
 import Yams
 
-// The written form of a profile (Profiles.md). An unknown key is an error: a misspelt one would
-// change numbers in silence.
+// Parses a profile, the YAML definition of a data product's file names, bands and masks (Profiles.md explains
+// each key). An unknown key is an error, because a misspelt one would silently change the results.
 
 extension Product {
     /// - Throws: `RequestError` that names the key which cannot be used.
@@ -18,7 +18,8 @@ extension Product {
         guard let name = try root["name"]?.text(),
             name.wholeMatch(of: compiled(/[a-z0-9][a-z0-9_-]{0,39}/)) != nil
         else {
-            throw RequestError("it needs a name of up to 40 of a-z, 0-9, _ and -, such as name: my-camera")
+            throw RequestError(
+                "it needs a name of up to 40 characters (a-z, 0-9, _ and -), such as name: my-camera")
         }
         self.init(name: name, title: try root["title"]?.text().onOneLine ?? name)
         self.text = text
@@ -28,6 +29,7 @@ extension Product {
         (files, collections, platforms) = try (
             patterns("files"), patterns("collections"), patterns("platforms")
         )
+        // These name patterns tell which product a bare band code such as `B4` belongs to.
         (words, hints, marks) = try (patterns("words"), patterns("hints"), patterns("marks"))
         sensor = try root["sensor"]?.choice(of: [.sentinel2, .landsat, .earthDaily, .plain]) ?? .plain
         sample = try root["sample"]?.choice(of: [
@@ -35,32 +37,36 @@ extension Product {
         ])
         stack = try root["stack"]?.texts().map(NameWords.init) ?? []
         if let span = try root["years"]?.range() { years = Int(span.lowerBound)...Int(span.upperBound) }
+        // `pixels` lists the product's typical pixel sizes in metres, and `finest` is the smallest possible.
         pixels = try root["pixels"]?.list().map { try $0.number() } ?? []
         finest = try root["finest"]?.number() ?? 0
         masks = try root["masks"]?.list().map(Mask.init) ?? []
         passes = try root["passes"].map { try Passes($0, of: name) }
-        divides = try root["divides"]?.truth() ?? false
+        divides = try root["divides"]?.bool() ?? false
         (reflectances, classes) = try (patterns("reflectances"), patterns("class_names"))
         qualifiers = Set(try root["qualifiers"]?.texts() ?? [])
-        maskMakers = try root["own_masks"]?.list().map(MaskMaker.init) ?? []
-        try usual.readNumbers(root)
-        take(try root["bands"]?.members().map { try Band($0.key, $0.value, like: usual) } ?? [])
+        maskTools = try root["own_masks"]?.list().map(MaskTool.init) ?? []
+        try bandDefaults.readNumbers(root)
+        setBands(try root["bands"]?.members().map { try Band($0.key, $0.value, like: bandDefaults) } ?? [])
     }
 
-    private mutating func take(_ all: [Band]) { bands = all }
+    /// Assigning outside the initialiser runs the `didSet` of `bands`.
+    private mutating func setBands(_ all: [Band]) { bands = all }
 }
 
 extension Product.Band {
-    /// - Parameter usual: has what holds for all bands.
+    /// - Parameter usual: the defaults for all bands.
     fileprivate init(_ name: String, _ value: ProfileValue, like usual: Product.Band) throws {
-        guard BandWords.isName(name), name != BandName.classification else {
+        guard FormulaNames.isName(name), name != BandName.classification else {
             throw value.failure(
-                "is no name for expressions; use up to 40 of a-z, 0-9 and _, with a letter first")
+                "is not a valid name in expressions; use up to 40 characters "
+                    + "(a-z, 0-9, _), with a letter first"
+            )
         }
         self = usual
         self.name = name
         defer { facts.isReflectance = isReflectance }
-        guard value.isTable else {
+        guard value.isMapping else {
             names = try ([name] + value.texts()).map(NameWords.init)
             return
         }
@@ -68,7 +74,7 @@ extension Product.Band {
             "names", "number", "scale", "offset", "nodata", "unit", "range", "fallback", "valid", "classes",
             "corrects")
         names = try ([name] + (value["names"]?.texts() ?? [])).map(NameWords.init)
-        (number, fallback) = try (value["number"]?.whole(1...65_535), value["fallback"]?.text())
+        (number, fallback) = try (value["number"]?.integer(1...65_535), value["fallback"]?.text())
         try readNumbers(value)
     }
 
@@ -81,7 +87,7 @@ extension Product.Band {
         if facts.offset ?? 0 != 0 { facts.scale = facts.scale ?? 1 }
         if let list = value["nodata"] {
             guard list.list().count <= BandFacts.maxNodata else {
-                throw list.failure("is too long; use valid")
+                throw list.failure("lists too many values; give a range with the key `valid` instead")
             }
             facts.nodata = try list.texts() == ["none"] ? [] : list.list().map { try $0.number() }
         }
@@ -89,7 +95,7 @@ extension Product.Band {
             facts.valid = ValueRange(low: valid.lowerBound, high: valid.upperBound)
         }
         facts.unit = try value["unit"]?.text().onOneLine ?? facts.unit
-        facts.isClasses = try value["classes"]?.truth() ?? facts.isClasses
+        facts.isClasses = try value["classes"]?.bool() ?? facts.isClasses
         corrects =
             try value["corrects"]?.list().map { try $0.choice(of: Product.Correctable.allCases) } ?? corrects
         range = try value["range"]?.range() ?? range
@@ -100,22 +106,22 @@ extension Product.Mask {
     fileprivate init(_ value: ProfileValue) throws {
         _ = try value.keys("names", "title", "decoder", "flags", "otherwise", "id")
         guard let names = try value["names"]?.texts(), let first = names.first else {
-            throw value.failure("needs names: what its file or band is called")
+            throw value.failure("needs the key `names`, which lists the names of its file or band")
         }
         let meanings = MaskCoding.Meaning.allCases
-        let own = try value["flags"]?.list().map { flag in
+        let flags = try value["flags"]?.list().map { flag in
             guard let meaning = try flag.keys("is", "band", "bits", "values")["is"]?.choice(of: meanings)
             else {
-                throw flag.failure("needs what it means, such as is: cloud")
+                throw flag.failure("needs a meaning, such as is: cloud")
             }
             return MaskCoding.Flag(
-                meaning, band: try flag["band"]?.whole(1...65_535),
-                bits: try flag["bits"]?.list().map { try $0.whole(0...15) },
-                values: try flag["values"]?.list().map { try $0.whole(MaskCoding.samples) })
+                meaning, band: try flag["band"]?.integer(1...65_535),
+                bits: try flag["bits"]?.list().map { try $0.integer(0...15) },
+                values: try flag["values"]?.list().map { try $0.integer(MaskCoding.samples) })
         }
         let otherwise = try value["otherwise"]?.choice(of: meanings) ?? .clear
-        let (coding, decoder) = (own.map { MaskCoding($0, otherwise: otherwise) }, value["decoder"])
-        guard (coding == nil) != (decoder == nil), coding?.isValid ?? true, own?.isEmpty != true else {
+        let (coding, decoder) = (flags.map { MaskCoding($0, otherwise: otherwise) }, value["decoder"])
+        guard (coding == nil) != (decoder == nil), coding?.isValid ?? true, flags?.isEmpty != true else {
             throw value.failure("needs either a decoder, or 1 to \(MaskCoding.maxFlags) flags")
         }
         var shared: Product.Mask?
@@ -133,7 +139,7 @@ extension Product.Mask {
     }
 }
 
-extension MaskMaker {
+extension MaskTool {
     fileprivate init(_ value: ProfileValue) throws {
         _ = try value.keys("kind", "title", "names", "classes", "threshold", "certain")
         try self.init(
@@ -142,23 +148,25 @@ extension MaskMaker {
             classes: value["classes"]?.list().map { try $0.choice(of: MaskCoding.Meaning.allCases).sclClass }
                 ?? [],
             threshold: value["threshold"]?.number() ?? 0,
-            certain: value["certain"]?.members().map { (NameWords($0.key), try $0.value.number()) } ?? [])
+            fullScale: value["certain"]?.members().map { (NameWords($0.key), try $0.value.number()) } ?? [])
     }
 }
 
 extension Product.Passes {
     fileprivate init(_ value: ProfileValue, of product: String) throws {
         _ = try value.keys("constellation", "minutes", "names_datatake", "cycle", "least_sun", "satellites")
-        let minutes = try value["minutes"]?.whole(0...1440) ?? 0
+        let minutes = try value["minutes"]?.integer(0...1440) ?? 0
         self.init(
             rule: PassRule(
                 constellation: try value["constellation"]?.text() ?? product, seconds: Double(minutes) * 60))
-        namesDatatake = try value["names_datatake"]?.text() == "true"
-        (cycle, leastSun) = try (value["cycle"]?.whole(1...366) ?? 0, value["least_sun"]?.number() ?? 0)
+        hasDatatakeInName = try value["names_datatake"]?.text() == "true"
+        (cycle, minSunElevation) = try (
+            value["cycle"]?.integer(1...366) ?? 0, value["least_sun"]?.number() ?? 0
+        )
         slots = try (value["satellites"]?.list() ?? []).map { slot in
             _ = try slot.keys("name", "day", "from", "until", "optional")
             return Slot(
-                satellite: try slot["name"]?.text() ?? "", day: try slot["day"]?.whole(0...366) ?? 0,
+                satellite: try slot["name"]?.text() ?? "", day: try slot["day"]?.integer(0...366) ?? 0,
                 from: try slot["from"]?.date() ?? 0, until: try slot["until"]?.date() ?? .infinity,
                 isOptional: try slot["optional"]?.text() == "true")
         }
@@ -172,7 +180,7 @@ private struct ProfileValue {
 
     init(_ node: Node, at path: String) { (self.node, self.path) = (node, path) }
 
-    /// A profile may be a stranger's: it has no anchors, which multiply it, and cannot be nested deeply.
+    /// Profiles are untrusted, so anchors, which can expand exponentially, and deep nesting are rejected.
     init(parsing text: String) throws {
         let openings =
             text.utf8.count { "[{".utf8.contains($0) } + text.ranges(of: "- ").count
@@ -181,7 +189,7 @@ private struct ProfileValue {
             throw RequestError("it is too large; describe fewer bands")
         }
         guard !text.utf8.contains(UInt8(ascii: "&")) || !text.contains(compiled(/&[A-Za-z0-9_-]/)) else {
-            throw RequestError("it has an anchor (&name); write the values out")
+            throw RequestError("it has an anchor (&name), which is not supported; repeat the values instead")
         }
         do { node = try Yams.compose(yaml: text) ?? Node("") } catch {
             let line = "\(error)".split(separator: "\n").first ?? ""
@@ -190,7 +198,7 @@ private struct ProfileValue {
         }
     }
 
-    var isTable: Bool { node.mapping != nil }
+    var isMapping: Bool { node.mapping != nil }
 
     func failure(_ reason: String) -> RequestError {
         RequestError("\(path.isEmpty ? "it" : path.onOneLine) \(reason)")
@@ -210,10 +218,10 @@ private struct ProfileValue {
         }
     }
 
-    /// Itself, if it has no other keys.
+    /// Returns this value after checking that it has only the allowed keys.
     func keys(_ allowed: String...) throws -> ProfileValue {
         guard let other = try members().first(where: { !allowed.contains($0.key) }) else { return self }
-        let near = NearNames.of(other.key, among: allowed).first.map { "did you mean \($0)?" }
+        let near = NameSuggestions.of(other.key, among: allowed).first.map { "did you mean \($0)?" }
         throw other.value.failure("is an unknown key; \(near ?? "use " + allowed.joined(separator: ", "))")
     }
 
@@ -224,7 +232,9 @@ private struct ProfileValue {
     }
 
     func text() throws -> String {
-        guard let text = node.scalar?.string else { throw failure("must be a text; put a pattern in quotes") }
+        guard let text = node.scalar?.string else {
+            throw failure("must be a string; put a pattern in quotes")
+        }
         return text
     }
 
@@ -235,14 +245,14 @@ private struct ProfileValue {
         return number
     }
 
-    func truth() throws -> Bool {
-        guard let truth = Bool(try text().lowercased()) else { throw failure("must be true or false") }
-        return truth
+    func bool() throws -> Bool {
+        guard let bool = Bool(try text().lowercased()) else { throw failure("must be true or false") }
+        return bool
     }
 
-    func whole(_ range: ClosedRange<Int>) throws -> Int {
+    func integer(_ range: ClosedRange<Int>) throws -> Int {
         guard let number = Int(try text()), range.contains(number) else {
-            throw failure("must be a whole number from \(range.lowerBound) to \(range.upperBound)")
+            throw failure("must be an integer from \(range.lowerBound) to \(range.upperBound)")
         }
         return number
     }

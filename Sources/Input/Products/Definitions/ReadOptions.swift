@@ -1,65 +1,70 @@
-import Mosaic
+package import Basics
+package import Requests
 
-/// What a request says of how its scenes are read.
-struct ReadingWishes: Sendable {
-    /// What they are; nil: names and metadata tell.
-    var product: Product?
-    /// The words of its formulas that bands may have as their own names; nil: any name that they have.
-    var words: Set<String>? = []
-    /// Its own masks, with `{scene}` where the name of a scene belongs.
+/// Holds the options of a request that affect how its scenes are found and read.
+package struct ReadOptions: Sendable {
+    /// The product that the user specified, or nil to detect it from names and metadata.
+    package var product: Product?
+    /// The identifiers in the formulas that may be band names, or nil to accept all bands.
+    package var identifiers: Set<String>? = []
+    /// The path of the custom masks, in which `{scene}` is replaced by the name of each scene.
     private var maskFile: String?
-    var filter: ItemFilter?
+    package var filter: ItemFilter?
     /// Whether scenes keep all properties of their items, and not only those of the filter.
-    var keepsProperties = false
+    package var keepsProperties = false
 
-    private(set) var assignsBands = false
-    private(set) var readsMasks = true
-    /// Whether its outputs make sense only of several scenes.
-    private(set) var looksOverTime = false
-    private(set) var searchedDates: DateRange?
+    /// Whether the request maps band names to band numbers itself.
+    package private(set) var assignsBands = false
+    package private(set) var readsMasks = true
+    /// Whether the outputs need a time series of scenes.
+    package private(set) var needsTimeSeries = false
+    package private(set) var searchedDates: DateRange?
     private var dates: DateRange?
 
-    init() {}
+    package init() {}
 
-    /// - Throws: `RequestError` for a product that there is not, and a formula that cannot be read.
-    init(_ request: MosaicRequest) throws {
+    /// - Throws: `RequestError` for an unknown product, and a formula that cannot be read.
+    package init(_ request: MosaicRequest) throws {
         product = try request.product.map(Product.init(requested:))
-        (words, maskFile) = (try request.namedWords(), request.maskFile)
+        (identifiers, maskFile) = (try request.bandIdentifiers(), request.maskFile)
         filter = try request.filter.map(ItemFilter.init)
         (assignsBands, readsMasks) = (!request.bands.isEmpty, request.mask != .none && maskFile == nil)
         (dates, searchedDates) = (request.datetime ?? request.search?.datetime, request.search?.datetime)
-        looksOverTime =
+        // `select` is the compositing method, and `each` asks for one mosaic per period.
+        needsTimeSeries =
             try request.select != .first || request.each != nil
-            || SpectralIndex.resolve(request).contains(where: \.isOverTime)
+            || OutputLayer.resolve(request).contains(where: \.isOverTime)
     }
 
-    /// Whether a step of a cube has one of the request's dates.
-    func wants(_ date: SceneDate?) -> Bool { dates.flatMap { date?.belongs(to: $0) } ?? true }
+    /// Whether a time step of a data cube has one of the request's dates.
+    package func wants(_ date: SceneDate?) -> Bool { dates.flatMap { date?.belongs(to: $0) } ?? true }
 
-    /// Whether a cube of this period may have such a step.
-    func mayWant(_ period: SceneDate?) -> Bool {
+    /// Whether a data cube of this period may have a time step with one of the request's dates.
+    package func mayWant(_ period: SceneDate?) -> Bool {
         guard let period, let dates else { return true }
         return period.start <= dates.end ?? .infinity
             && dates.start ?? -.infinity <= period.end ?? period.start
     }
 
-    /// Of some names of bands, the place of the one that each word means: the same name, else the only one
-    /// that contains the word, as `250m_16_days_NDVI` does.
-    func places(among names: [NameWords]) -> [String: Int] {
+    /// Maps each identifier to the index of its band: the one with the same name, or else the only one whose
+    /// name contains it, as `250m_16_days_NDVI` contains `ndvi`.
+    package func bandIndices(among names: [NameWords]) -> [String: Int] {
         var found: [String: Int] = [:]
-        for word in words ?? Set(names.map(\.identifier).filter(BandWords.isBand)) {
+        for word in identifiers ?? Set(names.map(\.identifier).filter(FormulaNames.isBand)) {
             let wanted = NameWords(word)
-            let all = names.indices.filter { names[$0].range(of: wanted) != nil }
-            let near = all.filter {
-                all.count == 1 || names[$0].range(of: wanted).map(names[$0].isQualified) == false
+            let containing = names.indices.filter { names[$0].range(of: wanted) != nil }
+            let candidates = containing.filter {
+                containing.count == 1 || names[$0].range(of: wanted).map(names[$0].isQualified) == false
             }
-            found[word] = near.first { names[$0].words == wanted.words } ?? (near.count == 1 ? near[0] : nil)
+            found[word] =
+                candidates.first { names[$0].words == wanted.words }
+                ?? (candidates.count == 1 ? candidates[0] : nil)
         }
         return found.filter { $0.key != BandName.classification }
     }
 
-    /// Whether a file is one of the request's own masks. One that is named as its scene is that scene.
-    func isMask(_ path: String) -> Bool {
+    /// Returns whether a file is one of the custom masks. A mask named exactly like its scene is the scene.
+    package func isMask(_ path: String) -> Bool {
         guard let maskFile else { return false }
         let parts = maskFile.split(separator: "{scene}", omittingEmptySubsequences: false)
         guard parts.count > 1, let first = parts.first, let last = parts.last else { return false }

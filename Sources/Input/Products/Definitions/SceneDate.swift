@@ -1,19 +1,20 @@
-import Mosaic
+package import Basics
+package import Requests
 
-/// An instant, a day or a longer period, and who says it. In seconds since 1970, UTC.
-struct SceneDate: Hashable {
-    /// Statistics over time place the scene here.
-    var start: Double
+/// Holds the instant, day or period of a scene in seconds since 1970 (UTC), and where the date came from.
+package struct SceneDate: Hashable {
+    /// Temporal statistics use this as the scene's time.
+    package var start: Double
     /// The last second of a period; nil for an instant or a day.
-    var end: Double?
-    var origin: FactOrigin
+    package var end: Double?
+    package var origin: FactOrigin
 
-    init(_ start: Double, until end: Double? = nil, _ origin: FactOrigin) {
+    package init(_ start: Double, until end: Double? = nil, _ origin: FactOrigin) {
         (self.start, self.end, self.origin) = (start, end.flatMap { $0 - start >= 86_400 ? $0 : nil }, origin)
     }
 
-    /// That of one of our outputs: the period that it is named for, else the time of its scenes.
-    init?(period: String?, from first: String?, to last: String?, _ origin: FactOrigin) {
+    /// Dates an Arbutus output by the name of its period, or else by the time span of its scenes.
+    package init?(period: String?, from first: String?, to last: String?, _ origin: FactOrigin) {
         if let named = period.flatMap({ NamedDate.of([$0]) }) {
             self.init(named.start, until: named.end, origin)
         } else if let start = first.flatMap(Timestamp.seconds), last?.hasPrefix("9999") != true {
@@ -23,8 +24,8 @@ struct SceneDate: Hashable {
         }
     }
 
-    /// Whether it begins within some dates, or holds all of them, as the map of a year holds its July.
-    func belongs(to dates: DateRange) -> Bool {
+    /// Returns whether the date starts within a range or covers all of it, as an annual map covers July.
+    package func belongs(to dates: DateRange) -> Bool {
         dates.contains(start) || start <= dates.start ?? -.infinity && dates.end ?? .infinity <= end ?? start
     }
 }

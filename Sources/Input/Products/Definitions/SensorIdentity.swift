@@ -1,32 +1,33 @@
-import Mosaic
-import Raster
+import Basics
+package import Requests
 
-/// Whose bands a folder or a stack has, by the names in it and around it.
-struct BandOwner: Equatable {
-    var sensor: Scene.Sensor
-    /// nil where each file's own name says which Landsat it is of, and where bands have common names.
-    var satellite: Product?
-    /// What was taken for granted, for the reader to check.
-    var warnings: [String] = []
+/// Identifies the sensor of a folder of bands or of a multi-band raster, from band, file and folder names.
+package struct SensorIdentity: Equatable {
+    package var sensor: Scene.Sensor
+    /// The satellite is nil if each file name states its own Landsat, or if the bands have common names.
+    package var satellite: Product?
+    /// The assumptions that the user should check.
+    package var warnings: [String] = []
 
-    /// Whether the request says so.
-    var isRequested = false
+    /// Whether the request specified the product.
+    package var isRequested = false
 
-    init(sensor: Scene.Sensor) { self.sensor = sensor }
+    package init(sensor: Scene.Sensor) { self.sensor = sensor }
 
-    init(requested product: Product) {
-        (sensor, satellite, isRequested) = (product.sensor, product.sharesCodes ? product : nil, true)
+    package init(requested product: Product) {
+        // The satellite matters only for products that share band codes such as `B4` with others.
+        (sensor, satellite, isRequested) = (product.sensor, product.usesBandCodes ? product : nil, true)
     }
 
-    /// The owner of a folder's files.
+    /// Identifies the sensor of a folder's files.
     ///
     /// - Parameter places: the names of the folder and of those above it.
-    /// - Throws: `SceneError` when their names could be several satellites' and nothing else tells.
-    init(files: [String], in places: [String], called address: String) throws {
+    /// - Throws: `SceneError` if the names fit several satellites.
+    package init(files: [String], in places: [String], called address: String) throws {
         let names = files.map(BandFileName.stem)
-        let own = names.map { Product.named(in: $0) }
-        let decided = Set(own.filter { $0.count == 1 }.joined())
-        let codes = BandCodes(zip(names, own).filter { $0.1.count != 1 }.map(\.0), in: places)
+        let productsByFile = names.map { Product.named(in: $0) }
+        let decided = Set(productsByFile.filter { $0.count == 1 }.joined())
+        let codes = BandCodes(zip(names, productsByFile).filter { $0.1.count != 1 }.map(\.0), in: places)
         if !decided.isEmpty {
             let landsats = decided.subtracting([.sentinel2])
             self.init(sensor: landsats.isEmpty ? .sentinel2 : .landsat)
@@ -43,9 +44,9 @@ struct BandOwner: Equatable {
         self.init(codes, in: places)
     }
 
-    /// Of names that one satellite's bands have, or that say the colour.
-    init(_ codes: BandCodes, in places: [String]) {
-        satellite = codes.satellites.count == 1 ? codes.satellites.first : Product.ofProduct(places)
+    /// Identifies the sensor from unambiguous band codes, or from common names such as `red`.
+    package init(_ codes: BandCodes, in places: [String]) {
+        satellite = codes.satellites.count == 1 ? codes.satellites.first : Product.ofOfficialName(places)
         let named = places.first.map { Product.named(in: $0) } ?? []
         let isLandsat = !named.isEmpty && !named.contains(.sentinel2)
         sensor = satellite?.sensor ?? (isLandsat ? .landsat : .plain)

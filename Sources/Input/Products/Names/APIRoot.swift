@@ -1,13 +1,13 @@
-import Foundation
-import Mosaic
+package import Basics
+package import Foundation
 
-/// The landing page of a STAC API, and what lies below it.
-struct APIRoot {
-    /// Without a slash at its end.
-    let address: URLComponents
+/// Builds the URLs of a STAC API from its landing page, and interprets its pagination links.
+package struct APIRoot {
+    /// The URL of the landing page, without a trailing slash.
+    package let address: URLComponents
 
-    /// - Throws: `SceneError` for an address that is none.
-    init(_ text: String) throws {
+    /// - Throws: `SceneError` for an invalid address.
+    package init(_ text: String) throws {
         var root = text
         while root.hasSuffix("/") { root.removeLast() }
         if root.hasSuffix("/search") { root.removeLast("/search".count) }
@@ -15,21 +15,21 @@ struct APIRoot {
             ["http", "https"].contains(scheme), address.host?.isEmpty == false
         else {
             throw SceneError(
-                "\(RequestError.quoted(root)) is not the address of a STAC API; it must start with https://")
+                "\(RequestError.quoted(root)) is not the URL of a STAC API; it must start with https://")
         }
         self.address = address
     }
 
-    /// An address below the landing page.
-    func place(_ path: String) -> URLComponents {
+    /// Returns the URL of a path below the landing page.
+    package func place(_ path: String) -> URLComponents {
         var place = address
         place.percentEncodedPath += path
         return place
     }
 
-    /// The path of an address as the API has it: servers behind a proxy leave out the path at which they
-    /// are reached, or write it twice. nil for what is not a page of the API.
-    func ownPath(_ path: String) -> String? {
+    /// Rebases a link's path onto the landing page, because servers behind a proxy omit or repeat their path
+    /// prefix. Returns nil if the path is not an API endpoint.
+    func rebasedPath(_ path: String) -> String? {
         let names = path.split(separator: "/")
         guard let start = names.lastIndex(where: { ["search", "collections"].contains($0) }) else {
             return nil
@@ -37,52 +37,52 @@ struct APIRoot {
         return address.percentEncodedPath + "/" + names[start...].joined(separator: "/")
     }
 
-    /// The requests that a page's link to the next one may mean, the likely one first (STAC API 1.0,
-    /// Pagination). A link says how to ask, and never whom: its address may be one that only the server
-    /// itself knows.
-    func next(after page: Json, by way: PageWay) -> [PageWay] {
+    /// Returns candidate requests for a page's `next` link, the most likely first (STAC API 1.0, Pagination).
+    /// The link's host is ignored, because it may be internal to the server.
+    package func next(after page: Json, by current: PageQuery) -> [PageQuery] {
         guard let link = page["links"]?.array?.first(where: { $0["rel"]?.string == "next" }),
-            let href = link["href"]?.string, let base = way.url.url,
+            let href = link["href"]?.string, let base = current.url.url,
             let target = URL(string: href, relativeTo: base).flatMap({
                 URLComponents(url: $0, resolvingAgainstBaseURL: true)
             })
         else { return [] }
         let isMerged = link["merge"]?.bool == true
-        var next = way
-        next.fields = isMerged ? way.fields : [:]
+        var next = current
+        next.fields = isMerged ? current.fields : [:]
         for (name, value) in link["headers"]?.members ?? [] where Self.isHarmless(name) {
             let texts = (value.array ?? [value]).map { $0.string ?? String(decoding: $0.text, as: UTF8.self) }
             next.fields[name] = texts.joined(separator: ", ")
         }
         let members = link["body"]?.foundation as? [String: Any]
         if link["method"]?.string?.uppercased() == "POST" || members != nil {
-            // Without a word on the body, the search stays as it is.
-            next.body = (isMerged || members == nil ? way.body ?? [:] : [:]).merging(members ?? [:]) { $1 }
+            // A link without a body repeats the previous body.
+            next.body = (isMerged || members == nil ? current.body ?? [:] : [:]).merging(members ?? [:]) {
+                $1
+            }
         } else {
             next.body = nil
         }
         next.url.percentEncodedQuery = target.percentEncodedQuery
-        var paths = [ownPath(target.percentEncodedPath)].compactMap(\.self)
-        for path in [target.percentEncodedPath, way.url.percentEncodedPath]
+        var paths = [rebasedPath(target.percentEncodedPath)].compactMap(\.self)
+        for path in [target.percentEncodedPath, current.url.percentEncodedPath]
         where path.hasPrefix("/") && !paths.contains(path) { paths.append(path) }
         return paths.map { path in
-            var way = next
-            way.url.percentEncodedPath = path
-            return way
+            var candidate = next
+            candidate.url.percentEncodedPath = path
+            return candidate
         }
     }
 
-    /// Whether a server may choose a header field: those that steer the connection, and those that tell who
-    /// asks, are not its business.
+    /// Returns whether a link may set a header. Connection and authentication headers are not allowed.
     private static func isHarmless(_ name: String) -> Bool {
-        let own = [
+        let reserved = [
             "host", "connection", "content-length", "transfer-encoding", "expect", "authorization", "cookie",
             "upgrade", "te", "trailer",
         ]
         let isToken = name.utf8.allSatisfy { byte in
             (33...126).contains(byte) && !"()<>@,;:\\\"/[]?={}".utf8.contains(byte)
         }
-        return !name.isEmpty && isToken && !own.contains(name.lowercased())
+        return !name.isEmpty && isToken && !reserved.contains(name.lowercased())
             && !name.lowercased().hasPrefix("proxy-")
     }
 }

@@ -1,26 +1,30 @@
-import Foundation
-import Mosaic
+package import Foundation
 
-/// One way to ask a STAC API for a page: a `POST` of JSON, or a `GET` without a body.
-struct PageWay {
-    var url: URLComponents
-    /// Members of the body; nil: a `GET`.
-    var body: [String: Any]?
+/// Holds an editable request for one page of a STAC API: a `POST` of JSON, or a `GET` without a body.
+package struct PageQuery {
+    package var url: URLComponents
+    /// The members of the JSON body, or nil for a `GET`.
+    package var body: [String: Any]?
     /// Header fields that the server asked for.
     var fields: [String: String] = [:]
 
-    /// The same as it is sent; nil for an address that is none.
-    var request: PageRequest? {
+    package init(url: URLComponents, body: [String: Any]? = nil) {
+        self.url = url
+        self.body = body
+    }
+
+    /// The serialised request, or nil if the URL is invalid.
+    package var request: PageRequest? {
         url.string.map { PageRequest(url: $0, body: body.map(Self.bytes), fields: fields) }
     }
 
-    /// Asks for so many entries a page.
-    mutating func limit(to count: Int) {
+    /// Sets the page size.
+    package mutating func limit(to count: Int) {
         guard body == nil else {
             body?["limit"] = count
             return
         }
-        // Tokens hold signs that mean something else when they are written plainly.
+        // The query stays percent-encoded, because paging tokens contain reserved characters.
         let others = (url.percentEncodedQueryItems ?? []).filter { $0.name != "limit" }
         url.percentEncodedQueryItems = others + [URLQueryItem(name: "limit", value: "\(count)")]
     }

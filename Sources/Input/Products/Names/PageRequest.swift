@@ -1,6 +1,6 @@
 public import Foundation
 
-/// What to send: a `POST` of JSON, or a `GET` without a body.
+/// Describes the HTTP request for one page of a STAC API: a `POST` of JSON, or a `GET` without a body.
 public struct PageRequest: Hashable, Sendable {
     public var url: String
     public var body: Data?

@@ -1,22 +1,22 @@
+import Basics
 import Foundation
-import Raster
 
-/// The names that a file stands under: exports and unpacked products keep what tells their numbers in them.
-enum PathNames {
-    /// A file's own name and those of the folders above it, nearest first; behind a link also those of the
-    /// place that it leads to.
+/// Splits a path into file and folder names, which often reveal a scene's product, date and radiometry.
+package enum PathNames {
+    /// Returns the names of a file and its parent folders, nearest first. For a symbolic link, the names of
+    /// its target follow.
     ///
-    /// - Parameter isHere: whether the path is one of this machine's disks, if it is one of a disk.
-    static func of(_ path: String, isHere: Bool = true) -> [String] {
+    /// - Parameter isHere: false if the path is on another node, where links cannot be resolved.
+    package static func of(_ path: String, isHere: Bool = true) -> [String] {
         if let raster = SubdatasetName(path) { return [raster.variable] + of(raster.file, isHere: isHere) }
-        guard isHere, !path.hasPrefix("/vsi"), realPath(path) != path else { return names(path) }
+        guard isHere, !Location(path).isVirtual, realPath(path) != path else { return names(path) }
         let file = URL(filePath: path).standardizedFileURL
         let real = file.resolvingSymlinksInPath()
         return names(file.path) + (real.path == file.path ? [] : names(real.path))
     }
 
     /// Returns a path without links, or nil if nothing is there.
-    static func realPath(_ path: String) -> String? {
+    package static func realPath(_ path: String) -> String? {
         guard let real = realpath(path, nil) else { return nil }
         defer { free(real) }
         return String(cString: real)

@@ -1,38 +1,38 @@
-/// What the name of a Sentinel-2 product, granule, data strip or datatake says, in ESA's naming of any age
+/// Parses the name of a Sentinel-2 product, granule, data strip or datatake, in ESA's old or new convention
 /// ("Sentinel-2 Products Specification Document", section 3.4).
-struct ProductName: Equatable {
-    /// `S2A`.
+package struct ProductName: Equatable {
+    /// The satellite, such as `S2A`.
     var satellite: String?
     /// `L1C` or `L2A`.
-    var level: String?
-    /// `33TWM`.
-    var tile: String?
-    /// Processing baseline, 5.09.
-    var baseline: Double?
-    /// All `20230815T095031` in order.
-    var times: [String] = []
+    package var level: String?
+    /// The MGRS tile, such as `33TWM`.
+    package var tile: String?
+    /// The processing baseline, such as 5.09.
+    package var baseline: Double?
+    /// All timestamps in the name, such as `20230815T095031`, in order.
+    package var times: [String] = []
     /// The beginning of the data strip, from `S20230815T095630`.
-    var strip: String?
+    package var strip: String?
 
-    init(_ name: String) {
+    package init(_ name: String) {
         for token in name.split(whereSeparator: { $0 == "_" || $0 == "/" }) { read(token) }
     }
 
-    /// What a file's name tells, and those of the folders above it where they are a product's: in
-    /// `S2A_MSIL2A_…_N0509_….SAFE/GRANULE/…/IMG_DATA/R10m/T33TWM_…_B04_10m.jp2` the baseline stands far up.
+    /// Parses a file name, and fills gaps from its parent folders. For example, only the top folder has the
+    /// baseline in `S2A_MSIL2A_…_N0509_….SAFE/GRANULE/…/IMG_DATA/R10m/T33TWM_…_B04_10m.jp2`.
     ///
-    /// - Parameter names: nearest first (`PathNames`).
-    init(nearest names: [String]) {
+    /// - Parameter names: the path components, nearest first (`PathNames`).
+    package init(nearest names: [String]) {
         self.init(names.first ?? "")
         for (index, above) in names.dropFirst().map({ ProductName($0) }).enumerated() {
-            // A folder may hold what was made of another product.
+            // Skip a folder that is named for another tile or day.
             let days = [times.first, above.times.first].compactMap { $0?.prefix(8) }
             guard tile == nil || above.tile == nil || tile == above.tile, Set(days).count < 2 else {
                 continue
             }
             level = level ?? above.level
             tile = tile ?? above.tile
-            // Far up, `N0400` alone may be anything.
+            // In a distant parent folder, `N0400` without a satellite may mean anything.
             guard index == 0 || above.satellite != nil else { continue }
             satellite = satellite ?? above.satellite
             baseline = baseline ?? above.baseline
@@ -62,8 +62,8 @@ struct ProductName: Equatable {
         }
     }
 
-    /// The token with 9 for each digit and A for each capital: `T33TWM` is `A99AAA`. Catalogues send
-    /// thousands of names, and expressions for each pattern take ten times as long.
+    /// Returns a token's pattern, with 9 for each digit and A for each capital: `T33TWM` is `A99AAA`.
+    /// Catalogues send thousands of names, and a regular expression for each pattern takes ten times as long.
     private static func shape(_ token: Substring) -> String {
         String(
             decoding: token.utf8.map { byte in
@@ -75,9 +75,9 @@ struct ProductName: Equatable {
             }, as: UTF8.self)
     }
 
-    /// Satellite and the datatake's first second, `S2A_20230815T095031`: what all names of one acquisition
-    /// share, whatever the baseline it was processed with.
-    var datatake: String? {
+    /// The satellite and the start of the datatake, such as `S2A_20230815T095031`. All names of one
+    /// acquisition share it, whatever their processing baseline.
+    package var datatake: String? {
         guard let satellite, let first = times.first else { return nil }
         return "\(satellite)_\(first)"
     }

@@ -1,13 +1,13 @@
-/// A source that gives no scene, as a sentence: which one, why, what to do.
+/// Reports an input that cannot be read as a scene. The message names the input, the cause and the remedy.
 public struct SceneError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 
-    /// Whether it is the names of its bands that are not understood: they may still be plain numbers.
-    let isAboutBands: Bool
+    /// Whether only the band names were not recognised, so that the input may still be a generic raster.
+    package let isAboutBands: Bool
 
     public init(_ description: String) { self.init(description, isAboutBands: false) }
 
-    init(_ description: String, isAboutBands: Bool) {
+    package init(_ description: String, isAboutBands: Bool) {
         (self.description, self.isAboutBands) = (description, isAboutBands)
     }
 }

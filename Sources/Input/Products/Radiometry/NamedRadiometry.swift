@@ -1,12 +1,12 @@
-import Mosaic
+import Basics
+package import Requests
 
+/// Infers how reflectance is scaled from file, folder and band names, for scenes without metadata.
 extension RadiometryEvidence {
-    /// What names tell of a file's numbers, where no metadata do.
-    ///
     /// - Parameters:
-    ///   - names: of the file and the folders above, nearest first (`PathNames`).
+    ///   - names: the names of the file and the folders above, nearest first (`PathNames`).
     ///   - bands: the descriptions of the file's bands, where there are any.
-    init(named names: [String], bands: [String] = [], sensor: Scene.Sensor) {
+    package init(named names: [String], bands: [String] = [], sensor: Scene.Sensor) {
         self.init()
         switch sensor {
         case .sentinel2:
@@ -19,8 +19,8 @@ extension RadiometryEvidence {
         }
     }
 
-    /// For an image of a Sentinel-2 product: by the product's baseline, else by the image's own name.
-    static func ofImage(_ path: String, baseline: Double?) -> RadiometryEvidence {
+    /// Returns the evidence for a Sentinel-2 image from the product's baseline, or else from its name.
+    package static func ofImage(_ path: String, baseline: Double?) -> RadiometryEvidence {
         let named = RadiometryEvidence(named: [SourceAddress.name(of: path)], sensor: .sentinel2)
         return RadiometryEvidence(baseline: baseline ?? named.baseline)
     }
@@ -29,8 +29,8 @@ extension RadiometryEvidence {
     /// later one; earlier scenes may have been processed again.
     static let firstWithOffset = 4.0
 
-    /// Whether a file has the name of ESA's own images, as in `T33TWM_20230815T095031_B04_10m.jp2`, with a
-    /// date since when all of them have the offset.
+    /// Returns whether a file has an original ESA name, such as `T33TWM_20230815T095031_B04_10m.jp2`, with a
+    /// date from which all products have the offset.
     static func isOriginalWithOffset(_ name: String) -> Bool {
         let image = compiled(
             /(?:L[12][AC]_)?T[0-9]{2}[A-Z]{3}_([0-9]{8})T[0-9]{6}_B[0-9][0-9A](?:_[126]0m)?\.(?:jp2|tiff?)/

@@ -1,66 +1,68 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
 
-/// What the samples of a scene say of the 1000 that Sentinel-2 adds to its numbers since baseline 04.00
-/// (Radiometry.md, Guard). Pure.
-struct OffsetEvidence {
+/// Decides from sampled pixels whether a Sentinel-2 scene contains the offset of 1000 that ESA has added to
+/// digital numbers since processing baseline 04.00 (Radiometry.md, Guard).
+package struct OffsetEvidence {
     enum Finding: Equatable {
-        /// The 1000 are in the samples.
+        /// The samples include the offset.
         case added
-        /// They are not: they were taken out, or never added.
+        /// The offset was removed, or never added.
         case absent
         /// Bright land, clouds and a handful of pixels prove nothing.
-        case open
+        case inconclusive
     }
 
-    /// Bands in which land is dark, and what is too low for each where 1000 was added. Blue is a little below
-    /// zero over dark forests, too.
-    static let visible = ["red": 1000.0, "green": 1000, "blue": 800]
+    /// The lowest plausible value of each visible band if the offset is included. Blue has a lower limit,
+    /// because its reflectance can be slightly negative over dark forests.
+    package static let visible = ["red": 1000.0, "green": 1000, "blue": 800]
     /// Bands in which water and shadow are black.
-    static let infrared = ["nir", "nir08", "swir16", "swir22"]
-    /// More than this share of low numbers in a band contradicts an offset of −1000.
-    private static let limit = 0.02
+    package static let infrared = ["nir", "nir08", "swir16", "swir22"]
+    /// A larger fraction of low values in a band contradicts an offset of −1000.
+    private static let maxLowFraction = 0.02
     /// Fewer pixels than this prove nothing.
-    private static let fewest = 200
-    /// Numbers around 1000 are a reflectance close to zero, where 1000 was added.
+    private static let minPixels = 200
+    /// The digital numbers that mean a reflectance near zero if the offset of 1000 is included.
     private static let nearZero = 700.0...1300
 
     let finding: Finding
     /// Whether an infrared band could change the finding.
-    let asksInfrared: Bool
+    let needsInfrared: Bool
 
-    /// - Parameters:
-    /// - bands: samples of the same place by common name, 0 where there is no data; in more or fewer pixels.
+    /// - Parameter bands: samples of one area by common name, with 0 for nodata. Their sizes may differ.
     init(_ bands: [String: BandSample]) {
         let infrared = Self.infrared.lazy.compactMap { bands[$0] }.first
         var valid = 0
-        var (share, lowShare) = (0.0, 0.0)
-        for (name, least) in Self.visible {
+        var (unexplainedFraction, belowFraction) = (0.0, 0.0)
+        for (name, threshold) in Self.visible {
             guard let sample = bands[name] else { continue }
-            var (found, all, low) = (0, 0, 0)
+            var (count, below, unexplained) = (0, 0, 0)
             countUp(to: sample.values.count) { place in
                 guard let value = Self.number(sample.values[place]) else { return }
-                found += 1
-                guard value < least else { return }
-                all += 1
-                // Clear water and deep shadow may truly lie below zero; their infrared is close to it.
-                let witness = infrared?.value(at: place, of: sample) ?? 0
-                if !Self.nearZero.contains(witness > 0 ? witness : value) { low += 1 }
+                count += 1
+                guard value < threshold else { return }
+                below += 1
+                // Clear water and deep shadow may truly be negative, and their infrared is then near zero.
+                let infraredValue = infrared?.value(at: place, of: sample) ?? 0
+                if !Self.nearZero.contains(infraredValue > 0 ? infraredValue : value) { unexplained += 1 }
             }
-            valid = max(valid, found)
-            guard found >= Self.fewest else { continue }
-            share = max(share, Double(low) / Double(found))
-            lowShare = max(lowShare, Double(all) / Double(found))
+            valid = max(valid, count)
+            guard count >= Self.minPixels else { continue }
+            unexplainedFraction = max(unexplainedFraction, Double(unexplained) / Double(count))
+            belowFraction = max(belowFraction, Double(below) / Double(count))
         }
-        asksInfrared = infrared == nil && lowShare > Self.limit
+        needsInfrared = infrared == nil && belowFraction > Self.maxLowFraction
         finding =
-            valid < Self.fewest
-            ? .open : share > Self.limit ? .absent : Self.showsAdded(bands, infrared) ? .added : .open
+            valid < Self.minPixels
+            ? .inconclusive
+            : unexplainedFraction > Self.maxLowFraction
+                ? .absent : Self.provesOffsetIncluded(bands, infrared) ? .added : .inconclusive
     }
 
-    /// Whether 1000 must have been added: no band has a low number, and much is dark in all visible bands as
-    /// only water and plants are, with infrared to match.
-    private static func showsAdded(_ bands: [String: BandSample], _ infrared: BandSample?) -> Bool {
+    /// Returns whether the samples prove that the offset of 1000 is included: almost no visible value is
+    /// below 1000, yet many pixels are as dark as only water and vegetation are, with infrared values to
+    /// match.
+    private static func provesOffsetIncluded(_ bands: [String: BandSample], _ infrared: BandSample?) -> Bool {
         let samples = visible.keys.compactMap { bands[$0] }
         guard samples.count == visible.count, let infrared, let first = samples.first else { return false }
         var (valid, low, dark) = (0, 0, 0)
@@ -68,18 +70,19 @@ struct OffsetEvidence {
         countUp(to: first.values.count) { place in
             guard let a = number(first.values[place]), let b = number(second.value(at: place, of: first)),
                 let c = number(third.value(at: place, of: first)),
-                let other = number(infrared.value(at: place, of: first))
+                let infraredValue = number(infrared.value(at: place, of: first))
             else { return }
             let (highest, lowest) = (max(max(a, b), c), min(min(a, b), c))
             valid += 1
             if lowest < 1000 { low += 1 }
-            if highest < 1600, other < 1300 || other > 1.6 * highest { dark += 1 }
+            if highest < 1600, infraredValue < 1300 || infraredValue > 1.6 * highest { dark += 1 }
         }
-        return valid >= fewest && low * 500 < valid && dark * 20 > valid
+        // Under 0.2 % of the pixels may be below 1000, and over 5 % must be dark.
+        return valid >= minPixels && low * 500 < valid && dark * 20 > valid
     }
 
-    /// A sample as the number that it was; nil for no data. Sentinel-2 counts to 32767: what is higher was
-    /// below zero when 1000 was taken out of it.
+    /// Returns a sample's signed value, or nil for nodata. Sentinel-2 values end at 32767, so higher ones
+    /// wrapped around when 1000 was subtracted.
     private static func number(_ value: Double) -> Double? {
         guard value.isFinite, value > 0, value != 65_535 else { return nil }
         return value > 32_767 ? value - 65_536 : value
@@ -87,7 +90,7 @@ struct OffsetEvidence {
 }
 
 extension BandSample {
-    /// The value at the place of another sample's pixel, of the same area in more or fewer pixels.
+    /// Returns the value at a pixel of another sample, which covers the same area at any resolution.
     fileprivate func value(at index: Int, of other: BandSample) -> Double {
         let (x, y) = (index % other.columns, index / other.columns)
         return values[y * rows / other.rows * columns + x * columns / other.columns]

@@ -1,93 +1,121 @@
-import Mosaic
+package import Requests
 
-/// All that may tell what the digital numbers of a band mean, and the order in which it counts
-/// (Radiometry.md, Where scale and offset come from).
-struct RadiometryEvidence: Codable, Equatable {
-    /// The product's own XML: quantification (10000) and offset in DN for this band; nil when it should list
-    /// offsets and does not.
-    struct Metadata: Codable, Equatable {
-        var quantification: Double
-        var offset: Double?
+/// Collects the evidence about a band's scale and offset, which convert digital numbers (DN) to reflectance,
+/// and applies it in order of precedence (Radiometry.md, Where scale and offset come from).
+package struct RadiometryEvidence: Codable, Equatable {
+    /// The quantification value (10000) and the band's offset in DN from the product's XML. The offset is nil
+    /// if the XML should list it but does not.
+    package struct Metadata: Codable, Equatable {
+        package var quantification: Double
+        package var offset: Double?
+
+        package init(quantification: Double, offset: Double? = nil) {
+            self.quantification = quantification
+            self.offset = offset
+        }
     }
 
-    var product: Metadata?
+    package var product: Metadata?
     /// The item says that the offset is in the samples already (`earthsearch:boa_offset_applied`).
-    var isOffsetApplied = false
-    /// What the item says.
-    var item = BandFacts()
+    package var isOffsetApplied = false
+    /// The item says that the offset was not applied, which Earth Search often says wrongly.
+    package var deniesAppliedOffset: Bool?
+    /// The band's metadata in the STAC item.
+    package var item = BandFacts()
     /// Whether the item describes floating-point samples.
-    var isItemFloat = false
+    package var isItemFloat = false
     /// The processing baseline, by the item or the product's name.
-    var baseline: Double?
-    /// What a Landsat file's numbers are; nil for those of Collection 2, level 2.
-    var landsat: LandsatProduct?
+    package var baseline: Double?
+    /// The Landsat collection and level. nil means Collection 2, level 2.
+    package var landsat: LandsatProduct?
 
-    /// Decides for a band of a sensor, with what the file itself says and the user's `offset`.
+    package init(
+        product: Metadata? = nil, isOffsetApplied: Bool = false, deniesAppliedOffset: Bool? = nil,
+        item: BandFacts = BandFacts(), isItemFloat: Bool = false, baseline: Double? = nil,
+        landsat: LandsatProduct? = nil
+    ) {
+        self.product = product
+        self.isOffsetApplied = isOffsetApplied
+        self.deniesAppliedOffset = deniesAppliedOffset
+        self.item = item
+        self.isItemFloat = isItemFloat
+        self.baseline = baseline
+        self.landsat = landsat
+    }
+
+    /// Chooses the radiometry from this evidence, the file's metadata and the user's `offset`.
     ///
-    /// - Parameter isCounted: whether the samples are digital numbers, which programs store as floats, too;
-    ///   nil: as integers are and floats are not.
-    func decide(
-        sensor: Scene.Sensor, sample: SampleType, isCounted: Bool? = nil, fileScale: Double?,
+    /// - Parameter areDigitalNumbers: whether the samples are digital numbers, which may be stored as
+    ///   floats. If nil, only integers are taken as digital numbers.
+    package func decide(
+        sensor: Scene.Sensor, sample: SampleType, areDigitalNumbers: Bool? = nil, fileScale: Double?,
         fileOffset: Double?, option: Double?
     ) -> Radiometry {
-        let own = (scale: fileScale.factor ?? 1, offset: fileOffset.finite ?? 0)
-        let hasOwn = own != (1, 0)
-        guard isCounted ?? sample.isInteger else {
-            return reflectance(own, isKnown: isCounted == false, option)
+        let fileScaling = (scale: fileScale.factor ?? 1, offset: fileOffset.finite ?? 0)
+        let hasFileScaling = fileScaling != (1, 0)
+        guard areDigitalNumbers ?? sample.isInteger else {
+            return reflectance(fileScaling, isKnown: areDigitalNumbers == false, option)
         }
-        // Sentinel-2 is always counted in ten-thousandths; an item that says 1 has left the scale out.
-        let raw = item.scale.factor
-        let usual = usualScale(sensor, sample)
-        let isLeftOut = raw == 1 && (sensor == .sentinel2 || sensor == .earthDaily)
-        let given = isLeftOut ? usual : raw
-        let scale = product.map { 1 / $0.quantification } ?? given ?? (own.scale == 1 ? usual : own.scale)
+        // Sentinel-2 is always scaled by 10,000, so an item that says 1 has omitted the scale.
+        let itemScale = item.scale.factor
+        let defaultScale = usualScale(sensor, sample)
+        let isScaleOmitted = itemScale == 1 && (sensor == .sentinel2 || sensor == .earthDaily)
+        let given = isScaleOmitted ? defaultScale : itemScale
+        let scale =
+            product.map { 1 / $0.quantification } ?? given
+            ?? (fileScaling.scale == 1 ? defaultScale : fileScaling.scale)
         if let option { return Radiometry(scale: scale, offset: option, origin: .option) }
         if let offset = product?.offset {
             return Radiometry(scale: scale, offset: offset, origin: .productMetadata)
         }
         if isOffsetApplied { return Radiometry(scale: scale, offset: 0, origin: .offsetAlreadyApplied) }
-        // Copernicus' catalogue gives all items the offset, also those of before it was added.
+        // The Copernicus catalogue states the offset for all items, even those from before it was introduced.
         if sensor == .sentinel2, let baseline, baseline < Self.firstWithOffset,
-            item.offset.finite ?? own.offset != 0
+            item.offset.finite ?? fileScaling.offset != 0
         {
             return Radiometry(scale: scale, offset: 0, origin: .processingBaseline)
         }
-        // Assets of EarthDaily's mosaics say 1 and 0, and their numbers have the offset all the same.
-        if let offset = item.offset.finite, !(sensor == .earthDaily && raw ?? 1 == 1 && offset == 0) {
-            // Beside a scale that was left out, an offset of reflectance is told by its size.
-            let unit = (raw == nil || isLeftOut) && abs(offset) <= 1 ? scale : raw ?? 1
+        // EarthDaily's mosaics declare scale 1 and offset 0, although their values include the offset.
+        if let offset = item.offset.finite, !(sensor == .earthDaily && itemScale ?? 1 == 1 && offset == 0) {
+            // If the scale was omitted, an offset in reflectance units is recognised by its magnitude.
+            let unit = (itemScale == nil || isScaleOmitted) && abs(offset) <= 1 ? scale : itemScale ?? 1
             return Radiometry(
-                scale: scale, offset: Self.added(Self.inDN(offset, unit), sensor), origin: .rasterBands)
+                scale: scale, offset: Self.asCorrection(Self.inDN(offset, unit), sensor), origin: .rasterBands
+            )
         }
-        if own.offset != 0 {
+        if fileScaling.offset != 0 {
             return Radiometry(
-                scale: scale, offset: Self.added(Self.inDN(own.offset, own.scale), sensor),
+                scale: scale,
+                offset: Self.asCorrection(Self.inDN(fileScaling.offset, fileScaling.scale), sensor),
                 origin: .fileScaleAndOffset)
         }
-        return bySensor(sensor, scale: scale, hasScale: raw != nil, hasOwn: hasOwn)
+        return sensorDefault(sensor, scale: scale, hasScale: itemScale != nil, hasFileScaling: hasFileScaling)
     }
 
-    /// Floating-point samples that are reflectance already. An offset in digital numbers is not for them.
+    /// Returns the radiometry of floating-point samples that are reflectance already. An offset in digital
+    /// numbers does not apply to them.
     ///
-    /// - Parameter isKnown: whether the values have been seen to be reflectance. Programs that make it often
-    ///   leave the scale in the file that they made it with.
-    private func reflectance(_ own: (scale: Double, offset: Double), isKnown: Bool, _ option: Double?)
+    /// - Parameter isKnown: whether sampling has shown that the values are reflectance. A small scale is then
+    ///   ignored, because programs often leave the scale that they have applied in the metadata.
+    private func reflectance(_ fileScaling: (scale: Double, offset: Double), isKnown: Bool, _ option: Double?)
         -> Radiometry
     {
-        let own = isKnown && own.scale < 0.01 ? (scale: 1, offset: 0) : own
-        let hasOwn = own != (1, 0)
-        if let option, hasOwn || abs(option) <= 1 {
-            return Radiometry(scale: own.scale, offset: option, origin: .option)
+        let fileScaling = isKnown && fileScaling.scale < 0.01 ? (scale: 1, offset: 0) : fileScaling
+        let hasFileScaling = fileScaling != (1, 0)
+        if let option, hasFileScaling || abs(option) <= 1 {
+            return Radiometry(scale: fileScaling.scale, offset: option, origin: .option)
         }
-        if hasOwn { return Self.linear(own.scale, own.offset, .fileScaleAndOffset) }
-        if isItemFloat, let raw = item.scale.factor, !(isKnown && raw < 0.01) {
-            return Self.linear(raw, item.offset.finite ?? 0, .rasterBands)
+        if hasFileScaling { return Self.linear(fileScaling.scale, fileScaling.offset, .fileScaleAndOffset) }
+        if isItemFloat, let itemScale = item.scale.factor, !(isKnown && itemScale < 0.01) {
+            return Self.linear(itemScale, item.offset.finite ?? 0, .rasterBands)
         }
         return Radiometry(scale: 1, offset: 0, origin: .assumed)
     }
 
-    /// The rules that are left when nothing states an offset.
-    private func bySensor(_ sensor: Scene.Sensor, scale: Double, hasScale: Bool, hasOwn: Bool) -> Radiometry {
+    /// Returns the sensor's default radiometry, for a band whose metadata state no offset.
+    private func sensorDefault(_ sensor: Scene.Sensor, scale: Double, hasScale: Bool, hasFileScaling: Bool)
+        -> Radiometry
+    {
         switch sensor {
         case .sentinel2:
             guard let baseline else { break }
@@ -95,11 +123,12 @@ struct RadiometryEvidence: Codable, Equatable {
             return Radiometry(scale: scale, offset: offset, origin: .processingBaseline)
         case .earthDaily:
             return Radiometry(scale: scale, offset: -1000, origin: .earthDaily)
-        case .landsat where !hasScale && !hasOwn && landsat != .collection1 && scale < 1e-3:
+        case .landsat where !hasScale && !hasFileScaling && landsat != .collection1 && scale < 1e-3:
             return Radiometry(scale: scale, offset: Self.inDN(-0.2, scale), origin: .assumed)
         case .landsat, .plain: break
         }
-        let origin: Radiometry.Origin = hasScale ? .rasterBands : hasOwn ? .fileScaleAndOffset : .assumed
+        let origin: Radiometry.Origin =
+            hasScale ? .rasterBands : hasFileScaling ? .fileScaleAndOffset : .assumed
         return Radiometry(scale: scale, offset: 0, origin: origin)
     }
 
@@ -113,13 +142,13 @@ struct RadiometryEvidence: Codable, Equatable {
         Radiometry(scale: scale, offset: inDN(offset, scale), origin: origin)
     }
 
-    /// Sentinel-2 adds to its numbers and never takes from them: some write what was added.
-    private static func added(_ offset: Double, _ sensor: Scene.Sensor) -> Double {
+    /// Makes a Sentinel-2 offset negative. Some catalogues state what was added rather than the correction.
+    private static func asCorrection(_ offset: Double, _ sensor: Scene.Sensor) -> Double {
         sensor == .sentinel2 || sensor == .earthDaily ? -abs(offset) : offset
     }
 
-    /// An offset of reflectance in DN: −0.1 at 0.0001 is −1000, without the rounding of the division. One
-    /// beyond any reflectance is in DN already.
+    /// Converts an offset from reflectance to DN without rounding error: −0.1 at a scale of 0.0001 is −1000.
+    /// An offset that is too large for a reflectance is taken to be in DN already.
     private static func inDN(_ offset: Double, _ scale: Double) -> Double {
         guard scale == 1 || abs(offset) < 2 else { return offset }
         let dn = offset / scale
@@ -128,10 +157,9 @@ struct RadiometryEvidence: Codable, Equatable {
 }
 
 extension Double? {
-    /// The number, when it is one.
     fileprivate var finite: Double? { flatMap { $0.isFinite ? $0 : nil } }
 
-    /// The number, when it can be a scale. Reflectance is never larger than the numbers it is stored as: of
-    /// 10000 and the like, which some write, it is the inverse.
+    /// The value as a scale factor, if it is usable. Reflectance never exceeds its stored value, so a scale
+    /// such as 10000 is inverted.
     fileprivate var factor: Double? { finite.flatMap { $0 == 0 ? nil : abs($0) > 1 ? 1 / $0 : $0 } }
 }
