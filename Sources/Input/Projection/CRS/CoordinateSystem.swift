@@ -1,20 +1,21 @@
-import CGDAL
-public import Mosaic
+public import Basics
+package import CGDAL
+import Files
 
 /// A coordinate reference system that PROJ knows, opened by its canonical name or by what a user wrote.
 ///
 /// Axes are always x (east or longitude), then y (north or latitude), whatever the authority says. An object
 /// belongs to one thread.
 public final class CoordinateSystem {
-    /// `EPSG:…` where PROJ finds the system in that register, else WKT 2 on one line.
+    /// The canonical name: `EPSG:…` if PROJ finds the CRS in that registry, else WKT 2 on one line.
     public let crs: CRS
-    let handle: OGRSpatialReferenceH
+    package let handle: OGRSpatialReferenceH
 
     /// Opens what a user wrote: `EPSG:32633` in any case, another authority's code, WKT, or a PROJ string.
     ///
-    /// Nothing else: no file names and no addresses, which OSR would go and read.
+    /// File names and URLs are refused, because GDAL would open them.
     ///
-    /// - Throws: `RasterError` when PROJ does not know it, or it is no map or geographic system.
+    /// - Throws: `RasterError` when PROJ does not know the CRS, or it is neither projected nor geographic.
     public init(text: String) throws {
         let wanted = text.trimmed
         guard Self.looksLikeCRS(wanted) else {
@@ -40,19 +41,20 @@ public final class CoordinateSystem {
         } catch {
             OSRDestroySpatialReference(handle)
             throw RasterError(
-                "\(text.quoted) is neither a projected nor a geographic coordinate system; "
-                    + "choose another, such as EPSG:32633")
+                "\(text.quoted) is neither a projected nor a geographic CRS; choose another, such as "
+                    + "EPSG:32633"
+            )
         }
         self.handle = handle
     }
 
-    /// Opens a system by the name that this type has made canonical before.
+    /// Opens a CRS by its canonical name.
     public convenience init(_ crs: CRS) throws { try self.init(text: crs.name) }
 
     deinit { OSRDestroySpatialReference(handle) }
 
-    /// - Throws: `RasterError` when PROJ does not find its register: every system would be an unknown one.
-    public static func checkRegister() throws {
+    /// - Throws: `RasterError` when PROJ cannot read its database, without which every CRS is unknown.
+    public static func checkDatabase() throws {
         let found = GDALRuntime.capturing {
             let handle = OSRNewSpatialReference(nil)
             defer { OSRDestroySpatialReference(handle) }
@@ -65,22 +67,34 @@ public final class CoordinateSystem {
                 + "install proj-data")
     }
 
-    /// - Throws: `RasterError` when GeoTIFF, the form of every mosaic, cannot hold the system.
+    /// - Throws: `RasterError` when GeoTIFF, the format of every mosaic, cannot store the CRS.
     public static func checkOutputs(in crs: CRS) throws { _ = try GeoKeys.tags(for: crs) }
 
     /// Whether coordinates are longitude and latitude rather than map units.
     public var isGeographic: Bool { OSRIsGeographic(handle) != 0 }
 
-    /// Metres in one unit of the system's coordinates: 1 for UTM; for degrees their length along the equator.
+    /// The length of one coordinate unit in metres. A degree is measured along the equator.
     public var metresPerUnit: Double {
         guard isGeographic else { return OSRGetLinearUnits(handle, nil) }
         return OSRGetAngularUnits(handle, nil) * OSRGetSemiMajor(handle, nil)
     }
 
-    /// The name of a system that a file brought, made canonical; `called` names the file in errors.
+    /// The CRS as WKT 2 on one line, or its name if PROJ cannot write that.
+    public var wkt: String { Self.wkt(of: handle) ?? crs.name }
+
+    private static func wkt(of handle: OGRSpatialReferenceH?) -> String? {
+        var text: UnsafeMutablePointer<CChar>?
+        let status = StringList.withConstant(["FORMAT=WKT2_2019", "MULTILINE=NO"]) {
+            OSRExportToWktEx(handle, &text, $0)
+        }
+        defer { VSIFree(text) }
+        return status == OGRERR_NONE ? text.map { String(cString: $0) } : nil
+    }
+
+    /// Returns the canonical name of a file's CRS. `name` identifies the file in errors.
     ///
-    /// Heights are left out of compound systems. The handle is changed to x, y axis order.
-    static func canonical(_ handle: OGRSpatialReferenceH, called name: String) throws -> CRS {
+    /// The vertical part of a compound CRS is dropped. The handle is changed to x, y axis order.
+    package static func canonical(_ handle: OGRSpatialReferenceH, called name: String) throws -> CRS {
         GDALRuntime.start()
         OSRSetAxisMappingStrategy(handle, OAMS_TRADITIONAL_GIS_ORDER)
         if OSRIsCompound(handle) != 0 { OSRStripVertical(handle) }
@@ -90,28 +104,23 @@ public final class CoordinateSystem {
                 "\(name) has no coordinate reference system that refers to the Earth; assign "
                     + "one with gdal_edit.py -a_srs EPSG:n")
         }
-        if let code = ownCode(handle) ?? identifiedCode(handle) { return CRS("EPSG:\(code)") }
-        var text: UnsafeMutablePointer<CChar>?
-        let status = StringList.withConstant(["FORMAT=WKT2_2019", "MULTILINE=NO"]) {
-            OSRExportToWktEx(handle, &text, $0)
-        }
-        defer { VSIFree(text) }
-        guard status == OGRERR_NONE, let text else {
+        if let code = declaredCode(handle) ?? identifiedCode(handle) { return CRS("EPSG:\(code)") }
+        guard let text = wkt(of: handle) else {
             throw RasterError(
                 "PROJ cannot write the coordinate reference system of \(name) as WKT; assign another")
         }
-        return CRS(String(cString: text))
+        return CRS(text)
     }
 
-    private static func ownCode(_ handle: OGRSpatialReferenceH) -> Int? {
+    private static func declaredCode(_ handle: OGRSpatialReferenceH) -> Int? {
         guard let authority = OSRGetAuthorityName(handle, nil), String(cString: authority) == "EPSG",
             let code = OSRGetAuthorityCode(handle, nil)
         else { return nil }
         return Int(String(cString: code))
     }
 
-    /// The EPSG code of a system described without one. PROJ's 70 % says that everything but the name agrees;
-    /// the two must be the same besides.
+    /// Finds the EPSG code of a CRS that declares none. A confidence of 70 % means that everything but the
+    /// name agrees. The match must also pass GDAL's test of equivalence.
     private static func identifiedCode(_ handle: OGRSpatialReferenceH) -> Int? {
         var count: Int32 = 0
         var confidence: UnsafeMutablePointer<Int32>?
@@ -126,7 +135,7 @@ public final class CoordinateSystem {
         for index in 0..<Int(count) where (confidence?[index] ?? 0) >= 70 {
             let match = matches[index]
             let isSame = StringList.withConstant(criterion) { OSRIsSameEx(handle, match, $0) != 0 }
-            if isSame, let match, let code = ownCode(match) { return code }
+            if isSame, let match, let code = declaredCode(match) { return code }
         }
         return nil
     }
@@ -147,8 +156,13 @@ extension CRS {
     /// Longitude and latitude on WGS 84, in degrees.
     public static let wgs84 = CRS("EPSG:4326")
 
-    /// The UTM zone (on WGS 84) of a place in degrees: EPSG:326zz north of the equator, EPSG:327zz south of
-    /// it.
+    /// Whether its longitudes and latitudes refer to a displaced pole, as those of regional weather models
+    /// do.
+    package var hasRotatedPole: Bool {
+        name.hasPrefix("GEOGCRS") && name.containsBytes(of: "DERIVINGCONVERSION")
+    }
+
+    /// Returns the WGS 84 UTM zone of a position: EPSG:326zz north of the equator, EPSG:327zz south of it.
     ///
     /// Zones are six degrees wide from 180° west; the exceptions around Norway and Svalbard are not made.
     public static func utm(longitude: Double, latitude: Double) -> CRS {
@@ -159,10 +173,6 @@ extension CRS {
 }
 
 extension String {
-    var trimmed: String {
-        String(drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
-    }
-
     /// `epsg:4326` → `EPSG:4326`; WKT and PROJ strings stay as they are.
     fileprivate var uppercasedCode: String { contains("[") || hasPrefix("+") ? self : uppercased() }
 }

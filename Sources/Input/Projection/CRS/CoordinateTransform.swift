@@ -1,15 +1,16 @@
+public import Basics
 package import CGDAL
-public import Mosaic
+import Files
 
-/// Turns coordinates of one system into those of another, x before y. Used by one thread.
+/// Transforms coordinates from one CRS to another with PROJ, in x, y order. It is not thread-safe.
 public final class CoordinateTransform {
     public let source: CRS
     public let target: CRS
-    /// Whether it leads to longitudes and latitudes.
+    /// Whether the target coordinates are longitudes and latitudes.
     public let isTargetGeographic: Bool
     package let handle: OGRCoordinateTransformationH
 
-    /// - Throws: `RasterError` when PROJ knows no way between the two.
+    /// - Throws: `RasterError` when PROJ has no transformation between the two.
     public init(from source: CRS, to target: CRS) throws {
         let from = try CoordinateSystem(source)
         let to = try CoordinateSystem(target)
@@ -29,20 +30,20 @@ public final class CoordinateTransform {
 
     deinit { OCTDestroyCoordinateTransformation(handle) }
 
-    /// Transforms points in place; both coordinates of a point that has no place in the target become NaN.
+    /// Transforms points in place. A point that cannot be transformed becomes NaN.
     public func transform(x: inout [Double], y: inout [Double]) {
-        precondition(x.count == y.count, "\(x.count) x and \(y.count) y are no points")
+        precondition(x.count == y.count, "\(x.count) x and \(y.count) y coordinates do not form points")
         guard !x.isEmpty else { return }
         var isGood = [Int32](repeating: 0, count: x.count)
         _ = GDALRuntime.capturing { OCTTransformEx(handle, Int32(x.count), &x, &y, nil, &isGood) }
-        // The pole opposite to a polar map lies at 10^23 m: PROJ's word for infinity.
+        // PROJ puts the far pole of a polar projection at 10^23 m, which means infinity.
         for index in x.indices where isGood[index] == 0 || !(abs(x[index]) < 1e9 && abs(y[index]) < 1e9) {
             x[index] = .nan
             y[index] = .nan
         }
     }
 
-    /// Transforms one point; nil when it has no place in the target.
+    /// Transforms one point, or returns nil if that is impossible.
     public func transform(x: Double, y: Double) -> (x: Double, y: Double)? {
         var xs = [x]
         var ys = [y]
@@ -50,13 +51,12 @@ public final class CoordinateTransform {
         return xs[0].isNaN ? nil : (xs[0], ys[0])
     }
 
-    /// The rectangle around `area` in the target, from a lattice of 33 × 33 points of it and 257 on each
-    /// edge.
+    /// Returns the bounding box of `area` in the target, from 33 × 33 inner points and 257 on each edge.
     ///
     /// For a geographic target the right side lies past 180 when the area crosses the 180° meridian; for a
     /// geographic source `area.right` may do so.
     ///
-    /// - Throws: `RasterError` when a part of the area has no place in the target.
+    /// - Throws: `RasterError` when a part of the area cannot be transformed to the target.
     public func bounds(of area: Bounds) throws -> Bounds {
         let steps = 32
         var x: [Double] = []
@@ -68,39 +68,39 @@ public final class CoordinateTransform {
             }
         }
         let middle = x.count / 2
-        // Along the edges, where the extremes lie, eight times as many.
+        // The extremes are on the edges, so those are sampled eight times as densely.
         for step in 0...256 {
-            let share = Double(step) / 256
-            let across = area.left + (area.right - area.left) * share
-            let up = area.bottom + (area.top - area.bottom) * share
+            let fraction = Double(step) / 256
+            let across = area.left + (area.right - area.left) * fraction
+            let up = area.bottom + (area.top - area.bottom) * fraction
             x += [across, across, area.left, area.right]
             y += [area.bottom, area.top, up, up]
         }
         transform(x: &x, y: &y)
         guard !x.contains(where: \.isNaN) else {
             throw RasterError(
-                "part of the area \(area.sentence) of \(source.name.quoted) cannot be shown in "
+                "part of the area \(area.text) of \(source.name.quoted) cannot be reprojected to "
                     + "\(target.name.quoted); choose a smaller area or another `crs`")
         }
         if isTargetGeographic { unwrap(&x, around: x[middle]) }
         var result = Bounds(left: x.min()!, bottom: y.min()!, right: x.max()!, top: y.max()!)
         guard isTargetGeographic else { return result }
         try includePoles(of: area, in: &result)
-        return result.turned
+        return result.wrapped
     }
 
-    /// A place in the system of `grid`, to which this leads, on the side of the globe where the grid counts
-    /// its longitudes; nil when PROJ has no answer.
+    /// Transforms a point to the CRS of `grid`, and wraps its longitude into the grid's range. Returns nil if
+    /// PROJ fails.
     public func place(x: Double, y: Double, on grid: Grid) -> (x: Double, y: Double)? {
         guard let found = transform(x: x, y: y) else { return nil }
-        var turned = [found.x]
-        turn(&turned, near: grid.bounds.centre.x)
-        return (turned[0], found.y)
+        var wrapped = [found.x]
+        wrapLongitudes(&wrapped, near: grid.bounds.centre.x)
+        return (wrapped[0], found.y)
     }
 
-    /// Moves x coordinates in a geographic target by whole turns to the side of the globe where `centre` is
-    /// counted: a raster may lie at 350° or reach past 180°.
-    func turn(_ x: inout [Double], near centre: Double) {
+    /// Shifts longitudes by multiples of 360° to within 180° of `centre`, if the target is geographic. A
+    /// raster may lie at 350° or reach past 180°.
+    package func wrapLongitudes(_ x: inout [Double], near centre: Double) {
         guard isTargetGeographic else { return }
         for index in x.indices where abs(x[index] - centre) > 180 {
             x[index] += ((centre - x[index]) / 360).rounded() * 360
@@ -125,15 +125,16 @@ public final class CoordinateTransform {
         }
     }
 
-    /// Whether a pole lies in `area` of the source, which is a map, and the target has longitudes.
+    /// Whether `area` of a projected source contains a pole. The target must be geographic.
     ///
-    /// - Throws: `RasterError` when PROJ knows no way back.
+    /// - Throws: `RasterError` when PROJ has no inverse transformation.
     public func hasPole(in area: Bounds) throws -> Bool { try !poles(in: area).isEmpty }
 
-    /// Latitudes of the poles in an area of a map.
+    /// Returns the latitudes of the poles that lie inside an area of the source CRS.
     private func poles(in area: Bounds) throws -> [Double] {
         let back = try CoordinateTransform(from: target, to: source)
-        guard try !CoordinateSystem(source).isGeographic else { return [] }
+        guard try source.hasRotatedPole || target.hasRotatedPole || !CoordinateSystem(source).isGeographic
+        else { return [] }
         return [90.0, -90.0].filter { latitude in
             guard let pole = back.transform(x: 0, y: latitude) else { return false }
             return area.left < pole.x && pole.x < area.right && area.bottom < pole.y && pole.y < area.top
@@ -144,20 +145,20 @@ public final class CoordinateTransform {
 extension Area {
     /// The area's bounds in `crs`, densified before they are projected (Grid.md, Areas).
     ///
-    /// - Throws: `RasterError` when a part of the area has no place in `crs`.
+    /// - Throws: `RasterError` when a part of the area cannot be transformed to `crs`.
     public func bounds(in crs: CRS) throws -> Bounds {
-        let own = Bounds(left: west, bottom: south, right: unwrappedEast, top: north)
-        return crs == .wgs84 ? own : try CoordinateTransform(from: .wgs84, to: crs).bounds(of: own)
+        let degrees = Bounds(left: west, bottom: south, right: unwrappedEast, top: north)
+        return crs == .wgs84 ? degrees : try CoordinateTransform(from: .wgs84, to: crs).bounds(of: degrees)
     }
 
     /// The smallest area in degrees around `bounds` of `crs`; `west` > `east` when it crosses the 180°
     /// meridian.
     ///
-    /// - Throws: `RasterError` when a part of the bounds has no place on the globe.
+    /// - Throws: `RasterError` when a part of the bounds cannot be transformed to the globe.
     public init(covering bounds: Bounds, in crs: CRS) throws {
         let degrees =
             crs == .wgs84
-            ? bounds.turned : try CoordinateTransform(from: crs, to: .wgs84).bounds(of: bounds)
+            ? bounds.wrapped : try CoordinateTransform(from: crs, to: .wgs84).bounds(of: bounds)
         let isWhole = degrees.right - degrees.left >= 360
         self.init(
             west: isWhole ? -180 : degrees.left, south: degrees.bottom,
@@ -167,11 +168,11 @@ extension Area {
 }
 
 extension Bounds {
-    /// The same longitudes with the left one between −180 and 180.
-    fileprivate var turned: Bounds {
+    /// The bounds shifted by a multiple of 360°, so that the left edge is between −180 and 180.
+    fileprivate var wrapped: Bounds {
         let turns = 360 * ((left + 180) / 360).rounded(.down)
         return Bounds(left: left - turns, bottom: bottom, right: right - turns, top: top)
     }
 
-    fileprivate var sentence: String { "\(left), \(bottom), \(right), \(top)" }
+    fileprivate var text: String { "\(left), \(bottom), \(right), \(top)" }
 }

@@ -1,19 +1,21 @@
+package import Basics
 import CGDAL
+import Files
 import Foundation
-import Mosaic
 
-/// A CRS in the forms that outputs want: GeoTIFF keys and WKT.
-enum GeoKeys {
-    /// GeoKeyDirectory, GeoDoubleParams, GeoAsciiParams.
+/// Converts a CRS to GeoTIFF keys and to WKT for the output files.
+package enum GeoKeys {
+    /// The IDs of the TIFF tags GeoKeyDirectory, GeoDoubleParams and GeoAsciiParams.
     private static let ids: Set<UInt16> = [34735, 34736, 34737]
 
-    /// The GeoTIFF 1.1 keys of a CRS, pixel is area, exactly as GDAL writes them: it is asked to write a
-    /// one-pixel file to memory, and its tags are taken over.
+    /// Returns the GeoTIFF 1.1 keys of a CRS, with PixelIsArea, exactly as GDAL writes them. They are copied
+    /// from a one-pixel file that GDAL writes to memory.
     ///
     /// - Throws: `RasterError` when the CRS is unknown or GeoTIFF cannot express it.
-    static func tags(for crs: CRS) throws -> [TiffTag] {
+    package static func tags(for crs: CRS) throws -> [TiffTag] {
         let text = try wkt(of: crs)
-        let path = "/vsimem/arbutus-geokeys-\(UUID().uuidString).tif"
+        if crs.hasRotatedPole, text.utf8.count < 2300 { return citing(text) }
+        let path = Location(.memory, "arbutus-geokeys-\(UUID().uuidString).tif").path
         defer { VSIUnlink(path) }
         let outcome = GDALRuntime.capturing { () -> [TiffTag]? in
             guard let driver = GDALGetDriverByName("GTiff"),
@@ -35,17 +37,31 @@ enum GeoKeys {
         return tags
     }
 
+    /// GeoTIFF has no keys for a rotated pole. GDAL reads any WKT from the citation of a user-defined model,
+    /// where ArcGIS puts it.
+    private static func citing(_ wkt: String) -> [TiffTag] {
+        let text = "ESRI PE String = \(wkt)|"
+        let (modelType, rasterType, citation, userDefined): (UInt16, UInt16, UInt16, UInt16) = (
+            1024, 1025, 3073, 32767
+        )
+        let keys: [[UInt16]] = [
+            [1, 1, 0, 3], [modelType, 0, 1, userDefined], [rasterType, 0, 1, 1],
+            [citation, 34737, UInt16(text.utf8.count), 0],
+        ]
+        return [.short(34735, keys.flatMap(\.self)), .ascii(34737, text)]
+    }
+
     /// The CRS as WKT 1 (GDAL's dialect, which every reader of side-car files knows), else WKT 2 when WKT 1
     /// cannot express it.
     ///
     /// - Throws: `RasterError` when the CRS is unknown.
-    static func wkt(of crs: CRS) throws -> String {
+    package static func wkt(of crs: CRS) throws -> String {
         let outcome = GDALRuntime.capturing { () -> String? in
-            guard let system = OSRNewSpatialReference(nil) else { return nil }
-            defer { OSRRelease(system) }
-            guard load(crs.name, into: system) else { return nil }
+            guard let reference = OSRNewSpatialReference(nil) else { return nil }
+            defer { OSRRelease(reference) }
+            guard load(crs.name, into: reference) else { return nil }
             for format in ["FORMAT=WKT1_GDAL", "FORMAT=WKT2_2019"] {
-                if let text = exported(system, format: format) { return text }
+                if let text = exported(reference, format: format) { return text }
             }
             return nil
         }
@@ -56,22 +72,22 @@ enum GeoKeys {
         return text
     }
 
-    /// Only codes and WKT: GDAL's general parser would open files and addresses too.
-    private static func load(_ name: String, into system: OGRSpatialReferenceH) -> Bool {
+    /// Accepts only EPSG codes and WKT, because GDAL's general parser would also open files and URLs.
+    private static func load(_ name: String, into reference: OGRSpatialReferenceH) -> Bool {
         if name.uppercased().hasPrefix("EPSG:"), let code = Int32(name.dropFirst(5)) {
-            return OSRImportFromEPSG(system, code) == OGRERR_NONE
+            return OSRImportFromEPSG(reference, code) == OGRERR_NONE
         }
         return name.withCString { start in
             var text: UnsafeMutablePointer<CChar>? = UnsafeMutablePointer(mutating: start)
-            return OSRImportFromWkt(system, &text) == OGRERR_NONE
+            return OSRImportFromWkt(reference, &text) == OGRERR_NONE
         }
     }
 
-    private static func exported(_ system: OGRSpatialReferenceH, format: String) -> String? {
+    private static func exported(_ reference: OGRSpatialReferenceH, format: String) -> String? {
         var text: UnsafeMutablePointer<CChar>?
         let status = format.withCString { option in
             let options: [UnsafePointer<CChar>?] = [option, nil]
-            return OSRExportToWktEx(system, &text, options)
+            return OSRExportToWktEx(reference, &text, options)
         }
         defer { VSIFree(text) }
         guard status == OGRERR_NONE, let text, text.pointee != 0 else { return nil }

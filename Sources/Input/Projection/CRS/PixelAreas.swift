@@ -1,59 +1,63 @@
+public import Basics
 import Foundation
-public import Mosaic
 
-/// The square metres of the pixels of a window on the WGS 84 ellipsoid. They are measured every few
-/// kilometres, and interpolated between.
-struct PixelAreas {
-    let grid: Grid
-    let window: PixelWindow
+/// Computes the ground area of a window's pixels, in square metres on the WGS 84 ellipsoid. Areas are
+/// measured every few kilometres and interpolated in between.
+package struct PixelAreas {
+    package let grid: Grid
+    package let window: PixelWindow
     /// Pixels from one measured point to the next, and the number of points in a row.
-    private let stepX, stepY, across: Int
-    private let measured: [Double]
+    private let stepX, stepY, pointsPerRow: Int
+    private let measuredAreas: [Double]
 
-    /// - Throws: `RasterError` when the grid's system is unknown.
-    init(_ window: PixelWindow, of grid: Grid) throws {
-        let system = try CoordinateSystem(grid.crs)
-        let unit = system.isGeographic ? 111_000 : system.metresPerUnit
-        let step = Int(max(1, min(256, 8000 / (unit * max(grid.pixelWidth, grid.pixelHeight)))))
-        // In degrees all pixels of a row are alike.
-        let (stepX, stepY) = (system.isGeographic ? window.width : step, system.isGeographic ? 1 : step)
-        let (across, down) = ((window.width - 1) / stepX + 2, (window.height - 1) / stepY + 2)
-        // Two small crosses measure a pixel, at the points of Gauss's rule.
-        let arm = 200 / unit
+    /// - Throws: `RasterError` if the grid's CRS is unknown.
+    package init(_ window: PixelWindow, of grid: Grid) throws {
+        let crs = try CoordinateSystem(grid.crs)
+        let metresPerUnit = crs.isGeographic ? 111_000 : crs.metresPerUnit
+        let step = Int(max(1, min(256, 8000 / (metresPerUnit * max(grid.pixelWidth, grid.pixelHeight)))))
+        // In a geographic CRS, all pixels of a row have the same area.
+        let (stepX, stepY) = (crs.isGeographic ? window.width : step, crs.isGeographic ? 1 : step)
+        let (pointsPerRow, down) = ((window.width - 1) / stepX + 2, (window.height - 1) / stepY + 2)
+        // The area scale is found by central differences at two Gauss-Legendre points of a pixel.
+        let delta = 200 / metresPerUnit
         var (x, y) = ([Double](), [Double]())
-        for point in 0..<across * down {
-            let column = window.x + (system.isGeographic ? 0 : point % across * stepX)
-            for share in [0.211_324_865_405_187, 0.788_675_134_594_813] {
-                let east = grid.originX + (Double(column) + share) * grid.pixelWidth
+        for point in 0..<pointsPerRow * down {
+            let column = window.x + (crs.isGeographic ? 0 : point % pointsPerRow * stepX)
+            for fraction in [0.211_324_865_405_187, 0.788_675_134_594_813] {
+                let east = grid.originX + (Double(column) + fraction) * grid.pixelWidth
                 let north =
-                    grid.originY - (Double(window.y + point / across * stepY) + share) * grid.pixelHeight
-                x += [east - arm, east + arm, east, east]
-                y += [north, north, north - arm, north + arm]
+                    grid.originY - (Double(window.y + point / pointsPerRow * stepY) + fraction)
+                    * grid.pixelHeight
+                x += [east - delta, east + delta, east, east]
+                y += [north, north, north - delta, north + delta]
             }
         }
         try CoordinateTransform(from: grid.crs, to: .wgs84).transform(x: &x, y: &y)
-        func cross(_ first: Int) -> Double {
+        func areaScale(_ first: Int) -> Double {
             let ends = (first..<first + 4).map { Ellipsoid.point(longitude: x[$0], latitude: y[$0]) }
             let (u, v) = (ends[1] - ends[0], ends[3] - ends[2])
             let (uu, vv, uv) = ((u * u).sum(), (v * v).sum(), (u * v).sum())
-            return (uu * vv - uv * uv).squareRoot() / (4 * arm * arm)
+            return (uu * vv - uv * uv).squareRoot() / (4 * delta * delta)
         }
-        measured = (0..<across * down).map { point in
-            let scale = (cross(8 * point) + cross(8 * point + 4)) / 2
-            // Beyond the edge of a map its own scale is all that is known.
-            let known = scale.isFinite ? scale : system.isGeographic ? 0 : unit * unit
+        measuredAreas = (0..<pointsPerRow * down).map { point in
+            let scale = (areaScale(8 * point) + areaScale(8 * point + 4)) / 2
+            // Outside the projection's domain, only its nominal scale is known.
+            let known = scale.isFinite ? scale : crs.isGeographic ? 0 : metresPerUnit * metresPerUnit
             return Double(Float(known)) * grid.pixelWidth * grid.pixelHeight
         }
-        (self.grid, self.window, self.stepX, self.stepY, self.across) = (grid, window, stepX, stepY, across)
+        (self.grid, self.window, self.stepX, self.stepY, self.pointsPerRow) = (
+            grid, window, stepX, stepY, pointsPerRow
+        )
     }
 
     /// Writes the areas of a part of the window, row by row.
-    func fill(_ part: PixelWindow, into target: UnsafeMutablePointer<Double>, stride: Int) {
+    package func fill(_ part: PixelWindow, into target: UnsafeMutablePointer<Double>, stride: Int) {
         for row in 0..<part.height {
             let (upper, down) = (part.y + row - window.y).quotientAndRemainder(dividingBy: stepY)
             func value(_ place: Int) -> Double {
                 let (above, below) = (
-                    measured[upper * across + place], measured[(upper + 1) * across + place]
+                    measuredAreas[upper * pointsPerRow + place],
+                    measuredAreas[(upper + 1) * pointsPerRow + place]
                 )
                 return above + (below - above) * Double(down) / Double(stepY)
             }

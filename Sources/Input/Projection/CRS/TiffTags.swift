@@ -1,6 +1,6 @@
 /// One entry of a TIFF directory with its values as little-endian bytes (TIFF 6.0, section 2; BigTIFF adds
 /// LONG8).
-struct TiffTag: Equatable {
+package struct TiffTag: Equatable {
     /// The field types used here, by their numbers in the specification.
     enum FieldType: UInt16 {
         case ascii = 2
@@ -31,32 +31,32 @@ struct TiffTag: Equatable {
         self.bytes = bytes
     }
 
-    static func short(_ id: UInt16, _ values: [UInt16]) -> TiffTag {
+    package static func short(_ id: UInt16, _ values: [UInt16]) -> TiffTag {
         TiffTag(id, .short, bytes: packed(values))
     }
 
-    static func long(_ id: UInt16, _ values: [UInt32]) -> TiffTag {
+    package static func long(_ id: UInt16, _ values: [UInt32]) -> TiffTag {
         TiffTag(id, .long, bytes: packed(values))
     }
 
-    static func double(_ id: UInt16, _ values: [Double]) -> TiffTag {
+    package static func double(_ id: UInt16, _ values: [Double]) -> TiffTag {
         TiffTag(id, .double, bytes: packed(values.map(\.bitPattern)))
     }
 
-    /// Text with its closing zero.
-    static func ascii(_ id: UInt16, _ text: String) -> TiffTag {
+    /// Creates a tag with zero-terminated text.
+    package static func ascii(_ id: UInt16, _ text: String) -> TiffTag {
         TiffTag(id, .ascii, bytes: Array(text.utf8.filter { $0 != 0 }) + [0])
     }
 
     /// File offsets: LONG8 in a BigTIFF, LONG in a classic TIFF.
-    static func offsets(_ id: UInt16, _ values: [Int], big: Bool) -> TiffTag {
+    package static func offsets(_ id: UInt16, _ values: [Int], big: Bool) -> TiffTag {
         big
             ? TiffTag(id, .long8, bytes: packed(values.map { UInt64($0) }))
             : TiffTag(id, .long, bytes: packed(values.map { UInt32($0) }))
     }
 
     /// Integers as little-endian bytes.
-    static func packed<Value: FixedWidthInteger>(_ values: [Value]) -> [UInt8] {
+    package static func packed<Value: FixedWidthInteger>(_ values: [Value]) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(values.count * MemoryLayout<Value>.size)
         for value in values { withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) } }
@@ -65,29 +65,29 @@ struct TiffTag: Equatable {
 }
 
 /// A TIFF image file directory: its entries in order of id, then the values that do not fit in an entry.
-struct TiffDirectory {
+package struct TiffDirectory {
     let tags: [TiffTag]
     let big: Bool
 
-    init(_ tags: [TiffTag], big: Bool) {
+    package init(_ tags: [TiffTag], big: Bool) {
         self.tags = tags.sorted { $0.id < $1.id }
         self.big = big
     }
 
-    /// Bytes of an entry's value field: longer values stand behind the directory.
+    /// The size of an entry's value field. Longer values are stored after the directory.
     private var inlineBytes: Int { big ? 8 : 4 }
 
     private var fixedBytes: Int { big ? 8 + tags.count * 20 + 8 : 2 + tags.count * 12 + 4 }
 
     /// Bytes of the directory and its values, a multiple of 8 when it begins at one.
-    var byteCount: Int {
+    package var byteCount: Int {
         tags.reduce(Self.aligned(fixedBytes)) { sum, tag in
             sum + (tag.bytes.count > inlineBytes ? Self.aligned(tag.bytes.count) : 0)
         }
     }
 
-    /// The bytes for a place in the file; `next` is the offset of the following directory, 0 for none.
-    func bytes(at offset: Int, next: Int) -> [UInt8] {
+    /// Encodes the directory for a file offset. `next` is the offset of the following directory, or 0.
+    package func bytes(at offset: Int, next: Int) -> [UInt8] {
         var entries = big ? TiffTag.packed([UInt64(tags.count)]) : TiffTag.packed([UInt16(tags.count)])
         var values: [UInt8] = []
         let valuesStart = offset + Self.aligned(fixedBytes)

@@ -1,9 +1,9 @@
+public import Basics
 package import CGDAL
-public import Mosaic
 
-/// The polygons that cut a mosaic, in longitude and latitude. Used by one thread.
+/// The polygons that a mosaic is clipped to, in longitude and latitude. It is not thread-safe.
 public final class Clip {
-    /// GeoJSON (RFC 7946) with all of them: what a plan carries to every node.
+    /// The polygons as GeoJSON (RFC 7946), which the job's plan carries to every node.
     public let text: String
     let polygons: PolygonList
 
@@ -12,50 +12,50 @@ public final class Clip {
         self.polygons = polygons
     }
 
-    /// Reads the text of a plan.
+    /// Parses the GeoJSON of a plan.
     ///
     /// - Throws: `RasterError` when it holds no polygon.
     convenience init(text: String) throws {
         self.init(text: text, polygons: try VectorFile(geoJSON: text).polygons())
     }
 
-    /// The smallest area around what of the polygons lies in `area`; nil when nothing does.
+    /// Returns the bounding box of the polygons within `area`, or nil if none is there.
     public func area(within area: Area) -> Area? {
         let box = Bounds(left: area.west, bottom: area.south, right: area.unwrappedEast, top: area.north)
         let parts = polygons.map(Bounds.init(of:)).flatMap { extent in
-            [-360.0, 0, 360].map { extent.turned(by: $0).intersection(box) }.filter { !$0.isEmpty }
+            [-360.0, 0, 360].map { extent.shifted(by: $0).intersection(box) }.filter { !$0.isEmpty }
         }
         guard let first = parts.first else { return nil }
         let all = parts.reduce(first) { $0.union($1) }
         let (west, east) =
-            box.right - box.left < 360 ? (all.left, all.right) : Self.shortestWay(around: parts)
+            box.right - box.left < 360 ? (all.left, all.right) : Self.longitudeRange(around: parts)
         return Area(west: west, south: all.bottom, east: east > 180 ? east - 360 : east, north: all.top)
     }
 
-    /// From west to east over all of the parts, leaving out the widest gap on the globe: Fiji lies on both
-    /// sides of the seam of a global raster.
-    private static func shortestWay(around parts: [Bounds]) -> (west: Double, east: Double) {
+    /// Returns the shortest range of longitudes that covers all parts. It may cross the antimeridian, as for
+    /// Fiji.
+    private static func longitudeRange(around parts: [Bounds]) -> (west: Double, east: Double) {
         let sorted = parts.sorted { $0.left < $1.left }
-        var (reach, widest) = (sorted[0].right, 0.0)
-        var way = (west: sorted[0].left, east: 0.0)
+        var (eastmost, widestGap) = (sorted[0].right, 0.0)
+        var rangeAroundGap = (west: sorted[0].left, east: 0.0)
         for part in sorted.dropFirst() {
-            if part.left - reach > widest {
-                widest = part.left - reach
-                way = (part.left, reach + 360)
+            if part.left - eastmost > widestGap {
+                widestGap = part.left - eastmost
+                rangeAroundGap = (part.left, eastmost + 360)
             }
-            reach = max(reach, part.right)
+            eastmost = max(eastmost, part.right)
         }
-        return sorted[0].left + 360 - reach >= widest ? (sorted[0].left, reach) : way
+        return sorted[0].left + 360 - eastmost >= widestGap ? (sorted[0].left, eastmost) : rangeAroundGap
     }
 
-    /// The rectangle around what of the polygons lies in `bounds` of a system.
+    /// Returns the bounding box of the polygons within `bounds`, in `crs`.
     ///
-    /// - Throws: `RasterError` when nothing does, or PROJ cannot bring a polygon there.
+    /// - Throws: `RasterError` when no polygon is there, or one cannot be projected.
     public func extent(in crs: CRS, within bounds: Bounds) throws -> Bounds {
         let outline = try ClipOutline(self, in: crs, near: bounds)
         let turns = try CoordinateSystem(crs).isGeographic ? [-360.0, 0, 360] : [0]
         let parts = outline.extents.flatMap { extent in
-            turns.map { extent.turned(by: $0).intersection(bounds) }.filter { !$0.isEmpty }
+            turns.map { extent.shifted(by: $0).intersection(bounds) }.filter { !$0.isEmpty }
         }
         guard let first = parts.first else { throw ClipOutline.outside }
         return parts.reduce(first) { $0.union($1) }
@@ -69,7 +69,7 @@ extension Bounds {
         self.init(left: extent.MinX, bottom: extent.MinY, right: extent.MaxX, top: extent.MaxY)
     }
 
-    fileprivate func turned(by degrees: Double) -> Bounds {
+    fileprivate func shifted(by degrees: Double) -> Bounds {
         Bounds(left: left + degrees, bottom: bottom, right: right + degrees, top: top)
     }
 }

@@ -1,19 +1,21 @@
+package import Basics
 import CGDAL
-import Mosaic
+import Files
+import Plans
 import Synchronization
 
-/// The clip of a plan on its grid; burns it into planes. Any thread may use it.
-final class ClipMask: Sendable {
+/// Rasterises the clip polygons of a job into masks on its pixel grid. It is thread-safe.
+package final class ClipMask: Sendable {
     private let grid: Grid
     private let outline: ClipOutline
-    /// Whole turns by which polygons may be counted elsewhere: one that is cut at 180° goes on at −180°, the
-    /// grid's longitudes do not.
-    private let turns: [Double]
+    /// The longitude shifts at which polygons are drawn. A polygon that is split at 180° continues at −180°,
+    /// whereas the grid continues past 180°.
+    private let longitudeShifts: [Double]
 
-    /// It may keep nothing: a sheet of a mosaic can lie outside its clip.
+    /// The mask may be empty, because one file of a large mosaic can lie outside the clip.
     ///
     /// - Throws: `RasterError` when the text holds no polygon.
-    convenience init(geoJSON: String, grid: Grid) throws {
+    package convenience init(geoJSON: String, grid: Grid) throws {
         try self.init(Self.outlines.withLock { try $0.outline(of: geoJSON, on: grid) }, grid)
     }
 
@@ -26,19 +28,20 @@ final class ClipMask: Sendable {
 
     private init(_ outline: ClipOutline, _ grid: Grid) throws {
         (self.outline, self.grid) = (outline, grid)
-        turns = try CoordinateSystem(grid.crs).isGeographic ? [-360, 0, 360] : [0]
+        longitudeShifts = try CoordinateSystem(grid.crs).isGeographic ? [-360, 0, 360] : [0]
     }
 
-    /// 1 for each pixel of `window` whose centre lies inside a polygon, else 0; row by row.
+    /// Returns a row-major mask of `window`, with 1 for each pixel whose centre is inside a polygon.
     ///
     /// - Throws: `RasterError` when GDAL cannot burn the polygons.
-    func plane(_ window: PixelWindow) throws -> [UInt8] {
+    package func plane(_ window: PixelWindow) throws -> [UInt8] {
         var plane = [UInt8](repeating: 0, count: window.count)
-        let bounds = grid.bounds(of: window.offset(x: -2, y: -2).grown(by: 4))
-        let shapes = turns.map { turn in
+        let bounds = grid.bounds(of: window.widened(by: 2))
+        let shapes = longitudeShifts.map { shift in
             let polygons = PolygonList()
             let place = Bounds(
-                left: bounds.left + turn, bottom: bounds.bottom, right: bounds.right + turn, top: bounds.top)
+                left: bounds.left + shift, bottom: bounds.bottom, right: bounds.right + shift, top: bounds.top
+            )
             for rings in outline.polygons(in: place) { polygons.append(rings) }
             return polygons
         }
@@ -48,12 +51,12 @@ final class ClipMask: Sendable {
         }
         guard outcome.value else {
             throw RasterError(
-                "cannot draw the clip: \(outcome.message ?? "GDAL gave no reason"); check `clip`")
+                "cannot rasterise the clip: \(outcome.message ?? "GDAL gave no reason"); check `clip`")
         }
         return plane
     }
 
-    /// - Parameter shapes: for each of `turns`.
+    /// - Parameter shapes: the polygons for each longitude shift.
     private func burn(
         _ shapes: [PolygonList], _ window: PixelWindow, into pixels: UnsafeMutableRawBufferPointer
     )
@@ -67,9 +70,9 @@ final class ClipMask: Sendable {
             _ = GDALAddBand(memory, GDALByte, $0)
         }
         let bounds = grid.bounds(of: window)
-        return zip(turns, shapes).allSatisfy { turn, polygons in
+        return zip(longitudeShifts, shapes).allSatisfy { shift, polygons in
             guard !polygons.isEmpty else { return true }
-            var transform = [bounds.left + turn, grid.pixelWidth, 0, bounds.top, 0, -grid.pixelHeight]
+            var transform = [bounds.left + shift, grid.pixelWidth, 0, bounds.top, 0, -grid.pixelHeight]
             GDALSetGeoTransform(memory, &transform)
             var band: Int32 = 1
             var burn = [Double](repeating: 1, count: polygons.count)
@@ -101,12 +104,5 @@ final class ClipMask: Sendable {
             known.append(Known(text: text, grid: grid, outline: outline))
             return outline
         }
-    }
-}
-
-extension PixelWindow {
-    /// The window with so many more columns and rows.
-    fileprivate func grown(by pixels: Int) -> PixelWindow {
-        PixelWindow(x: x, y: y, width: width + pixels, height: height + pixels)
     }
 }

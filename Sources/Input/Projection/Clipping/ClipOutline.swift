@@ -1,12 +1,13 @@
+import Basics
 import CGDAL
-import Mosaic
+import Files
 
-/// The polygons of a clip in the system of a mosaic, as far as they lie near it. Any thread may read it.
+/// The clip polygons near a mosaic, projected to its CRS. Any thread may read it.
 ///
-/// A window of the mosaic meets a small part of a long border. `polygons(in:)` leaves out the
-/// rest in a way that changes no pixel: the edges that count are those of the polygon, to the bit.
+/// A window of the mosaic meets only a small part of a long border. `polygons(in:)` drops the rest, and keeps
+/// the relevant edges exactly, so no pixel changes.
 final class ClipOutline: Sendable {
-    /// Around each polygon.
+    /// The bounding box of each polygon.
     let extents: [Bounds]
     private let polygons: [[Ring]]
 
@@ -16,10 +17,10 @@ final class ClipOutline: Sendable {
     /// Edges are cut in pieces of a thousandth of a degree before they are projected, so that long ones bend
     /// as they should, with at most 10,000 pieces an edge.
     ///
-    /// Of each polygon only what lies near `bounds` is projected: a far corner has no place in most systems,
-    /// and a polygon around the world would turn inside out.
+    /// Only the parts near `bounds` are projected. Most projections fail for distant vertices, and a polygon
+    /// around the world would turn inside out.
     ///
-    /// - Throws: `RasterError` when a polygon has no place in `crs`.
+    /// - Throws: `RasterError` when a polygon cannot be transformed to `crs`.
     init(_ clip: Clip, in crs: CRS, near bounds: Bounds) throws {
         let transform = try CoordinateTransform(from: .wgs84, to: crs)
         let near = try Surroundings(of: bounds, in: crs)
@@ -39,7 +40,7 @@ final class ClipOutline: Sendable {
         extents = members.map(Bounds.init(of:))
     }
 
-    /// The polygons that touch `window`, without the corners that lie far from it.
+    /// Returns the polygons that touch `window`, without the vertices that are far from it.
     ///
     /// - Parameter window: a little larger than the pixels that are to be drawn.
     func polygons(in window: Bounds) -> [[Ring]] {
@@ -54,7 +55,7 @@ final class ClipOutline: Sendable {
 }
 
 extension Ring {
-    /// The ring without the corners that change nothing inside `window`.
+    /// Returns the ring without the vertices that change nothing inside `window`.
     ///
     /// Where a chain of edges stays on one side of the window, the straight way between its ends does so,
     /// too, and crosses every line through the window as often as the chain does, up to an even number.
@@ -63,30 +64,30 @@ extension Ring {
         var short = Ring(x: [], y: [])
         x.withUnsafeBufferPointer { x in
             y.withUnsafeBufferPointer { y in
-                var (kept, end) = (0, 0)
-                func side(_ place: Int) -> UInt8 {
-                    (x[place] < window.left ? 1 : x[place] > window.right ? 2 : 0)
-                        | (y[place] < window.bottom ? 4 : y[place] > window.top ? 8 : 0)
+                var (lastKept, end) = (0, 0)
+                func outsideBits(_ index: Int) -> UInt8 {
+                    (x[index] < window.left ? 1 : x[index] > window.right ? 2 : 0)
+                        | (y[index] < window.bottom ? 4 : y[index] > window.top ? 8 : 0)
                 }
-                func keep(_ place: Int) {
-                    short.x.append(x[place])
-                    short.y.append(y[place])
-                    kept = place
+                func keep(_ index: Int) {
+                    short.x.append(x[index])
+                    short.y.append(y[index])
+                    lastKept = index
                 }
-                var common = side(0)
+                var sharedSides = outsideBits(0)
                 keep(0)
-                for place in 1..<x.count {
-                    let here = side(place)
-                    if common & here == 0, end != kept {
+                for index in 1..<x.count {
+                    let sides = outsideBits(index)
+                    if sharedSides & sides == 0, end != lastKept {
                         keep(end)
-                        common = side(end)
+                        sharedSides = outsideBits(end)
                     }
-                    // An edge that leaves its side may go through the window.
-                    if common & here == 0 { keep(place) }
-                    common = kept == place ? here : common & here
-                    end = place
+                    // An edge whose ends are not on the same side of the window may cross it.
+                    if sharedSides & sides == 0 { keep(index) }
+                    sharedSides = lastKept == index ? sides : sharedSides & sides
+                    end = index
                 }
-                if end != kept { keep(end) }
+                if end != lastKept { keep(end) }
             }
         }
         return short
@@ -106,7 +107,7 @@ private struct Surroundings {
             right: degrees.unwrappedEast + width / 10, top: min(90, degrees.north + height / 10))
     }
 
-    /// What of a polygon lies in the area, also when it counts longitudes a turn further.
+    /// Returns the parts of a polygon in the area, even if its longitudes are shifted by 360°.
     func parts(of polygon: OGRGeometryH) throws -> PolygonList {
         let shape = Bounds(of: polygon)
         let parts = PolygonList()
@@ -122,7 +123,7 @@ private struct Surroundings {
         return parts
     }
 
-    /// nil when nothing of the polygon lies in the box. Rings that cross themselves are mended first.
+    /// Returns the intersection, or nil if it is empty. Self-intersecting rings are repaired first.
     private func cut(_ polygon: OGRGeometryH, to box: Bounds) throws -> OGRGeometryH? {
         let frame = PolygonList()
         frame.append([

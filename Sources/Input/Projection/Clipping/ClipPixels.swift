@@ -1,11 +1,11 @@
+public import Basics
 import CGDAL
-public import Mosaic
 
-// A pixel belongs to a clip if its centre does. Which ones these are decides the size of a mosaic and what
-// its shares speak of.
+// Finds and counts the pixels whose centres are inside a clip. They determine the size of a mosaic, and are
+// the total that its percentages refer to.
 
 extension Clip {
-    /// Side of the squares that are drawn at once.
+    /// The side in pixels of the squares that are rasterised at once.
     fileprivate static let side = 1024
 
     /// The smallest part of a grid around the pixels that the clip keeps; nil when it keeps none.
@@ -14,35 +14,37 @@ extension Clip {
     public func window(on grid: Grid) throws -> PixelWindow? {
         let mask = try ClipMask(self, grid: grid)
         let whole = grid.window
-        guard let top = try Self.first(of: whole.height, { try mask.keeps(whole.rows($0)) }) else {
+        guard let top = try Self.first(of: whole.height, { try mask.hasPixelInside(whole.rows($0)) }) else {
             return nil
         }
         let bottom = try Self.first(of: whole.height) { lines in
-            try mask.keeps(whole.rows(whole.height - lines.upperBound..<whole.height - lines.lowerBound))
+            try mask.hasPixelInside(
+                whole.rows(whole.height - lines.upperBound..<whole.height - lines.lowerBound))
         }
         let height = whole.height - (bottom ?? 0) - top
         let rest = PixelWindow(x: 0, y: top, width: whole.width, height: height)
-        let left = try Self.first(of: whole.width) { try mask.keeps(rest.columns($0)) } ?? 0
+        let left = try Self.first(of: whole.width) { try mask.hasPixelInside(rest.columns($0)) } ?? 0
         let right = try Self.first(of: whole.width) { lines in
-            try mask.keeps(rest.columns(whole.width - lines.upperBound..<whole.width - lines.lowerBound))
+            try mask.hasPixelInside(
+                rest.columns(whole.width - lines.upperBound..<whole.width - lines.lowerBound))
         }
         return PixelWindow(x: left, y: top, width: whole.width - left - (right ?? 0), height: height)
     }
 
-    /// The first of `count` lines in which something is kept, looked for in ranges that begin small: it is
-    /// mostly the very first.
-    private static func first(of count: Int, _ keeps: (Range<Int>) throws -> Bool) rethrows -> Int? {
+    /// Returns the first of `count` rows or columns with a pixel inside the clip. The search begins with
+    /// small ranges, because the answer is usually 0.
+    private static func first(of count: Int, _ hasPixelInside: (Range<Int>) throws -> Bool) rethrows -> Int? {
         var (start, size) = (0, 1)
         while start < count {
             let range = start..<min(count, start + size)
-            guard try keeps(range) else {
+            guard try hasPixelInside(range) else {
                 (start, size) = (range.upperBound, min(size * 4, side))
                 continue
             }
             var (low, high) = (range.lowerBound, range.upperBound)
             while high - low > 1 {
                 let middle = (low + high) / 2
-                if try keeps(low..<middle) { high = middle } else { low = middle }
+                if try hasPixelInside(low..<middle) { high = middle } else { low = middle }
             }
             return low
         }
@@ -67,8 +69,8 @@ public final class ClippedPixels: Sendable {
 
 extension ClipMask {
     /// Whether the clip keeps a pixel of a window.
-    fileprivate func keeps(_ window: PixelWindow) throws -> Bool {
-        // Long and thin or not, a piece has at most a million pixels.
+    fileprivate func hasPixelInside(_ window: PixelWindow) throws -> Bool {
+        // Each piece has at most a million pixels, whatever the window's shape.
         let length = max(1, 1 << 20 / max(1, min(window.width, window.height)))
         return try window.squares(of: length).contains { try plane($0).contains(1) }
     }
@@ -83,7 +85,7 @@ extension PixelWindow {
         PixelWindow(x: x + lines.lowerBound, y: y, width: lines.count, height: height)
     }
 
-    /// The window in squares, cut off at its right and lower edges.
+    /// Splits the window into squares, which are cropped at its right and lower edges.
     fileprivate func squares(of side: Int) -> [PixelWindow] {
         stride(from: y, to: endY, by: side).flatMap { top in
             stride(from: x, to: endX, by: side).map { left in

@@ -1,50 +1,50 @@
+package import Basics
 import CGDAL
-import Mosaic
 
-/// The long polygons of a GeoJSON text, taken out before GDAL reads it. GDAL needs 400 bytes for each corner
-/// of a geometry, a gigabyte for a coast; here a corner takes 16. A mark stays in the place of each.
+/// Extracts large polygons from GeoJSON before GDAL parses it, and leaves a placeholder for each. GDAL needs
+/// 400 bytes per vertex, or a gigabyte for a coastline, whereas a vertex takes 16 bytes here.
 package struct LongGeometries {
-    /// Values of a text at most: five million corners.
+    /// The maximum number of JSON values in a text, enough for five million vertices.
     static let maxValues = 16_000_000
-    /// The same for what GDAL is given at once.
+    /// The maximum number of JSON values that GDAL parses at once.
     private static let maxValuesAtOnce = 2_000_000
-    /// Bytes of coordinates from which they are taken out.
-    private static let long = 64 << 10
-    /// The second coordinate of a mark; the first is its number.
-    private static let mark = -1e300
+    /// A geometry is extracted if its coordinates take more bytes than this.
+    private static let minExtractedBytes = 64 << 10
+    /// The y coordinate that identifies a placeholder. Its x coordinate is an index into `extracted`.
+    private static let placeholder = -1e300
 
-    /// The polygons of each.
-    private var taken: [[[Ring]]] = []
+    /// The polygons of each extracted geometry.
+    private var extracted: [[[Ring]]] = []
 
     init() {}
 
-    /// - Throws: `RasterError` when the text is more than a node can read.
+    /// - Throws: `RasterError` when the text is too large.
     init(takingFrom text: inout [UInt8]) throws {
-        guard text.count > Self.long else { return }
+        guard text.count > Self.minExtractedBytes else { return }
         try Self.check(text)
         var isCollection = Self.isReadByFeature(text)
-        // GDAL also takes some texts that are no JSON.
+        // GDAL also accepts some texts that are not valid JSON.
         if !text.starts(with: [0xEF]), let root = try? Json(text) {
             isCollection = isCollection && root["type"]?.string == "FeatureCollection"
             var (short, from) = ([UInt8](), 0)
             for geometry in root["features"]?.array?.compactMap({ $0["geometry"] }) ?? [
                 root["geometry"] ?? root
             ] {
-                guard let (coordinates, mark) = take(geometry) else { continue }
+                guard let (coordinates, placeholder) = take(geometry) else { continue }
                 short += text[from..<coordinates.start]
-                short += mark.utf8
+                short += placeholder.utf8
                 from = coordinates.start + coordinates.text.count
             }
             if from > 0 { text = short + text[from...] }
         }
         guard isCollection || JsonSize(text).values <= Self.maxValuesAtOnce else {
-            throw Self.tooLarge("\(Self.maxValuesAtOnce) values beside its polygons")
+            throw Self.tooLarge("\(Self.maxValuesAtOnce) values outside its polygons")
         }
     }
 
     /// - Throws: `RasterError` when a text has more values than a node can hold.
     package static func check(_ text: [UInt8]) throws {
-        guard text.count <= long || JsonSize(text).values <= maxValues else {
+        guard text.count <= minExtractedBytes || JsonSize(text).values <= maxValues else {
             throw tooLarge("\(maxValues) values")
         }
     }
@@ -53,14 +53,14 @@ package struct LongGeometries {
         RasterError("it is GeoJSON of more than \(limit); simplify it with ogr2ogr -simplify")
     }
 
-    /// Whether GDAL reads a text that begins so one feature after the other, with a limit for each.
+    /// Whether GDAL streams a text with this beginning feature by feature, with a size limit for each.
     package static func isReadByFeature(_ start: [UInt8]) -> Bool {
         String(decoding: start.prefix(6000), as: UTF8.self).contains("\"features\"")
     }
 
-    /// - Returns: its coordinates and what replaces them; nil for what is short, no polygon, or broken.
+    /// - Returns: the coordinates and their placeholder, or nil unless it is a large, valid polygon.
     private mutating func take(_ geometry: Json) -> (Json, String)? {
-        guard let coordinates = geometry["coordinates"], coordinates.text.count > Self.long,
+        guard let coordinates = geometry["coordinates"], coordinates.text.count > Self.minExtractedBytes,
             let kind = geometry["type"]?.string, kind == "Polygon" || kind == "MultiPolygon",
             let parts = kind == "Polygon" ? [coordinates] : coordinates.array
         else { return nil }
@@ -72,17 +72,18 @@ package struct LongGeometries {
             polygons.append(rings)
         }
         let ring =
-            "[[[\(taken.count),\(Self.mark)]" + String(repeating: ",[\(taken.count),\(Self.mark)]", count: 3)
+            "[[[\(extracted.count),\(Self.placeholder)]"
+            + String(repeating: ",[\(extracted.count),\(Self.placeholder)]", count: 3)
             + "]]"
-        taken.append(polygons)
+        extracted.append(polygons)
         return (coordinates, kind == "Polygon" ? ring : "[\(ring)]")
     }
 
     private static func ring(_ written: Json) -> Ring? {
-        guard let corners = written.array else { return nil }
+        guard let vertices = written.array else { return nil }
         var ring = Ring(x: [], y: [])
-        for corner in corners {
-            guard let pair = corner.array, pair.count >= 2, let x = pair[0].number, let y = pair[1].number
+        for vertex in vertices {
+            guard let pair = vertex.array, pair.count >= 2, let x = pair[0].number, let y = pair[1].number
             else {
                 return nil
             }
@@ -92,13 +93,13 @@ package struct LongGeometries {
         return ring
     }
 
-    /// The polygons for which a geometry of GDAL's stands; nil when it is no mark.
+    /// Returns the polygons that a placeholder replaces, or nil for any other geometry.
     func polygons(for geometry: OGRGeometryH) -> [[Ring]]? {
-        guard !taken.isEmpty else { return nil }
+        guard !extracted.isEmpty else { return nil }
         let extent = Bounds(of: geometry)
-        guard extent.bottom == Self.mark, let number = Int(exactly: extent.left),
-            taken.indices.contains(number)
+        guard extent.bottom == Self.placeholder, let number = Int(exactly: extent.left),
+            extracted.indices.contains(number)
         else { return nil }
-        return taken[number]
+        return extracted[number]
     }
 }

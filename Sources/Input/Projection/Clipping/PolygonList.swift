@@ -1,13 +1,14 @@
 package import CGDAL
+import Files
 
-/// Polygons that GDAL holds, each by itself: where two of them overlap is inside, too, and not a hole. They
-/// vanish with the list. Used by one thread.
+/// A list of OGR polygons, which it frees when it is released. The polygons stay separate, so an overlap
+/// counts as inside and not as a hole. It is not thread-safe.
 package final class PolygonList {
     private var handles: [OGRGeometryH] = []
-    /// Whether a ring lacked its last corner, which is the first again.
+    /// Whether a ring lacked its closing vertex.
     package private(set) var hadOpenRings = false
-    /// Of all rings.
-    package private(set) var corners = 0
+    /// The number of vertices in all rings.
+    package private(set) var vertexCount = 0
 
     package init() {}
 
@@ -16,37 +17,36 @@ package final class PolygonList {
     package var count: Int { handles.count }
     package var isEmpty: Bool { handles.isEmpty }
 
-    /// What `body` makes of each polygon.
     package func map<T>(_ body: (OGRGeometryH) throws -> T) rethrows -> [T] { try handles.map(body) }
 
-    /// Goes through the polygons; none of them outlives the list.
+    /// Calls `body` with each polygon. The handles must not be used after the list is released.
     package func visit(_ body: (OGRGeometryH) throws -> Void) rethrows {
         for handle in handles { try body(handle) }
     }
 
-    /// The handles as GDAL takes many at once.
+    /// Runs `body` with an array of all handles, for GDAL functions that take many geometries.
     func withAll<T>(_ body: (inout [OGRGeometryH?]) throws -> T) rethrows -> T {
         var all: [OGRGeometryH?] = handles
         return try body(&all)
     }
 
-    /// Takes a polygon over.
+    /// Appends a polygon, which the list will free.
     package func append(_ polygon: OGRGeometryH) {
         handles.append(polygon)
-        corners += Self.corners(of: polygon)
+        vertexCount += Self.vertexCount(of: polygon)
     }
 
-    /// Drops the polygons from a place on that are not wanted.
+    /// Removes the unwanted polygons from index `start` on.
     package func keep(from start: Int, where isWanted: (OGRGeometryH) -> Bool) {
         let rest = Array(handles[start...])
         handles.removeLast(rest.count)
         for polygon in rest {
-            corners -= Self.corners(of: polygon)
+            vertexCount -= Self.vertexCount(of: polygon)
             if isWanted(polygon) { append(polygon) } else { OGR_G_DestroyGeometry(polygon) }
         }
     }
 
-    private static func corners(of polygon: OGRGeometryH) -> Int {
+    private static func vertexCount(of polygon: OGRGeometryH) -> Int {
         (0..<OGR_G_GetGeometryCount(polygon)).reduce(0) {
             $0 + Int(OGR_G_GetPointCount(OGR_G_GetGeometryRef(polygon, $1)))
         }
@@ -63,7 +63,7 @@ package final class PolygonList {
         append(polygon)
     }
 
-    /// The same with its rings closed; nothing where they enclose nothing.
+    /// Appends a polygon with its rings closed, unless it has no area.
     package func copy(_ rings: [Ring]) {
         let one = PolygonList()
         one.append(rings)
@@ -73,8 +73,8 @@ package final class PolygonList {
     /// Takes over all polygons of another list, which is empty then.
     package func take(_ other: PolygonList) {
         handles += other.handles
-        corners += other.corners
-        (other.handles, other.corners) = ([], 0)
+        vertexCount += other.vertexCount
+        (other.handles, other.vertexCount) = ([], 0)
     }
 
     /// Copies the polygons of a geometry of any kind; arcs become chains of short edges. Lines, points and
@@ -119,13 +119,13 @@ package final class PolygonList {
     /// Rings that cross themselves may have a signed area of 0.
     private static func hasArea(_ polygon: OGRGeometryH) -> Bool {
         if OGR_G_Area(polygon) > 0 { return true }
-        guard let mended = GDALRuntime.capturing({ OGR_G_MakeValid(polygon) }).value else { return false }
-        defer { OGR_G_DestroyGeometry(mended) }
-        return OGR_G_Area(mended) > 0
+        guard let repaired = GDALRuntime.capturing({ OGR_G_MakeValid(polygon) }).value else { return false }
+        defer { OGR_G_DestroyGeometry(repaired) }
+        return OGR_G_Area(repaired) > 0
     }
 }
 
-/// The corners of a closed ring.
+/// The vertices of a closed ring.
 package struct Ring {
     package var x: [Double]
     package var y: [Double]
@@ -135,7 +135,7 @@ package struct Ring {
         self.y = y
     }
 
-    /// - Parameter ring: of a polygon.
+    /// Copies the vertices of an OGR ring.
     package init(_ ring: OGRGeometryH) {
         let count = Int(OGR_G_GetPointCount(ring))
         x = [Double](repeating: 0, count: count)

@@ -1,42 +1,45 @@
+package import Basics
 package import CGDAL
+import Files
 import Foundation
-package import Mosaic
 
-/// A vector file that GDAL has open. Used by one thread.
+/// An open vector dataset of GDAL, such as a GeoPackage or GeoJSON text. It is not thread-safe.
 package final class VectorFile {
     package let handle: GDALDatasetH
-    /// In memory, for a text.
+    /// The path of the in-memory file, if it was opened from text.
     private let name: String?
-    /// A folder in memory with its files, which vanishes with it.
+    /// An in-memory folder that is deleted when the dataset closes.
     package var folder: String?
-    /// What the layer of a Shapefile in memory is called.
+    /// The layer name to report for an in-memory Shapefile.
     package var title: String?
-    /// What GDAL could not read, in its own words.
-    package var complaints: [String] = []
-    private var long = LongGeometries()
+    /// The error messages that GDAL has reported.
+    package var errorMessages: [String] = []
+    private var longGeometries = LongGeometries()
 
-    /// A layer's polygons, in its own system.
+    /// The polygons of a layer, in the layer's CRS.
     package struct Layer {
         package let name: String
-        /// nil where the file names none that lies on the Earth.
+        /// The CRS is nil unless the file has a projected or geographic one.
         package let crs: CRS?
         package let polygons: PolygonList
-        /// Its features without a polygon.
-        package let others: Int
+        /// The number of features without a polygon.
+        package let nonPolygonCount: Int
 
-        package init(name: String, crs: CRS?, polygons: PolygonList, others: Int) {
-            (self.name, self.crs, self.polygons, self.others) = (name, crs, polygons, others)
+        package init(name: String, crs: CRS?, polygons: PolygonList, nonPolygonCount: Int) {
+            (self.name, self.crs, self.polygons, self.nonPolygonCount) = (
+                name, crs, polygons, nonPolygonCount
+            )
         }
     }
 
     /// Opens GeoJSON text.
     ///
-    /// - Parameter option: gave the text.
+    /// - Parameter option: the request option to name in errors.
     /// - Throws: `RasterError` when GDAL takes it for something else.
     package init(geoJSON text: String, for option: String = "clip") throws {
-        let name = "/vsimem/clip-\(UUID().uuidString).geojson"
+        let name = Location(.memory, "clip-\(UUID().uuidString).geojson").path
         var bytes = Array(text.utf8)
-        long = try LongGeometries(takingFrom: &bytes)
+        longGeometries = try LongGeometries(takingFrom: &bytes)
         let opened = Self.copy(bytes, to: name) ? Self.open(name, drivers: ["GeoJSON"]) : nil
         guard let opened, let handle = opened.handle else {
             VSIUnlink(name)
@@ -44,32 +47,39 @@ package final class VectorFile {
                 "\(option == "clip" ? "the clip" : "the text") is not GeoJSON; give `\(option)` a "
                     + "FILE.geojson with a polygon")
         }
-        (self.handle, self.name, complaints) = (handle, name, opened.complaints)
+        (self.handle, self.name, errorMessages) = (handle, name, opened.errors)
     }
 
-    /// Opens a GeoPackage, Shapefile, FlatGeobuf or GeoJSON where it lies.
+    /// Opens a GeoPackage, Shapefile, FlatGeobuf or GeoJSON file in place, without copying it.
     ///
-    /// - Parameter option: named the file.
+    /// - Parameter option: the request option to name in errors.
     /// - Throws: `RasterError` with GDAL's reason.
     package init(opening path: String, for option: String = "clip", options: [String] = []) throws {
         let drivers = ["GPKG", "ESRI Shapefile", "FlatGeobuf", "GeoJSON"]
-        let opened = Self.open(path, drivers: drivers, options: options)
+        let end = Location(path).queryStart
+        let opened = ServerFileSystem.$query.withValue(String(path[end...])) {
+            let opened = Self.open(String(path[..<end]), drivers: drivers, options: options)
+            guard end < path.endIndex, let layer = opened.handle.flatMap({ GDALDatasetGetLayer($0, 0) })
+            else { return opened }
+            // Read the CRS now, or GDAL would open a Shapefile's .prj later, without the signature.
+            return (opened.handle, opened.errors + Self.collecting { OGR_L_GetSpatialRef(layer) }.1)
+        }
         guard let handle = opened.handle else {
-            let reason = opened.complaints.last.map { " (\($0.asReason(about: path)))" } ?? ""
+            let reason = opened.errors.last.map { " (\($0.asReason(about: path)))" } ?? ""
             throw RasterError(
                 "GDAL cannot open it\(reason); export it again, or check `\(option)`"
             )
         }
-        (self.handle, name, complaints) = (handle, nil, opened.complaints)
+        (self.handle, name, errorMessages) = (handle, nil, opened.errors)
     }
 
-    /// Opens a file that somebody gave as one kind of file and as nothing else.
+    /// Opens a file with the given driver only.
     ///
     /// - Throws: `RasterError` with GDAL's reason.
     package init(_ path: String, driver: String, options: [String]) throws {
         let opened = Self.open(path, drivers: [driver], options: options)
-        guard let handle = opened.handle else { throw Self.damaged(opened.complaints.last ?? "") }
-        (self.handle, name, complaints) = (handle, nil, opened.complaints)
+        guard let handle = opened.handle else { throw Self.damaged(opened.errors.last ?? "") }
+        (self.handle, name, errorMessages) = (handle, nil, opened.errors)
     }
 
     deinit {
@@ -79,7 +89,7 @@ package final class VectorFile {
     }
 
     private static func open(_ path: String, drivers: [String], options: [String] = []) -> (
-        handle: GDALDatasetH?, complaints: [String]
+        handle: GDALDatasetH?, errors: [String]
     ) {
         let flags = UInt32(GDAL_OF_VECTOR) | UInt32(GDAL_OF_READONLY) | UInt32(GDAL_OF_VERBOSE_ERROR)
         return collecting {
@@ -89,7 +99,7 @@ package final class VectorFile {
         }
     }
 
-    /// Has GDAL see bytes as a file in memory; whoever calls unlinks it.
+    /// Copies bytes to an in-memory file of GDAL, which the caller must unlink.
     package static func copy(_ bytes: [UInt8], to name: String) -> Bool {
         bytes.withUnsafeBufferPointer { source -> Bool in
             // GDAL owns and frees the copy.
@@ -99,7 +109,7 @@ package final class VectorFile {
         }
     }
 
-    /// The polygons of all layers, whatever their systems.
+    /// Returns the polygons of all layers, regardless of their CRS.
     ///
     /// - Throws: `RasterError` when there is none.
     func polygons() throws -> PolygonList {
@@ -111,10 +121,10 @@ package final class VectorFile {
 
     package static let empty = RasterError("the clip has no polygon; check `clip`")
 
-    /// The layers that have features.
+    /// Returns the layers that have features.
     ///
-    /// - Parameter thin: sees a layer's polygons after each feature, and may drop some, or end the reading.
-    /// - Throws: what `thin` throws.
+    /// - Parameter thin: receives a layer's polygons after each feature. It may drop some, or throw to stop.
+    /// - Throws: any error that `thin` throws.
     package func layers(thin: (PolygonList, CRS?) throws -> Void = { _, _ in }) throws -> [Layer] {
         let (layers, found) = Self.collecting {
             Result {
@@ -123,80 +133,81 @@ package final class VectorFile {
                 }
             }
         }
-        complaints += found
+        errorMessages += found
         return try layers.get()
     }
 
     /// Copies the polygons of a feature into a list.
     package func copyPolygons(of feature: OGRFeatureH, to list: PolygonList) {
         guard let geometry = OGR_F_GetGeometryRef(feature) else { return }
-        guard let polygons = long.polygons(for: geometry) else { return list.copy(of: geometry) }
+        guard let polygons = longGeometries.polygons(for: geometry) else { return list.copy(of: geometry) }
         for rings in polygons { list.copy(rings) }
     }
 
     private func read(_ layer: OGRLayerH, _ thin: (PolygonList, CRS?) throws -> Void) throws -> Layer? {
         let (polygons, crs) = (PolygonList(), OGR_L_GetSpatialRef(layer).flatMap(Self.system))
-        var (features, others) = (0, 0)
+        var (features, nonPolygons) = (0, 0)
         OGR_L_ResetReading(layer)
         while let feature = OGR_L_GetNextFeature(layer) {
             defer { OGR_F_Destroy(feature) }
             let before = polygons.count
             copyPolygons(of: feature, to: polygons)
             features += 1
-            if polygons.count == before { others += 1 }
+            if polygons.count == before { nonPolygons += 1 }
             try thin(polygons, crs)
         }
         guard features > 0 else { return nil }
         return Layer(
-            name: title ?? String(cString: OGR_L_GetName(layer)), crs: crs, polygons: polygons, others: others
+            name: title ?? String(cString: OGR_L_GetName(layer)), crs: crs, polygons: polygons,
+            nonPolygonCount: nonPolygons
         )
     }
 
-    package static func system(_ layers: OGRSpatialReferenceH) -> CRS? {
-        guard let own = OSRClone(layers) else { return nil }
-        defer { OSRDestroySpatialReference(own) }
+    package static func system(_ reference: OGRSpatialReferenceH) -> CRS? {
+        guard let clone = OSRClone(reference) else { return nil }
+        defer { OSRDestroySpatialReference(clone) }
         do {
-            return try CoordinateSystem.canonical(own, called: "the clip")
+            return try CoordinateSystem.canonical(clone, called: "the clip")
         } catch {
-            // A system of an engine room or an unknown one: the layer has none that helps.
+            // An engineering or unknown CRS counts as missing.
             return nil
         }
     }
 
-    // MARK: Complaints
+    // MARK: Errors
 
-    package static func damaged(_ complaint: String) -> RasterError {
-        // Other databases of SQLite, and GeoPackages that hold pictures alone.
-        guard !complaint.saysUnknownFormat, !complaint.contains("required GeoPackage tables") else {
+    package static func damaged(_ message: String) -> RasterError {
+        // This covers other SQLite databases, and GeoPackages with only rasters.
+        guard !message.saysUnknownFormat, !message.contains("required GeoPackage tables") else {
             return RasterError("it has no layer with points, lines or polygons; export one as a GeoPackage")
         }
-        return RasterError("it is damaged or incomplete (\(reason(complaint))); export it again")
+        return RasterError("it is damaged or incomplete (\(reason(message))); export it again")
     }
 
-    /// GDAL's words without the name of a file in memory.
-    package static func reason(_ complaint: String) -> String {
-        let text = complaint.replacing(/\/vsimem\/[^\s\/]+\/places/, with: "the file").asReason
+    /// Returns GDAL's message without the path of an in-memory file.
+    package static func reason(_ message: String) -> String {
+        let text = message.replacing(/\/vsimem\/[^\s\/]+\/places/, with: "the file").asReason
         return text.isEmpty ? "GDAL gave no reason" : text
     }
 
-    /// All that GDAL reports while `body` runs: of several errors it remembers the last.
+    /// Runs `body` and collects all error messages. GDAL itself keeps only the last.
     package static func collecting<T>(_ body: () -> T) -> (T, [String]) {
         GDALRuntime.start()
-        let heard = Heard()
+        let log = ErrorLog()
         CPLPushErrorHandlerEx(
             { kind, _, message in
                 guard kind.rawValue >= CE_Failure.rawValue, let message,
                     let place = CPLGetErrorHandlerUserData()
                 else { return }
-                Unmanaged<Heard>.fromOpaque(place).takeUnretainedValue().lines.append(
-                    PeerAddress.named(String(cString: message)))
-            }, Unmanaged.passUnretained(heard).toOpaque())
-        let value = withExtendedLifetime(heard, body)
+                Unmanaged<ErrorLog>.fromOpaque(place).takeUnretainedValue().lines.append(
+                    Location.restoringPaths(in: String(cString: message)))
+            }, Unmanaged.passUnretained(log).toOpaque())
+        let value = withExtendedLifetime(log, body)
         CPLPopErrorHandler()
-        return (value, heard.lines)
+        return (value, log.lines)
     }
 
-    private final class Heard {
+    private final class ErrorLog {
         var lines: [String] = []
     }
 }
