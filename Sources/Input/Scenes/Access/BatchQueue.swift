@@ -1,9 +1,9 @@
-/// Decides which node works on which batch of one step of planning. The provider of a batch is the
-/// node that stores its files, or nil for the planning node.
+/// Decides which node works on which batch of one step of planning a job, such as finding or opening its
+/// scenes. The provider of a batch is the node that stores its files, or nil for the planning node.
 struct BatchQueue: Sendable {
     struct Batch: Sendable {
         let provider: String?
-        /// The places of its items among those of the step.
+        /// The indices of the batch's items within the planning step.
         let items: [Int]
         fileprivate var state = State.waiting
     }
@@ -15,16 +15,17 @@ struct BatchQueue: Sendable {
         case closed
     }
 
-    /// Fewer items on the planning node's own disk are done sooner than they are sent.
+    /// Below this count, processing local items is faster than sending them to another node.
     static let minItems = 32
     private static let batchSizes = 8...256
     private static let batchesPerNode = 8
     private static let maxHelpers = 32
 
     private(set) var batches: [Batch] = []
+    /// The nodes that are asked to work on batches for the planning node.
     private(set) var helpers: [String] = []
     /// The nodes that could not help with each provider's files.
-    private var failed: [String?: Set<String>] = [:]
+    private var failedHelpers: [String?: Set<String>] = [:]
 
     init(_ itemsByProvider: [String?: [Int]], nodes: [String]) {
         let providers = nodes.filter { itemsByProvider[$0] != nil }
@@ -33,10 +34,10 @@ struct BatchQueue: Sendable {
             else {
                 continue
             }
-            let fair = items.count / (Self.batchesPerNode * (min(nodes.count, Self.maxHelpers) + 1))
+            let evenSize = items.count / (Self.batchesPerNode * (min(nodes.count, Self.maxHelpers) + 1))
             let size =
                 items.count < Self.minItems
-                ? items.count : min(max(fair, Self.batchSizes.lowerBound), Self.batchSizes.upperBound)
+                ? items.count : min(max(evenSize, Self.batchSizes.lowerBound), Self.batchSizes.upperBound)
             batches += stride(from: 0, to: items.count, by: size).map {
                 Batch(provider: provider, items: Array(items[$0...].prefix(size)))
             }
@@ -52,8 +53,8 @@ struct BatchQueue: Sendable {
         }
     }
 
-    /// Returns the next batch for a helper, its own files first. Each helper begins at its own place in the
-    /// list, so that it finds the same files in its cache in the next job.
+    /// Returns the next batch for a helper, its own files first. Each helper starts at its own position in
+    /// the list, so that it gets the same files in the next job and finds them in its cache.
     mutating func take(for helper: String, now: ContinuousClock.Instant) -> Int? {
         let start = batches.count * ((helpers.firstIndex(of: helper) ?? 0) + 1) / (helpers.count + 1)
         let open = batches.indices.lazy.map { [count = batches.count] in ($0 + start) % count }
@@ -66,7 +67,7 @@ struct BatchQueue: Sendable {
     }
 
     /// Returns the next batch for the planning node: a waiting one, or else one that a helper is late with.
-    mutating func takeOwn(lateIfBefore deadline: ContinuousClock.Instant) -> Int? {
+    mutating func takeLocal(lateIfBefore deadline: ContinuousClock.Instant) -> Int? {
         let next =
             batches.firstIndex { $0.provider == nil && $0.state == .waiting }
             ?? batches.firstIndex {
@@ -84,11 +85,11 @@ struct BatchQueue: Sendable {
     mutating func finish(_ batch: Int) -> Bool { exchange(&batches[batch].state, with: .closed) != .closed }
 
     mutating func fail(_ batch: Int, on helper: String) {
-        failed[batches[batch].provider, default: []].insert(helper)
+        failedHelpers[batches[batch].provider, default: []].insert(helper)
         if batches[batch].state != .closed { batches[batch].state = .waiting }
     }
 
     private func hasFailed(_ helper: String, _ batch: Batch) -> Bool {
-        failed[batch.provider]?.contains(helper) == true
+        failedHelpers[batch.provider]?.contains(helper) == true
     }
 }

@@ -1,9 +1,9 @@
 import Foundation
 
-/// A value of which long lists have many that differ in only a few fields.
+/// A type that a `CompactList` can store. Its values typically differ from each other in only a few fields.
 package protocol CompactElement: Codable, Equatable, Sendable {
-    /// Passes each of these fields to the coder. All other fields are stored in a template, so a field that
-    /// is not passed costs time and space, but is not lost.
+    /// Passes each field that varies to the coder. All other fields are stored in a template, so a varying
+    /// field that is not passed costs time and space, but is not lost.
     mutating func moveVaryingFields(_ coder: inout FieldCoder)
 }
 
@@ -59,7 +59,7 @@ package struct CompactList<Element: CompactElement>: Codable, Sendable {
 /// Moves fields from a value into a row and leaves blanks, or moves them back. One function of the value
 /// serves both directions, so they cannot disagree.
 package struct FieldCoder {
-    /// Is nil while writing.
+    /// The bytes left to decode, or nil while encoding.
     fileprivate var unread: Slice<UnsafeRawBufferPointer>?
     fileprivate var written: [UInt8] = []
     fileprivate var isDamaged = false
@@ -83,7 +83,7 @@ package struct FieldCoder {
     }
 
     mutating func move(_ number: inout Double) {
-        // Round numbers end in zero bytes, which take no room once they come first.
+        // Round numbers end in zero bytes. Swapping makes them leading zeros, which take no space.
         var bits = Int(truncatingIfNeeded: number.bitPattern.byteSwapped)
         move(&bits)
         number = unread == nil ? 0 : Double(bitPattern: UInt64(truncatingIfNeeded: bits).byteSwapped)

@@ -1,15 +1,17 @@
-import Raster
+import Files
+import Formats
 import Synchronization
 import Threads
 
-/// Keeps the descriptions of rasters by address and version, so that later jobs need not open them.
+/// Keeps the descriptions (parsed headers) of rasters by address and version, so that later jobs need not
+/// open them.
 public final class DescriptionCache: Sendable {
     private typealias Entries = [String: (version: String, info: RasterInfo)]
 
     /// A description of one band takes about this much memory.
     private static let bandBytes = 1500
     private let maxBands: Int
-    /// When the recent entries fill half of the room, they replace the older ones.
+    /// When the recent entries fill half of the capacity, they replace the older ones.
     private let state = Mutex((recent: Entries(), older: Entries(), bands: 0, hits: 0))
 
     public init(bytes: Int) {
@@ -24,12 +26,13 @@ public final class DescriptionCache: Sendable {
 
     /// Returns the cached description, or the result of `describe`.
     ///
-    /// - Parameter isBare: the file is on this machine, and has no side-car files that could change.
-    func info(of access: SourceAccess, isBare: Bool, describe: () throws -> RasterInfo) rethrows -> RasterInfo
+    /// - Parameter lacksSideCars: the file is on this machine, and has no side-car files that could change.
+    func info(of access: SourceAccess, lacksSideCars: Bool, describe: () throws -> RasterInfo) rethrows
+        -> RasterInfo
     {
         let address = access.address
         guard
-            let version = isBare
+            let version = lacksSideCars
                 ? "\(DiskStamp(of: [address], within: SceneFence()).value)" : Self.version(atServer: access)
         else { return try describe() }
         let known = state.withLock { state -> RasterInfo? in
@@ -55,8 +58,8 @@ public final class DescriptionCache: Sendable {
         return info
     }
 
-    /// The first bytes are part of the version, because servers date files only to the second. A failure is
-    /// not watched here, since opening the file retries it and reports it.
+    /// Returns the version of a remote file. It includes the first bytes, because servers date files only to
+    /// the second. A failure is not recorded here, since opening the file retries it and reports it.
     private static func version(atServer access: SourceAccess) -> String? {
         ReadWatch().watching {
             guard let version = Downloads.version(of: access),

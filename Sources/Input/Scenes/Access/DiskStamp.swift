@@ -1,19 +1,21 @@
+public import Files
 import Glibc
-public import Raster
 import Threads
 
-/// The state of some paths on a disk. Two nodes get the same stamp only if they see the very same files, as
-/// on a network file system; copies have other inodes and change times.
+/// Hashes the inodes, sizes and times of some paths. Two nodes get the same stamp only if they see the very
+/// same files, as on a network file system; copies have other inodes and change times.
 public struct DiskStamp: Codable, Equatable, Sendable {
     public let paths: [String]
     public private(set) var value: UInt64 = 0
 
-    /// A path outside the fence counts as missing.
-    public init(of paths: [String], within fence: SceneFence) {
+    /// Computes the stamp. A path outside `allowedFolders` counts as missing.
+    public init(of paths: [String], within allowedFolders: SceneFence) {
         self.paths = paths
         for path in paths {
             var file = stat()
-            if !fence.allows(path) || Waits.reading(path, { stat(path, &file) }) != 0 { file = stat() }
+            if !allowedFolders.allows(path) || Waits.reading(path, { stat(path, &file) }) != 0 {
+                file = stat()
+            }
             let (written, changed) = (file.st_mtim, file.st_ctim)
             for number in [
                 Int(truncatingIfNeeded: file.st_ino), file.st_size, written.tv_sec, written.tv_nsec,

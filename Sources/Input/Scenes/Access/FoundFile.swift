@@ -1,9 +1,8 @@
 public import Foundation
-import Mosaic
 
-/// A file of a found scene as its catalogue names it: enough to have it signed.
+/// Identifies an asset file of a catalogue search result, with everything that is needed to sign its URL.
 public struct FoundFile: Codable, Hashable, Sendable {
-    /// The service that lists the scene, as the request names it.
+    /// The name or URL of the STAC service that lists the scene, as the request gives it.
     public var stac: String
     public var collection: String
     /// The item's id.
@@ -13,42 +12,42 @@ public struct FoundFile: Codable, Hashable, Sendable {
     /// The address in the catalogue.
     public var href: String
 
-    /// A file of the scene `scene` of a collection.
+    /// Creates a reference to an asset of the item `scene` in a collection.
     public init(stac: String, collection: String, scene: String, asset: String, href: String) {
         (self.stac, self.collection, self.scene) = (stac, collection, scene)
         (self.asset, self.href) = (asset, href)
     }
 }
 
-/// A file's address as its server takes it for a while.
+/// A URL with the authorisation that its server needs, which may expire.
 public struct SignedAddress: Codable, Hashable, Sendable {
     public var url: String
-    /// When the server stops taking it; nil: never.
+    /// The expiry time, or nil if the URL does not expire.
     public var ends: Date?
-    /// Header fields that the server wants with it.
+    /// The HTTP headers to send with the URL.
     public var fields: [String: String]?
-    /// Further servers that may get them.
+    /// Additional hosts that may receive the headers.
     public var fieldHosts: [String]?
-    /// What to do when the server refuses it, as the end of a sentence.
+    /// The advice to append to the error message if the server rejects the URL.
     public var remedy: String?
 
-    /// An address that is good until `ends`.
+    /// Creates a URL that is valid until `ends`.
     public init(url: String, ends: Date? = nil) { (self.url, self.ends) = (url, ends) }
 }
 
-/// Signs the files of found scenes just before they are read: what a job keeps has no signature.
+/// Signs the URLs of search results just before they are read, so that stored jobs hold no signatures.
 public protocol FileSigner: Sendable {
     /// Whether a service's files need no signature, as far as is known here.
     func isOpen(_ stac: String) -> Bool
 
-    /// The file's address for now. May wait for the network.
+    /// Returns a currently valid URL for the file. The call may block on the network.
     ///
-    /// - Parameter isRefused: the server did not take the last one.
+    /// - Parameter isRefused: whether the server rejected the previous signed URL.
     /// - Throws: `CredentialsMissing`; other errors as `RasterError`, which says whether waiting may help.
     func sign(_ file: FoundFile, isRefused: Bool) throws -> SignedAddress
 }
 
-/// A service wants credentials, and this machine has none.
+/// Reports that a service requires credentials which this machine lacks.
 public struct CredentialsMissing: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 

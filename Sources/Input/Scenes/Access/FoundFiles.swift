@@ -1,17 +1,20 @@
-public import Mosaic
-public import Raster
+import Basics
+public import Files
+public import Formats
+import Products
+public import Requests
 
-/// The ways to the files of found scenes, by addresses that are signed when they are needed.
+/// Gives access to the files of catalogue search results, and signs their URLs on demand.
 public struct FoundFiles: Sendable {
     private let files: Set<String>
-    /// Those that are in a bucket whose reader pays, and need nothing else.
-    private let sold: Set<String>
-    private let accesses: RememberedAccesses
+    /// The files in requester-pays buckets.
+    private let requesterPays: Set<String>
+    private let accesses: CachingSourceOpener
 
     /// - Parameters:
-    ///   - request: whose search is done.
-    ///   - signer: nil: the files are read at the addresses in the request.
-    /// - Throws: `SceneError` for an address that is none.
+    ///   - request: a request with its search results.
+    ///   - signer: signs the URLs. If nil, they are used unchanged.
+    /// - Throws: `SceneError` for an invalid address.
     public init(of request: MosaicRequest, signedBy signer: (any FileSigner)?) throws {
         var files: [String: FoundFile] = [:]
         if let signer, let query = request.search, !query.services.allSatisfy(signer.isOpen) {
@@ -25,37 +28,38 @@ public struct FoundFiles: Sendable {
                         href: band.href)
                 }
             }
-            accesses = RememberedAccesses(SignedFiles(files: files, signer: signer))
+            accesses = CachingSourceOpener(SignedFiles(files: files, signer: signer))
         } else {
-            accesses = RememberedAccesses(SourceLocations())
+            accesses = CachingSourceOpener(SourceLocations())
         }
         self.files = Set(files.keys)
-        let bands = (request.found ?? []).flatMap { $0.bands.values }.filter { $0.isSold == true }
-        sold = Set(try bands.map { try SourceAddress.virtualPath($0.href) })
+        // `isRequesterPays` marks the assets in requester-pays buckets.
+        let bands = (request.found ?? []).flatMap { $0.bands.values }.filter { $0.isRequesterPays == true }
+        requesterPays = Set(try bands.map { try SourceAddress.virtualPath($0.href) })
     }
 
-    private static let price =
+    private static let requesterPaysRemedy =
         "to read it at your cost, set AWS_REQUEST_PAYER=requester, AWS_ACCESS_KEY_ID and "
         + "AWS_SECRET_ACCESS_KEY, and search again"
 
-    /// The way to a file now; nil for one that needs no signature, or is of no found scene.
+    /// Returns current access to a file, or nil if it needs no signature or is not a search result.
     ///
-    /// - Parameter former: as for a `SourceOpener`.
-    /// - Throws: `RasterError` when nobody signs it.
+    /// - Parameter former: the access that expired or was rejected, if any.
+    /// - Throws: `RasterError` if signing fails.
     public func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess? {
         if let part = SubdatasetName(file.address) {
-            return try access(to: SourceFile(address: part.file), insteadOf: former?.ofFile)?.moved(
+            return try access(to: SourceFile(address: part.file), insteadOf: former?.containingFile)?.moved(
                 part.moved)
         }
         if files.contains(file.address) { return try accesses.access(to: file, insteadOf: former) }
-        guard sold.contains(file.address) else { return nil }
+        guard requesterPays.contains(file.address) else { return nil }
         var access = SourceAccess(file.address)
-        access.remedy = Self.price
+        access.remedy = Self.requesterPaysRemedy
         return access
     }
 }
 
-/// Has files signed each time that it is asked.
+/// Signs a file on every call, without caching.
 private struct SignedFiles: SourceOpener {
     let files: [String: FoundFile]
     let signer: any FileSigner
@@ -63,7 +67,7 @@ private struct SignedFiles: SourceOpener {
     func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
         guard let found = files[file.address] else { return SourceAccess(file.address) }
         do {
-            let signed = try signer.sign(found, isRefused: former.map { !$0.isEnding } ?? false)
+            let signed = try signer.sign(found, isRefused: former.map { !$0.isExpiring } ?? false)
             let path = try SourceAddress.virtualPath(signed.url)
             var access = SourceAccess(
                 file.address, by: path == file.address ? .direct : .signed(path), end: signed.ends)
@@ -76,26 +80,26 @@ private struct SignedFiles: SourceOpener {
     }
 }
 
-/// The ways to a plan's files as planning found them.
+/// Gives access to a plan's files at the locations where planning found them.
 public struct PlanSources: SourceOpener {
-    /// Of files on disks, and of those that the request names with a signature.
+    /// The locations of files on disks, and of files that the request names by a signed URL.
     public var places = SourceLocations()
-    /// nil: no scene was found by a search.
+    /// The files of search results, or nil without a search.
     public var found: FoundFiles?
 
-    /// Files of found scenes as `found` says, all others as `places` has them.
+    /// Uses `found` for the files of search results, and `places` for all others.
     public init(places: SourceLocations = SourceLocations(), found: FoundFiles? = nil) {
         (self.places, self.found) = (places, found)
     }
 
-    /// The way to a file now.
+    /// Returns current access to a file.
     public func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
         try found?.access(to: file, insteadOf: former) ?? places.access(to: file, insteadOf: former)
     }
 }
 
 extension FoundScene {
-    /// Whether one of these files, by their addresses in plans, is a band of the scene.
+    /// Returns whether any band of the scene is in one of these files, given by their addresses in the plan.
     public func has(oneOf files: Set<String>) -> Bool {
         bands.values.contains { band in
             guard let path = try? SourceAddress.virtualPath(band.href) else { return false }

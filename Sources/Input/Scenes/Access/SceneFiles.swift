@@ -1,43 +1,48 @@
 import Archives
+import Basics
+package import Files
+package import Formats
 import Foundation
-import Mosaic
-import Raster
+import Products
+package import Requests
 import Synchronization
 import Threads
 
-/// The files of a scene by their own addresses, which its plan will have. On whose disk they lie, and with
-/// which signature a server gives them, is known here alone. Rasters are described once.
-final class SceneFiles: Codable, Equatable, Sendable {
-    /// What planning learns of all scenes' files.
-    final class Ledger: SourceOpener {
+/// Reads the files of a scene during planning, and caches their raster headers. Callers use the unsigned
+/// addresses that appear in the plan. Only this type knows which node stores a file, or how its URL is
+/// signed.
+package final class SceneFiles: Codable, Equatable, Sendable {
+    /// Records the locations and signed URLs of files. All scenes of a plan share one instance.
+    package final class FileRegistry: SourceOpener {
         fileprivate struct State {
             var sources: PlanSources
-            /// The disk of each file on one; nil: this machine's.
+            /// The disk that stores each file, with nil for this machine's.
             var disks: [String: PeerDisk?] = [:]
-            /// The files of cubes that were opened anew for this plan.
-            var cubes: Set<String> = []
+            /// The files of data cubes (NetCDF, Zarr) that were opened anew for this plan.
+            var reopenedCubes: Set<String> = []
             /// Whether each local folder is free of side-car files.
-            var bareFolders: [String: Bool] = [:]
+            var isFreeOfSideCars: [String: Bool] = [:]
             /// The local addresses that were looked at, if they are recorded.
             var recorded: Set<String>?
         }
 
         fileprivate let state: Mutex<State>
-        fileprivate let fence: SceneFence
+        fileprivate let allowedFolders: SceneFence
         /// The sorted names in folders, by disk and path.
         fileprivate let folders = Mutex<[String: [String]]>([:])
         private let found: FoundFiles?
         fileprivate let cache: DescriptionCache?
 
         /// - Parameters:
-        ///   - found: the ways to the files of found scenes.
-        ///   - fence: what may be read on this machine's disk.
+        ///   - found: gives access to the files of search results.
+        ///   - allowedFolders: the folders that may be read on this machine.
         init(
-            found: FoundFiles? = nil, within fence: SceneFence = SceneFence(), cache: DescriptionCache? = nil,
+            found: FoundFiles? = nil, within allowedFolders: SceneFence = SceneFence(),
+            cache: DescriptionCache? = nil,
             recordsPaths: Bool = false
         ) {
             state = Mutex(State(sources: PlanSources(found: found), recorded: recordsPaths ? [] : nil))
-            (self.found, self.fence, self.cache) = (found, fence, cache)
+            (self.found, self.allowedFolders, self.cache) = (found, allowedFolders, cache)
         }
 
         /// The local files and folders that were looked at.
@@ -45,7 +50,7 @@ final class SceneFiles: Codable, Equatable, Sendable {
             Array(
                 Set(
                     state.withLock { $0.recorded ?? [] }.filter(SourceAddress.isLocal).map {
-                        PeerAddress.file($0) ?? $0
+                        Location(fileOf: $0).localFile ?? $0
                     }))
         }
 
@@ -64,11 +69,11 @@ final class SceneFiles: Codable, Equatable, Sendable {
 
         var sources: PlanSources { state.withLock { $0.sources } }
 
-        /// As `sources`, which would be copied at its next change. A service that signs is asked unlocked.
-        func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
+        /// Resolves a file like `sources`, but avoids a copy on write. Signing happens outside the lock.
+        package func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
             state.withLock { _ = $0.recorded?.insert(file.address) }
             do {
-                return try fence.admit(
+                return try allowedFolders.admit(
                     try found?.access(to: file, insteadOf: former)
                         ?? state.withLock { $0.sources.places.access(to: file, insteadOf: former) })
             } catch {
@@ -78,37 +83,39 @@ final class SceneFiles: Codable, Equatable, Sendable {
         }
     }
 
-    /// The disk on which the scene lies; nil: this machine's, or a server.
+    /// The disk that stores the scene, or nil for this machine or a server.
     let disk: PeerDisk?
-    private let ledger: Ledger
-    private let known = Mutex<[String: Result<RasterInfo, any Error>]>([:])
+    private let registry: FileRegistry
+    private let rasterInfos = Mutex<[String: Result<RasterInfo, any Error>]>([:])
 
-    init(on disk: PeerDisk? = nil, _ ledger: Ledger = Ledger()) { (self.disk, self.ledger) = (disk, ledger) }
-
-    /// Nothing is coded. A node that receives a draft gives it a reader of its own.
-    convenience init(from decoder: any Decoder) { self.init() }
-
-    func encode(to encoder: any Encoder) {}
-
-    static func == (a: SceneFiles, b: SceneFiles) -> Bool { a === b }
-
-    /// Whether a path means the same file to both.
-    func isOnDisk(of other: SceneFiles) -> Bool { disk?.node == other.disk?.node }
-
-    /// Takes a path as a user or an item wrote it.
-    ///
-    /// - Returns: the file's own address, without a signature.
-    func address(of path: String) -> String { ledger.state.withLock { $0.sources.places.take(path) } }
-
-    /// - Throws: `RasterError` when a file of a found scene is not signed.
-    private func access(_ address: String) throws -> SourceAccess {
-        if let disk, SourceAddress.isLocal(address) {
-            return try ledger.fence.admit(SourceAccess(address, by: .peer(disk)))
-        }
-        return try ledger.access(to: SourceFile(address: address))
+    package init(on disk: PeerDisk? = nil, _ registry: FileRegistry = FileRegistry()) {
+        (self.disk, self.registry) = (disk, registry)
     }
 
-    /// The same where a file that nobody signs counts as none: who opens it is told why.
+    /// Creates an empty instance, as nothing is encoded. A node that receives a draft attaches its own.
+    package convenience init(from decoder: any Decoder) { self.init() }
+
+    package func encode(to encoder: any Encoder) {}
+
+    package static func == (a: SceneFiles, b: SceneFiles) -> Bool { a === b }
+
+    /// Returns whether both read from the same node's disk, so that a path means the same file to them.
+    func isOnDisk(of other: SceneFiles) -> Bool { disk?.node == other.disk?.node }
+
+    /// Registers a path as a user or an item wrote it, and remembers its signature.
+    ///
+    /// - Returns: the file's own address, without a signature.
+    func address(of path: String) -> String { registry.state.withLock { $0.sources.places.take(path) } }
+
+    /// - Throws: `RasterError` if the URL of a search result's file cannot be signed.
+    private func access(_ address: String) throws -> SourceAccess {
+        if let disk, SourceAddress.isLocal(address) {
+            return try registry.allowedFolders.admit(SourceAccess(address, by: .peer(disk)))
+        }
+        return try registry.access(to: SourceFile(address: address))
+    }
+
+    /// Returns nil for a file that cannot be signed or accessed. The reason is reported when it is opened.
     private func possibleAccess(_ address: String) -> SourceAccess? {
         try? access(address)
     }
@@ -123,16 +130,17 @@ final class SceneFiles: Codable, Equatable, Sendable {
 
     func isFile(_ address: String) -> Bool { status(address)?.isFolder == false }
 
-    /// - Throws: `RasterError` when it is no folder or cannot be read.
+    /// - Throws: `RasterError` when it is not a folder or cannot be read.
     func list(_ folder: String) throws -> [String] { try VirtualFile.list(access(folder)) }
 
-    /// The names in a folder that begin so. It is listed once for all the scenes in it; one that cannot be
-    /// listed has none.
+    /// Returns the names in a folder that have a prefix. The listing is cached for all scenes, and is empty
+    /// if the folder cannot be read.
     func names(in folder: String, beginning start: String) -> [String] {
         let key = "\(disk?.node ?? "") \(folder)"
         let all =
-            ledger.folders.withLock { $0[key] } ?? ((try? list(folder.isEmpty ? "." : folder)) ?? []).sorted()
-        ledger.folders.withLock { $0[key] = all }
+            registry.folders.withLock { $0[key] }
+            ?? ((try? list(folder.isEmpty ? "." : folder)) ?? []).sorted()
+        registry.folders.withLock { $0[key] = all }
         var (low, high) = (0, all.count)
         while low < high {
             let middle = (low + high) / 2
@@ -146,15 +154,15 @@ final class SceneFiles: Codable, Equatable, Sendable {
         try VirtualFile.start(access(address), bytes: count)
     }
 
-    /// - Parameter remedy: what helps when the file is no JSON.
-    /// - Throws: `RasterError` when it cannot be read, `SceneError` when it is no JSON.
+    /// - Parameter remedy: what helps when the file is not JSON.
+    /// - Throws: `RasterError` when it cannot be read, `SceneError` when it is not JSON.
     func json(_ address: String, remedy: String = "restore the file") throws -> Json {
         try Json(
             parsing: VirtualFile.read(access(address), limit: Json.sizeLimit), called: address, remedy: remedy
         )
     }
 
-    /// - Throws: `RasterError` when it cannot be read or is no XML.
+    /// - Throws: `RasterError` when it cannot be read or is not XML.
     func xml(_ address: String) throws -> MetadataElement { try MetadataElement(reading: access(address)) }
 
     /// - Throws: `RasterError` for pipes, sockets and devices.
@@ -165,23 +173,23 @@ final class SceneFiles: Codable, Equatable, Sendable {
         guard SceneArchive.isTar(SourceAddress.name(of: address)) else {
             return try ZipDirectory.check(access(address))
         }
-        // At a server each member would take a question.
+        // On a server, checking would take one request per member.
         if SourceAddress.isLocal(address) { try TarDirectory.check(access(address)) }
     }
 
-    /// Lets GDAL ask a server anew for a file.
+    /// Clears GDAL's cache of a remote file.
     func forget(_ address: String) {
         if let access = possibleAccess(address) { VirtualFile.forget(access) }
     }
 
-    /// The names that a file stands under (`PathNames`).
+    /// Returns the names of a file and its parent folders (`PathNames`).
     func names(above address: String) -> [String] { PathNames.of(address, isHere: disk == nil) }
 
     /// - Throws: `RasterError` when the file holds no model that can be used.
     func model(_ name: String, at address: String) throws -> PlannedModel {
-        if disk == nil { _ = try ledger.fence.access(to: address) }
+        if disk == nil { _ = try registry.allowedFolders.access(to: address) }
         try note(address)
-        return try ModelStore.planned(name, at: address, from: ledger)
+        return try ModelStore.planned(name, at: address, from: registry)
     }
 
     // MARK: Rasters
@@ -190,25 +198,26 @@ final class SceneFiles: Codable, Equatable, Sendable {
 
     /// - Throws: `RasterError` when GDAL cannot open the file.
     func open(_ address: String) throws -> any SampledRaster {
-        try Cube.at(access(address)) ?? Dataset(opening: access(address), mayHaveSideCars: !isBare(address))
+        try Cube.at(access(address))
+            ?? Dataset(opening: access(address), mayHaveSideCars: !lacksSideCars(address))
     }
 
-    /// By its name, or by its metadata where it is a folder, or may be one at a server.
+    /// Recognises a Zarr store by its name, or by its metadata files if it may be a folder.
     func isZarr(_ address: String) -> Bool {
         if CubeAddress.isZarr(address) { return true }
         guard
-            SourceAddress.isLocal(address)
+            SourceAddress.isLocal(address) || Location(address).archive != nil
                 ? isFolder(address) : !SourceAddress.name(of: address).contains(".") && !address.contains("?")
         else { return false }
         return ["zarr.json", ".zgroup", ".zarray"].contains { isFile(SourceAddress.join(address, $0)) }
     }
 
-    /// The way to a cube, of which nothing is remembered from an earlier plan.
+    /// Returns access to a cube, after clearing anything that an earlier plan cached about it.
     private func freshAccess(_ address: String) throws -> SourceAccess {
         let access = try access(address)
-        if ledger.state.withLock({ $0.cubes.insert(access.ofFile.address).inserted }) {
+        if registry.state.withLock({ $0.reopenedCubes.insert(access.containingFile.address).inserted }) {
             CubeFile.forget([address])
-            if !SourceAddress.isLocal(address) { VirtualFile.forget(access.ofFile) }
+            if !SourceAddress.isLocal(address) { VirtualFile.forget(access.containingFile) }
         }
         return access
     }
@@ -226,8 +235,7 @@ final class SceneFiles: Codable, Equatable, Sendable {
             ?? []
     }
 
-    /// GDAL's names of the rasters in a file that holds several and is none itself, as HDF files
-    /// do; empty for others.
+    /// Returns the subdatasets of a container without bands, such as an HDF file, or nothing for other files.
     ///
     /// - Throws: `RasterError` when GDAL cannot open the file.
     func members(of address: String) throws -> [SubdatasetName] {
@@ -238,67 +246,68 @@ final class SceneFiles: Codable, Equatable, Sendable {
         return dataset.bandCount == 0 ? dataset.subdatasets.compactMap(SubdatasetName.init) : []
     }
 
-    /// - Throws: `SceneError` when a local file is missing, or another scene means another node's file by the
-    ///   same path; `RasterError` when it is no raster that can be used.
-    func info(_ address: String) throws -> RasterInfo {
-        if let found = known.withLock({ $0[address] }) {
-            // Who asks again has a reason to hope.
-            if case .failure = found { known.withLock { $0[address] = nil } }
+    /// - Throws: `SceneError` if a local file is missing, or another scene uses the same path for a file on a
+    ///   different node; `RasterError` if the file is not a usable raster.
+    package func info(_ address: String) throws -> RasterInfo {
+        if let found = rasterInfos.withLock({ $0[address] }) {
+            // A failure is returned only once, so that the next call retries.
+            if case .failure = found { rasterInfos.withLock { $0[address] = nil } }
             return try found.get()
         }
-        if disk == nil { _ = try ledger.fence.access(to: address) }
-        // GDAL takes strange names for orders ("<VRTDataset>", "WMS:"); only what is a file reaches it.
+        if disk == nil { _ = try registry.allowedFolders.access(to: address) }
+        // GDAL interprets names such as "<VRTDataset>" and "WMS:", so only existing files are passed to it.
         guard !SourceAddress.isLocal(address) || isFile(address) || CubeAddress.isZarr(address) else {
             throw SceneError(
                 "cannot read \(address.onOneLine): no such file; check the path, or remove the "
                     + "scene from the job")
         }
         try note(address)
-        let cube = CubeAddress.isNamed(address) ? try Cube.at(freshAccess(address)) : nil
+        let cube = CubeAddress.isCube(address) ? try Cube.at(freshAccess(address)) : nil
         let info = try cube?.info ?? described(access(address))
-        known.withLock { $0[address] = .success(info) }
+        rasterInfos.withLock { $0[address] = .success(info) }
         return info
     }
 
     /// Makes `info` return this result, even if it is an error.
     func remember(_ result: Result<RasterInfo, any Error>, for address: String) {
-        known.withLock { $0[address] = result }
+        rasterInfos.withLock { $0[address] = result }
     }
 
-    func hasDescribed(_ address: String) -> Bool { known.withLock { $0[address] != nil } }
+    func hasDescribed(_ address: String) -> Bool { rasterInfos.withLock { $0[address] != nil } }
 
     private func described(_ access: SourceAccess) throws -> RasterInfo {
         if !SourceAddress.isLocal(access.address) { VirtualFile.revalidate(access) }
-        let isBare = isBare(access.address)
-        let describe = { try Dataset(opening: access, mayHaveSideCars: !isBare).describe() }
-        return try ledger.cache?.info(of: access, isBare: isBare, describe: describe) ?? describe()
+        let lacksSideCars = lacksSideCars(access.address)
+        let describe = { try Dataset(opening: access, mayHaveSideCars: !lacksSideCars).describe() }
+        return try registry.cache?.info(of: access, lacksSideCars: lacksSideCars, describe: describe)
+            ?? describe()
     }
 
     /// Returns whether a file is a GeoTIFF on this machine without side-car files.
-    private func isBare(_ address: String) -> Bool {
-        guard disk == nil, !address.hasPrefix("/vsi"), SubdatasetName(address) == nil else { return false }
+    private func lacksSideCars(_ address: String) -> Bool {
+        guard disk == nil, !Location(address).isVirtual, SubdatasetName(address) == nil else { return false }
         let folder = SourceAddress.folder(of: address)
-        let isBare =
-            ledger.state.withLock { $0.bareFolders[folder] }
+        let lacksSideCars =
+            registry.state.withLock { $0.isFreeOfSideCars[folder] }
             ?? Waits.reading(folder) { SideCars.areAbsent(in: folder.isEmpty ? "." : folder) }
-        ledger.state.withLock {
-            $0.bareFolders[folder] = isBare
+        registry.state.withLock {
+            $0.isFreeOfSideCars[folder] = lacksSideCars
             $0.recorded?.insert(folder)
         }
-        return isBare && SideCars.isTiff(address)
+        return lacksSideCars && SideCars.isTiff(address)
     }
 
-    /// Takes down on which disk a file of the plan lies.
+    /// Records which disk stores a file of the plan.
     func note(_ address: String) throws {
         guard SourceAddress.isLocal(address) else { return }
-        let former = ledger.state.withLock { state in
+        let former = registry.state.withLock { state in
             if let disk { state.sources.places.disks[address] = disk }
             return state.disks.updateValue(disk, forKey: address)
         }
         if let other = former, other?.node != disk?.node {
-            let nodes = [other, disk].map { $0.map { "the one of node \($0.node)" } ?? "this node's" }
+            let nodes = [other, disk].map { $0.map { "one on node \($0.node)" } ?? "one on this node" }
             throw SceneError(
-                "cannot use \(address.onOneLine): it means two different files in this job, "
+                "cannot use \(address.onOneLine): this path refers to two different files in this job, "
                     + "\(nodes[0]) and \(nodes[1]); rename one of them")
         }
     }

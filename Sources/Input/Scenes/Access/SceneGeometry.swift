@@ -1,16 +1,16 @@
-import Mosaic
+import Basics
 
-/// Whether the bands of a scene fit on each other.
+/// Checks that the pixel grids of a scene's bands are aligned.
 enum SceneGeometry {
-    /// Bands of one scene share their CRS, and the pixels of the coarser are whole multiples of the finer;
-    /// their edges differ by less than one coarse pixel, as those of bands that were cropped one by one. nil
-    /// when all do, else what does not.
+    /// Describes the first mismatch, or returns nil. Bands must share a CRS, and coarse pixel sizes must be
+    /// integer multiples of the finest. Edges may differ by less than one coarse pixel, as they do when bands
+    /// are cropped separately.
     static func mismatch(_ bands: [String: Grid]) -> String? {
         let sorted = bands.sorted { ($0.value.pixelWidth, $0.key) < ($1.value.pixelWidth, $1.key) }
         guard let (first, fine) = sorted.first else { return nil }
         for (name, grid) in sorted.dropFirst() where !fits(grid, on: fine) {
-            let places = grid.crs == fine.crs ? ["", ""] : [" in \(fine.crs)", " in \(grid.crs)"]
-            return "\(first) is \(describe(fine))\(places[0]), \(name) is \(describe(grid))\(places[1])"
+            let crsNotes = grid.crs == fine.crs ? ["", ""] : [" in \(fine.crs)", " in \(grid.crs)"]
+            return "\(first) is \(describe(fine))\(crsNotes[0]), \(name) is \(describe(grid))\(crsNotes[1])"
         }
         return nil
     }
@@ -23,14 +23,16 @@ enum SceneGeometry {
                 fine.originY - coarse.originY, fine.pixelHeight, fine.rows, coarse.pixelHeight, coarse.rows)
     }
 
-    /// - Parameter shift: how far the coarser begins after the finer.
-    private static func fitsAxis(_ shift: Double, _ fine: Double, _ n: Int, _ coarse: Double, _ m: Int)
+    /// - Parameter shift: the distance from the fine grid's origin to the coarse grid's.
+    private static func fitsAxis(
+        _ shift: Double, _ fine: Double, _ fineCount: Int, _ coarse: Double, _ coarseCount: Int
+    )
         -> Bool
     {
         let ratio = coarse / fine
-        let most = coarse * (1 - 1e-6)
-        return ratio.rounded() >= 1 && abs(ratio - ratio.rounded()) < 1e-6 * ratio && abs(shift) < most
-            && abs(shift + Double(m) * coarse - Double(n) * fine) < most
+        let tolerance = coarse * (1 - 1e-6)
+        return ratio.rounded() >= 1 && abs(ratio - ratio.rounded()) < 1e-6 * ratio && abs(shift) < tolerance
+            && abs(shift + Double(coarseCount) * coarse - Double(fineCount) * fine) < tolerance
     }
 
     private static func describe(_ grid: Grid) -> String {

@@ -1,20 +1,20 @@
-/// A path at which scenes are looked for.
-struct ScenePlace: Codable, Sendable {
+/// Specifies a path or URL to search for scenes, and how deep to search it.
+package struct SceneSearchPath: Codable, Sendable {
     enum Kind: Int, Codable {
-        /// The request names it, or a search has listed it.
+        /// The request names the path, or a search has listed it.
         case named
-        /// It is a folder or an archive in a folder of scenes.
+        /// The path is a folder or an archive in a folder of scenes.
         case entry
-        /// It is a file in a folder of dated rasters.
+        /// The path is a file in a folder of dated rasters.
         case raster
     }
 
     /// Scenes are found this many levels of folders below a named one.
     static let maxDepth = 2
 
-    /// The path may have a signature.
+    /// The path, which may be a signed URL.
     let path: String
-    /// What messages call it.
+    /// The path as it is shown in messages.
     let address: String
     var kind = Kind.named
     /// How many levels of folders below it are searched.

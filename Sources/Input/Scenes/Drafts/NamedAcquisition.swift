@@ -1,15 +1,19 @@
-import Mosaic
+import Basics
+import Products
+import Requests
 
+/// Derives the product, tile and date of a scene from its path, for scenes without metadata.
 extension Acquisition {
-    /// What names tell of an acquisition, where no metadata do.
-    ///
-    /// - Parameter names: of a file and of the folders above it, nearest first (`PathNames`).
-    init(id: String, of owner: BandOwner, named names: [String]) {
-        self.init(id: id, sensor: owner.sensor)
-        let own = names.first.map { Product.named(in: $0) } ?? []
-        product = owner.satellite ?? (own.count == 1 && own.first?.sensor == sensor ? own.first : nil)
+    /// - Parameter names: the names of the file and of the folders above it, nearest first (`PathNames`).
+    init(id: String, of identified: SensorIdentity, named names: [String]) {
+        self.init(id: id, sensor: identified.sensor)
+        let candidates = names.first.map { Product.named(in: $0) } ?? []
+        product =
+            identified.satellite
+            ?? (candidates.count == 1 && candidates.first?.sensor == sensor ? candidates.first : nil)
+        // Weak hints at a product (`isLoose`) count only in the two nearest names.
         let isNamed = names.enumerated().contains { !Product.named(in: $1, isLoose: $0 < 2).isEmpty }
-        evidence = owner.isRequested ? .request : isNamed || sensor == .earthDaily ? .name : .bandCodes
+        evidence = identified.isRequested ? .request : isNamed || sensor == .earthDaily ? .name : .bandCodes
         if evidence == .bandCodes, sensor == .plain { evidence = .none }
         switch sensor {
         case .sentinel2:
@@ -19,6 +23,7 @@ extension Acquisition {
             datatake = product.datatake
             baseline = product.baseline
             acquired = product.times.first.flatMap(Timestamp.seconds)
+            // Theia marks reflectance without slope correction as `SRE`.
             isUncorrected = names.prefix(2).contains {
                 $0.split(whereSeparator: { "_.".contains($0) }).contains("SRE")
             }

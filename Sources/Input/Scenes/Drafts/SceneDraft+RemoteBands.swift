@@ -1,27 +1,29 @@
-import Mosaic
-import Raster
+import Basics
+import Products
+import Requests
 
-// Bands that an item lists and its folder lacks are read from the item's own addresses, over a network. A
-// user who downloaded a scene does not expect that: it is said, and so is what is missing when it fails.
+// Bands that a STAC item lists but its local folder lacks are read from the item's URLs. A user who
+// downloaded the scene does not expect that, so this file provides warnings and errors that explain it.
 
 extension SceneDraft {
-    /// Whether the scene lies on a disk and this band does not.
-    private func isMissing(_ source: Source) -> Bool {
+    /// Returns whether the scene is stored locally while this band is remote. A search result (`isFound`) is
+    /// not expected to be complete on disk.
+    private func isMissingLocally(_ source: Source) -> Bool {
         guard !source.isLocal, !isFound else { return false }
         return sources.values.contains(where: \.isLocal) || files.isFolder(address)
     }
 
-    /// What to say of the bands that a scene made of this draft reads from elsewhere.
-    func announcements(of scene: Scene) -> [String] {
+    /// Returns a warning for each band of a local scene that is read over the network.
+    func remoteBandWarnings(of scene: Scene) -> [String] {
         let bands =
             scene.bands.keys.sorted() + (scene.classification == nil ? [] : [BandFileName.classification])
         return bands.compactMap { name in
-            guard let source = sources[name], isMissing(source) else { return nil }
+            guard let source = sources[name], isMissingLocally(source) else { return nil }
             return "\(name) is not in the folder; reading it from \(source.shown)"
         }
     }
 
-    /// Why a band cannot be used whose file cannot be opened.
+    /// Returns the error for a band whose file cannot be opened.
     func failure(of name: String, _ source: Source, _ error: any Error) -> any Error {
         let isClassification = name == BandFileName.classification
         if source.isLocal, !isClassification, SubdatasetName(source.address) == nil,
@@ -34,7 +36,7 @@ extension SceneDraft {
             )
         }
         let reason =
-            isMissing(source)
+            isMissingLocally(source)
             ? "the folder has no \(name) file, and the one in its item cannot be read: \(error); "
                 + "download \(source.shown) into the folder"
             : "\(error)"
@@ -42,24 +44,25 @@ extension SceneDraft {
             let sentence = "cannot mask clouds in scene \(address.onOneLine): \(reason); or use `mask=none`"
             return isFound ? RasterError(sentence, (error as? RasterError)?.failure) : SceneError(sentence)
         }
-        return isMissing(source) ? SceneError("cannot read scene \(address.onOneLine): \(reason)") : error
+        return isMissingLocally(source)
+            ? SceneError("cannot read scene \(address.onOneLine): \(reason)") : error
     }
 
-    /// Whether an archive may have taken out the 1000 that surface reflectance has since baseline 04.00.
+    /// Returns whether an archive may have removed the offset of 1000 that level 2A has since baseline 04.00.
     func mayLackOffset(_ radiometry: Radiometry) -> Bool {
         radiometry.offset == 0 && about.level != "L1C" && (4..<90).contains(about.baseline ?? 4)
     }
 
-    /// Whether a band of a source's file is one of the scene's, and so no alpha band.
+    /// Returns whether the scene uses this band of the source's file, which is then not an alpha band.
     func names(_ number: Int?, in source: Source) -> Bool {
         sources.values.contains { $0.address == source.address && $0.number == number }
     }
 
-    /// Leaves out quality flags that lie elsewhere while the bands are here: scenes without them were read
-    /// before flags were, also where there is no network.
-    mutating func dropFlagsElsewhere() {
-        guard let source = sources[BandFileName.classification], Product.Mask.ending(source.name) != nil,
-            isMissing(source)
+    /// Drops remote quality flags from a scene with local bands, so that it can be read without a network.
+    mutating func dropRemoteFlags() {
+        guard let source = sources[BandFileName.classification],
+            Product.Mask.matchingSuffix(of: source.name) != nil,
+            isMissingLocally(source)
         else { return }
         sources[BandFileName.classification] = nil
         warnings.append(
@@ -68,11 +71,9 @@ extension SceneDraft {
 }
 
 extension SceneDraft.Source {
-    /// What the band's file, or its raster in that, is called.
+    /// The name of the band's file or subdataset.
     var name: String { SubdatasetName(address)?.variable ?? SourceAddress.name(of: address) }
 
     /// The address as the item has it.
-    fileprivate var shown: String {
-        (address.hasPrefix("/vsicurl/") ? String(address.dropFirst("/vsicurl/".count)) : address).onOneLine
-    }
+    fileprivate var shown: String { (Location(address).httpURL ?? address).onOneLine }
 }
