@@ -1,44 +1,46 @@
-import Mosaic
-import Raster
+package import Basics
+package import Products
+package import Requests
 
-/// What names and metadata tell of an acquisition.
-struct Acquisition: Codable, Equatable {
-    /// A name to show: the product's, the item's or the folder's.
-    var id: String
-    var sensor: Scene.Sensor
-    /// What it is, where more than its sensor is known.
-    var product: Product? {
+/// Holds the metadata of a satellite acquisition, such as its sensor, time, tile and processing level.
+package struct Acquisition: Codable, Equatable {
+    /// The display name, taken from the product, the item or the folder.
+    package var id: String
+    package var sensor: Scene.Sensor
+    /// The product, if more than the sensor is known.
+    package var product: Product? {
         get { products.first }
         set { products = newValue.map { [$0] } ?? [] }
     }
-    /// Holds `product` outside the draft, which would otherwise be twice as large and slow to copy.
+    /// Holds `product` on the heap, because a `SceneDraft` would otherwise be twice as large and slow to
+    /// copy.
     var products: [Product] = []
-    /// `L1C`, `L2A`, …
-    var level: String?
-    /// Seconds since 1970, UTC.
-    var acquired: Double?
-    /// Percent.
-    var cloudCover: Double?
+    /// The processing level, such as `L1C` or `L2A`.
+    package var level: String?
+    /// The acquisition time in seconds since 1970, UTC.
+    package var acquired: Double?
+    /// The cloud cover in percent.
+    package var cloudCover: Double?
     /// Sentinel-2 tile, `33TWM`.
-    var tile: String?
-    /// `S2A_20230815T095031`, see `ProductName.datatake`.
-    var datatake: String?
-    /// The beginning of the data strip: pieces of one datatake that complete each other differ in it.
-    var strip: String?
-    /// When it was processed, in seconds since 1970; later ones replace earlier ones of one baseline.
-    var generated: Double?
-    /// Processing baseline, 5.09.
-    var baseline: Double?
-    /// Whether it is Theia's `SRE`, which is not corrected for slopes, as `FRE` of the same acquisition is.
+    package var tile: String?
+    /// The satellite and start time of the Sentinel-2 datatake, such as `S2A_20230815T095031`.
+    package var datatake: String?
+    /// The start time of the data strip, which distinguishes complementary pieces of one datatake.
+    package var strip: String?
+    /// The processing time in seconds since 1970. Within a baseline, the latest processing wins.
+    package var generated: Double?
+    /// The processing baseline, such as 5.09.
+    package var baseline: Double?
+    /// Whether this is Theia's `SRE` variant, which lacks the slope correction of `FRE`.
     var isUncorrected = false
-    /// Why it is taken for its product.
-    var evidence = SceneReading.Evidence.metadata
-    /// The last second of the period that it stands for.
+    /// The evidence by which the product was identified.
+    var evidence = SceneRecognition.Evidence.metadata
+    /// The last second of the period that the scene covers.
     var until: Double?
     var dateOrigin = FactOrigin.file
-    /// Those of its item that the request asks about; nil without an item.
+    /// The STAC properties that the request needs, or nil without an item.
     var properties: [String: ItemFilter.Value]?
-    /// Goes before that of its product.
+    /// A rule for grouping scenes into passes, which overrides the product's.
     var pass: PassRule?
 
     var date: SceneDate? {
@@ -48,8 +50,8 @@ struct Acquisition: Codable, Equatable {
         }
     }
 
-    /// Its product, or the one that has the numbers of its sensor.
-    var profile: Product {
+    /// The product, or else the default product of the sensor.
+    package var profile: Product {
         if let product { return product }
         switch sensor {
         case .sentinel2: return .sentinel2
@@ -59,86 +61,86 @@ struct Acquisition: Codable, Equatable {
         }
     }
 
-    /// The scene that it is, without bands.
+    /// A scene with this metadata and no bands.
     var scene: Scene {
         var scene = Scene(
             id: id, sensor: sensor, level: level, acquired: acquired, cloudCover: cloudCover, tile: tile,
             datatake: datatake, baseline: baseline, bands: [:])
-        let isOpen = product == nil && sensor == .landsat
-        scene.reading = SceneReading(
-            product: isOpen ? "landsat" : profile.name, title: isOpen ? "Landsat" : profile.title,
+        let isUnknownLandsat = product == nil && sensor == .landsat
+        scene.reading = SceneRecognition(
+            product: isUnknownLandsat ? "landsat" : profile.name,
+            title: isUnknownLandsat ? "Landsat" : profile.title,
             evidence: profile == .plain && evidence != .request ? .none : evidence)
         scene.reading?.dates = acquired != nil && dateOrigin == .name ? .name : nil
         scene.until = until
-        scene.pass = pass ?? (profile.isDescribed ? profile.passes?.rule : nil)
+        scene.pass = pass ?? (profile.isProfileDefined ? profile.passes?.rule : nil)
         return scene
     }
 
-    /// A number that can be a percentage; metadata say NaN and −1 for what they do not know.
+    /// Returns the value if it is a valid percentage. Metadata use NaN and −1 for unknown values.
     static func percent(_ value: Double) -> Double? { (0...100).contains(value) ? value : nil }
 
-    /// A number that can be a processing baseline.
+    /// Returns the value if it is a valid processing baseline.
     static func baseline(_ value: Double) -> Double? { (0..<100).contains(value) ? value : nil }
 }
 
-/// A scene as names and metadata tell it, before any raster is opened.
-struct SceneDraft: Codable, Equatable, Sendable {
-    /// Where one band lies and what its numbers mean.
-    struct Source: Codable, Equatable {
-        var address: String
+/// Describes a scene as far as it is known from names and metadata, before its rasters are opened.
+package struct SceneDraft: Codable, Equatable, Sendable {
+    /// The location of one band, and the evidence about its radiometry.
+    package struct Source: Codable, Equatable {
+        package var address: String
         /// The band's number in its file, from 1.
         var number = 1
         var evidence = RadiometryEvidence()
-        /// Of a classification that its product's profile names.
+        /// The profile's definition of the mask, if this band is one.
         var mask: Product.Mask?
-        /// Whether its name says more than the band's, as `ndvi_std_dev` does. It counts where no other has
-        /// it.
+        /// Whether the name has a qualifier, as `ndvi_std_dev` does. Such a source is used only if no other
+        /// has the band.
         var isQualified = false
-        /// Whether its name stands for a whole file, of which the first band is taken.
+        /// Whether the band's name refers to a whole file, whose first band is then read.
         var isWholeFile = false
-        /// Of an asset that is NetCDF or Zarr, until it is opened: the variable; empty where the item names
-        /// none.
+        /// The variable of a NetCDF or Zarr asset that is not yet opened. It is empty if the item names none.
         var variable: String?
-        /// Whether other bands of its file are its other dates.
+        /// Whether the band is one time step of a series in its file.
         var isStep = false
 
-        /// Read from this machine's disks rather than over a network.
-        var isLocal: Bool { SourceAddress.isLocal(address) }
+        /// Whether the band is read from a disk rather than from a server.
+        package var isLocal: Bool { SourceAddress.isLocal(address) }
     }
 
-    /// What messages call it: the address that the user gave.
+    /// The path or URL as the user gave it, for messages.
     var address: String
-    /// Reads its files.
     var files = SceneFiles()
-    var about: Acquisition
-    /// Where it has data, if its metadata say so.
-    var footprint: Footprint?
-    /// Whether a search found it, rather than that somebody named it.
+    /// The sensor, time, tile and other metadata of the scene.
+    package var about: Acquisition
+    /// The area with data, if the metadata state it.
+    package var footprint: Footprint?
+    /// Whether the scene is a search result rather than named by the user.
     var isFound = false
-    /// By band name, and `scl` for the classification.
-    var sources: [String: Source] = [:]
-    /// Whether the product's metadata should list offsets and list none.
+    /// The sources by band name, with `scl` for the classification.
+    package var sources: [String: Source] = [:]
+    /// Whether the product's metadata should list radiometric offsets, but do not.
     var lostOffsets = false
-    /// Whether the product has a classification and its file is gone.
+    /// Whether the product lists a scene classification whose file is missing.
     var lostClassification = false
-    /// Bands that the product lists and whose files are gone, by common name.
+    /// The common names of the bands that the product lists but whose files are missing.
     var lostBands: [String] = []
     var warnings: [String] = []
-    /// How it was read, for the summary.
+    /// Notes for the job summary on how the scene was read.
     var notes: [String] = []
-    /// What else its bands are called.
+    /// Further band names in the scene's file.
     var otherBands: [String] = []
-    /// Of what one file gives: what it has in common with the other files of its scene.
+    /// For a partial draft from one file, the key that it shares with the other parts of its scene.
     var whole: String?
-    /// The masks of its product beside that in `sources`.
+    /// The product's further masks, in addition to the one in `sources`.
     var moreMasks: [Source] = []
     /// Scenes of other products or grids that have the rest of the job's bands (`SceneJoin`).
     var parts: [SceneDraft] = []
     /// Whether its name fits none of the patterns in the user's profile.
     var isUnnamed = false
 
-    /// The same with the parts of each scene together. Of two files with one band the later name counts, as
-    /// that of a newer processing.
+    /// Merges the parts of each scene. If two files have the same band, the name that sorts last wins, since
+    /// it is usually the newer processing.
     static func joined(_ parts: [SceneDraft]) -> [SceneDraft] {
         var (all, places) = ([SceneDraft](), [String: Int]())
         let exact = Set(parts.flatMap { $0.sources.filter { !$0.value.isQualified }.keys })
@@ -154,8 +156,8 @@ struct SceneDraft: Codable, Equatable, Sendable {
             let masks =
                 scene.moreMasks + other.moreMasks
                 + [other.sources[BandName.classification]].compactMap(\.self)
-            if let own = scene.sources[BandName.classification]?.mask,
-                other.sources[BandName.classification]?.mask != own
+            if let mainMask = scene.sources[BandName.classification]?.mask,
+                other.sources[BandName.classification]?.mask != mainMask
             {
                 other.sources[BandName.classification] = nil
             }

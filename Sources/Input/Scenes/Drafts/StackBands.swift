@@ -1,79 +1,84 @@
-import Mosaic
-import Raster
+import Basics
+import Products
+import Requests
 
-/// The bands of one raster, by the descriptions in it, which Earth Engine, QGIS and others write, and by the
-/// names that it stands under.
+/// Identifies the bands of a multi-band raster (a stack) from its path and from the band descriptions that
+/// Earth Engine, QGIS and other programs write.
 struct StackBands {
-    /// Band numbers by common name; empty when nothing tells them.
+    /// The band numbers by common name. It is empty if no band was identified.
     private(set) var numbers: [String: Int] = [:]
-    private(set) var owner: BandOwner
+    private(set) var identity: SensorIdentity
     /// The names of the file and of the folders above.
-    private let places: [String]
+    private let pathNames: [String]
     /// The bands' descriptions, empty where there are none.
     private let labels: [String]
 
     /// - Parameters:
-    ///   - labels: what the bands are called, in their order.
-    ///   - places: the names of the file and of the folders above.
-    ///   - isNamed: whether the user says which band is which; only the meaning of their numbers is left to
-    ///     find out then.
-    ///   - product: what the user says that it is.
+    ///   - labels: the band descriptions, in band order.
+    ///   - pathNames: the names of the file and of the folders above.
+    ///   - isNamed: whether the user assigned the bands, so that only their radiometry has to be inferred.
+    ///   - product: the product that the user specified, if any.
     /// - Throws: `SceneError` when the descriptions are codes that mean other bands on another satellite.
-    init(_ labels: [String], in places: [String], isNamed: Bool, as product: Product?, called address: String)
+    init(
+        _ labels: [String], in pathNames: [String], isNamed: Bool, as product: Product?,
+        called address: String
+    )
         throws
     {
         self.labels = labels
-        self.places = places
+        self.pathNames = pathNames
         let coded = labels.filter { Self.code($0) != nil }
-        let codes = BandCodes(coded, context: labels, in: places)
-        owner = BandOwner(codes, in: places)
-        if places.contains(where: { Product.earthDaily.files.match($0) != nil }) {
-            owner = BandOwner(sensor: .earthDaily)
+        let codes = BandCodes(coded, context: labels, in: pathNames)
+        identity = SensorIdentity(codes, in: pathNames)
+        if pathNames.contains(where: { Product.earthDaily.files.match($0) != nil }) {
+            identity = SensorIdentity(sensor: .earthDaily)
         }
-        if let product { owner = BandOwner(requested: product) }
+        if let product { identity = SensorIdentity(requested: product) }
         guard !isNamed else {
-            owner.warnings = []
+            identity.warnings = []
             let isReflectance = coded.contains { $0.uppercased().hasPrefix("SR_") }
-            if owner.sensor == .plain, isReflectance, product == nil { owner.sensor = .landsat }
+            if identity.sensor == .plain, isReflectance, product == nil { identity.sensor = .landsat }
             return
         }
         guard codes.satellites.count <= 1 || product != nil else {
-            throw Self.doubt(labels, codes.satellites, address)
+            throw Self.ambiguityError(labels, codes.satellites, address)
         }
-        numbers = Self.numbers(labels, of: owner.satellite)
+        numbers = Self.numbers(labels, of: identity.satellite)
         if numbers.isEmpty, labels.count == 1 { readFileName() }
-        if numbers.isEmpty, LandsatProduct(Array(places.prefix(1))) == .level1 {
-            throw SceneError(LandsatProduct.refusal(of: places[0], in: address), isAboutBands: true)
+        if numbers.isEmpty, LandsatProduct(Array(pathNames.prefix(1))) == .level1 {
+            throw SceneError(LandsatProduct.level1Message(of: pathNames[0], in: address), isAboutBands: true)
         }
     }
 
-    /// A single band may have no description, and its file a name that says it.
+    /// Identifies a single band without a description by its file name.
     private mutating func readFileName() {
-        let name = BandFileName.stem(places[0])
-        let file = owner.isRequested ? owner : BandOwner(BandCodes([name], in: places), in: places)
-        guard let band = BandFileName(places[0], sensor: file.sensor, satellite: file.satellite)?.band else {
+        let name = BandFileName.stem(pathNames[0])
+        let file =
+            identity.isRequested ? identity : SensorIdentity(BandCodes([name], in: pathNames), in: pathNames)
+        guard let band = BandFileName(pathNames[0], sensor: file.sensor, satellite: file.satellite)?.band
+        else {
             return
         }
         numbers = [band: 1]
-        owner = file
+        identity = file
     }
 
     /// A draft without bands.
     func draft(id: String, called address: String) -> SceneDraft {
         SceneDraft(
-            address: address, about: Acquisition(id: id, of: owner, named: places),
-            warnings: owner.warnings)
+            address: address, about: Acquisition(id: id, of: identity, named: pathNames),
+            warnings: identity.warnings)
     }
 
-    /// What names tell of the numbers.
+    /// The evidence about scale and offset that the names provide.
     var evidence: RadiometryEvidence {
-        RadiometryEvidence(named: places, bands: labels, sensor: owner.sensor)
+        RadiometryEvidence(named: pathNames, bands: labels, sensor: identity.sensor)
     }
 
-    private static func doubt(_ labels: [String], _ satellites: Set<Product>, _ address: String)
+    private static func ambiguityError(_ labels: [String], _ satellites: Set<Product>, _ address: String)
         -> SceneError
     {
-        let choices = Product.coded.filter(satellites.contains).compactMap { satellite in
+        let choices = Product.withBandCodes.filter(satellites.contains).compactMap { satellite in
             option(numbers(labels, of: satellite)).map { "\($0) (\(satellite.title))" }
         }
         let shown = labels.filter { !$0.isEmpty }.prefix(8).map(\.onOneLine).joined(separator: ", ")
@@ -91,19 +96,19 @@ struct StackBands {
         return numbers
     }
 
-    /// `bands=red=1,nir=2`, in the order of the numbers; nil without any.
+    /// Formats band numbers as an option, such as `bands=red=1,nir=2`. Returns nil if there are none.
     static func option(_ numbers: [String: Int]) -> String? {
         let pairs = numbers.sorted { $0.value < $1.value }.map { "\($0.key)=\($0.value)" }
         return pairs.isEmpty ? nil : "`bands=\(pairs.joined(separator: ","))`"
     }
 
-    /// A description without what Earth Engine's reducers add, where the result is still a reflectance.
+    /// Strips the suffix of an Earth Engine reducer, such as `_median`, whose result is still a reflectance.
     private static func unreduced(_ label: String) -> String {
         let reducer = compiled(/_(?:median|mean|min|max|mode|first|last|mosaic|p[0-9]{1,2})$/)
         return label.replacing(reducer.ignoresCase(), with: "")
     }
 
-    /// The code that a description begins with: `SR_B4`, `B8_median`, `B4, central wavelength 665 nm`.
+    /// Returns the band code at the start of `SR_B4`, `B8_median` or `B4, central wavelength 665 nm`.
     private static func code(_ label: String) -> String? {
         unreduced(label).uppercased().wholeMatch(of: compiled(/((?:S[RT]_)?B[0-9]{1,2}A?)(?:[ ,(:].*)?/))
             .map { String($0.1) }
@@ -111,7 +116,8 @@ struct StackBands {
 
     private static func name(_ label: String) -> String? {
         let lower = unreduced(label).lowercased()
-        let isClassification = lower == BandFileName.classification || Product.Mask.ending(label) != nil
+        let isClassification =
+            lower == BandFileName.classification || Product.Mask.matchingSuffix(of: label) != nil
         return isClassification ? BandFileName.classification : Product.plain.band(lower)
     }
 }

@@ -1,24 +1,28 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Requests
 
-/// Makes a scene of each date of a cube.
+/// Splits a data cube (NetCDF, Zarr, or a raster whose bands are dates) into one scene per time step. A draft
+/// is a scene as known from names and metadata.
 struct CubeScenes {
     let files: SceneFiles
-    let wishes: ReadingWishes
+    let readOptions: ReadOptions
 
-    /// Two steps may have one date.
-    private struct Moment: Hashable {
+    /// Identifies a time step. `count` distinguishes steps with the same date.
+    private struct StepKey: Hashable {
         let time: Double?
         let count: Int
     }
 
-    /// A scene takes some kilobytes, so of a longer axis only the request's dates become one.
-    private static let longAxis = 20_000
+    /// A scene takes a few kilobytes, so a longer time axis is first reduced to the requested dates.
+    private static let maxUnfilteredSteps = 20_000
 
-    /// A band without dates belongs to all. A draft without any stays as it is.
+    /// Returns one draft per time step. Undated bands appear in every step, and a draft without any dated
+    /// band is not split.
     ///
-    /// - Parameter stack: the dates of a source that is no variable.
-    /// - Throws: `SceneError` for an axis of time that cannot be read.
+    /// - Parameter stack: returns the dates of a source that is a multi-band raster, not a variable.
+    /// - Throws: `SceneError` for a time axis that cannot be read.
     func steps(
         of whole: SceneDraft, stack: (SceneDraft.Source, RasterInfo) -> DatedBands?,
         among names: Set<String>? = nil
@@ -30,17 +34,17 @@ struct CubeScenes {
             var steps: [CubeStep]?
             if let variable = info.variable {
                 steps = try self.steps(of: variable, from: source, &draft)
-            } else if let stack = stack(source, info), let own = stack.steps(from: source.number) {
-                steps = own
+            } else if let stack = stack(source, info), let datedSteps = stack.steps(from: source.number) {
+                steps = datedSteps
                 draft.notes.add(
-                    "its bands are \(own[0].date == nil ? "a series without dates" : "dates"), "
-                        + "by \(stack.evidence)"
+                    "its bands are \(datedSteps[0].date == nil ? "a series without dates" : "dates"), "
+                        + "judging by \(stack.evidence)"
                 )
                 if let warning = stack.warning { draft.warnings.add(warning) }
             } else if SubdatasetName(source.address) != nil, info.bands.count > 1, source.isWholeFile {
                 draft.warnings.add(
-                    "\(source.name.onOneLine) has \(info.bands.count) layers, and no axis of time; "
-                        + "using the first"
+                    "\(source.name.onOneLine) has \(info.bands.count) layers but no time axis; using the "
+                        + "first layer"
                 )
             }
             if steps != nil || SubdatasetName(source.address) != nil || info.variable != nil {
@@ -54,29 +58,29 @@ struct CubeScenes {
     private func steps(of variable: CubeVariable, from source: SceneDraft.Source, _ draft: inout SceneDraft)
         throws -> [CubeStep]?
     {
-        let (name, start) = (
+        let (name, prefix) = (
             variable.name.onOneLine,
             "cannot read scene \(draft.address.onOneLine): \(variable.name.onOneLine)"
         )
         for warning in variable.warnings { draft.warnings.add(warning) }
         let time = variable.axes.firstIndex(where: \.isTime)
         if source.isWholeFile, let other = variable.furtherAxes.first.map({ variable.axes[$0] }) {
-            let levels = variable.levels.map { BandWords.written(NameWords($0.label).identifier) }
+            let levels = variable.levels.map { FormulaNames.quotedIfNeeded(NameWords($0.label).identifier) }
             let choice = levels.prefix(12).joined(separator: ", ") + (levels.count > 12 ? ", …" : "")
             guard time == nil else {
                 throw SceneError(
-                    "\(start) has the axis \(other.name.onOneLine) beside time; name one of its steps: "
-                        + "\(choice)"
+                    "\(prefix) has the axis \(other.name.onOneLine) in addition to time; choose one of its "
+                        + "values: \(choice)"
                 )
             }
             draft.warnings.add(
-                "\(name) has \(levels.count) layers, and no axis of time; using the first of \(choice)")
+                "\(name) has \(levels.count) layers but no time axis; using the first of \(choice)")
         }
         guard let time else { return nil }
         let axis = variable.axes[time]
         guard let dates = TimeAxis.dates(of: axis) else {
             throw SceneError(
-                "\(start) has dates in "
+                "\(prefix) has dates in "
                     + "\((axis.units ?? "").quoted)\(axis.calendar.map { " (\($0.onOneLine))" } ?? "") "
                     + "that cannot be read; save them as days "
                     + "since a date of the standard calendar")
@@ -84,21 +88,21 @@ struct CubeScenes {
         for note in TimeAxis.notes(on: axis) { draft.notes.add(note) }
         let stride = variable.axes[(time + 1)...].reduce(1) { $0 * $1.count }
         let all = dates.enumerated().map { CubeStep(date: $1, number: source.number + $0 * stride) }
-        let wanted = all.count > Self.longAxis ? all.filter { wishes.wants($0.date) } : all
+        let wanted = all.count > Self.maxUnfilteredSteps ? all.filter { readOptions.wants($0.date) } : all
         return wanted.isEmpty ? [all[0], all[all.count - 1]] : wanted
     }
 
     private func scenes(of draft: SceneDraft, _ series: [(name: String, steps: [CubeStep])]) -> [SceneDraft] {
-        var (bare, scenes, places) = (draft, [SceneDraft](), [Moment: Int]())
-        for (name, _) in series { bare.sources[name] = nil }
+        var (undatedDraft, scenes, places) = (draft, [SceneDraft](), [StepKey: Int]())
+        for (name, _) in series { undatedDraft.sources[name] = nil }
         for (name, steps) in series {
             var seen: [Double?: Int] = [:]
             for step in steps {
-                let moment = Moment(time: step.date?.start, count: seen[step.date?.start, default: 0] + 1)
-                seen[moment.time] = moment.count
-                let place = places[moment] ?? scenes.count
-                if places.updateValue(place, forKey: moment) == nil {
-                    scenes.append(bare)
+                let key = StepKey(time: step.date?.start, count: seen[step.date?.start, default: 0] + 1)
+                seen[key.time] = key.count
+                let place = places[key] ?? scenes.count
+                if places.updateValue(place, forKey: key) == nil {
+                    scenes.append(undatedDraft)
                     scenes[place].about.date = step.date
                 }
                 var source = draft.sources[name]
@@ -110,31 +114,31 @@ struct CubeScenes {
         guard scenes.count > 1 else { return scenes }
         let isDaily =
             Set(places.keys.map { $0.time.map { ($0 / 86_400).rounded(.down) } }).count == scenes.count
-        for (moment, place) in places {
-            let twin = moment.count > 1 || moment.time == nil ? "_\(moment.count)" : ""
+        for (key, place) in places {
+            let suffix = key.count > 1 || key.time == nil ? "_\(key.count)" : ""
             scenes[place].about.id +=
-                (moment.time.map { "_" + (isDaily ? Timestamp.day($0) : Timestamp.text($0)) } ?? "") + twin
-            // The name of the file can speak of one of its dates at most.
+                (key.time.map { "_" + (isDaily ? Timestamp.day($0) : Timestamp.text($0)) } ?? "") + suffix
+            // The datatake in the file name can apply to at most one of the dates.
             scenes[place].about.datatake = nil
-            scenes[place].whole? += twin
+            scenes[place].whole? += suffix
         }
         return scenes
     }
 }
 
 extension CubeVariable {
-    /// More levels than any model has.
+    /// This limit exceeds the number of levels in any model.
     private static let maxLevels = 20_000
 
-    /// The axes beside that of time along which there is a choice.
+    /// The indices of the axes, other than time, that have more than one step.
     var furtherAxes: [Int] {
         axes.indices.filter { $0 != axes.firstIndex(where: \.isTime) && axes[$0].count > 1 }
     }
 
-    /// A band for each step of its further axes, with the number of its first date: `t_850`, or `red` where
-    /// the axis is one of named bands.
+    /// The label and the first date's band number for each combination of steps on the non-time axes. A label
+    /// is like `t_850`, or `red` if the axis lists named bands.
     var levels: [(label: String, number: Int)] {
-        var all = [(words: [name], steps: axes.map { _ in 0 })]
+        var all = [(labelParts: [name], steps: axes.map { _ in 0 })]
         for place in furtherAxes {
             let axis = axes[place]
             let isBands = axis.labels != nil && ["band", "bands", "variable"].contains(axis.name)
@@ -143,15 +147,15 @@ extension CubeVariable {
                     var level = level
                     level.steps[place] = step
                     if isBands {
-                        level.words[0] = axis.label(step)
+                        level.labelParts[0] = axis.label(step)
                     } else {
-                        level.words.append(axis.label(step))
+                        level.labelParts.append(axis.label(step))
                     }
                     return level
                 }
             }
         }
-        return all.map { ($0.words.joined(separator: "_"), number(at: $0.steps)) }
+        return all.map { ($0.labelParts.joined(separator: "_"), number(at: $0.steps)) }
     }
 }
 
@@ -162,4 +166,8 @@ extension CubeVariable.Axis {
         return (Int(exactly: values[step]).map { "\($0)" } ?? "\(Float(values[step]))").replacing(
             "-", with: "minus")
     }
+}
+
+extension Array where Element: Equatable {
+    mutating func add(_ new: Element) { if !contains(new) { append(new) } }
 }

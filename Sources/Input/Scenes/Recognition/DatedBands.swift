@@ -1,48 +1,54 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Requests
 
-/// One date of a band in a cube.
+/// A time step of a data cube links a date to the raster band that stores it.
 struct CubeStep: Equatable {
-    /// nil where the file only counts its steps.
+    /// The date is nil if the file only numbers its steps.
     var date: SceneDate?
     /// The band's number in the file.
     var number: Int
 }
 
-/// The bands of a raster that are dates of fewer bands (Cubes.md, Stacks).
+/// Recognises a multi-band raster whose bands are time series of a few variables (Cubes.md, Stacks).
 struct DatedBands {
-    /// What each is called without its date, in the order of the file.
+    /// Each variable's name without the date, and its time steps, in file order.
     private(set) var series: [(label: String, steps: [CubeStep])] = []
-    /// What says so, as the end of a sentence.
+    /// A phrase for messages that says where the dates came from.
     let evidence: String
     private(set) var warning: String?
 
-    private typealias Parts = [(label: String, date: SceneDate?)]
+    private typealias DatedLabels = [(label: String, date: SceneDate?)]
 
-    /// nil where its bands are no dates.
+    /// Returns nil if the bands do not form a time series.
     ///
-    /// - Parameter period: that of its item.
+    /// - Parameter period: the period of the raster's STAC item.
     init?(_ info: RasterInfo, within period: SceneDate? = nil) {
         guard info.variable == nil, info.bands.count > 1 || info.driver == "GRIB" else { return nil }
         let labels = info.bands.map { $0.description ?? "" }
-        let parts: Parts
-        if let found = Self.messages(info) ?? Self.tagged(info) {
+        let parts: DatedLabels
+        let grib = GribBands(info)
+        warning = grib?.warning
+        if let found = grib?.fields ?? Self.datesFromTags(info) {
             (parts, evidence) = (found, "their metadata")
-        } else if let found = Self.dated(labels) ?? Self.counted(labels) {
+        } else if let found = Self.datesFromLabels(labels) ?? Self.numberedRepeats(labels) {
             (parts, evidence) = (found, "their names")
         } else if let (start, days) = Self.days(of: info, period), Set(labels).count == 1 {
             (parts, evidence) = (
                 labels.indices.map { ("", SceneDate(start.start + 86_400 * Double($0), start.origin)) },
-                "the days of its period"
+                "the number of days in its period"
             )
             if days > labels.count {
-                warning = "it has \(labels.count) of \(days) days, and does not say which; assuming the first"
+                warning =
+                    "it has bands for \(labels.count) of \(days) days, but does not say which "
+                    + "days; assuming the earliest ones"
             }
         } else {
             return nil
         }
         var places: [String: Int] = [:]
-        for (number, part) in zip(1..., parts) {
+        for (number, part) in zip(1..., parts) where grib?.skipped.contains(number) != true {
             let place = places[part.label] ?? series.count
             if places.updateValue(place, forKey: part.label) == nil { series.append((part.label, [])) }
             series[place].steps.append(CubeStep(date: part.date, number: number))
@@ -50,31 +56,15 @@ struct DatedBands {
         guard series.count < labels.count || info.driver == "GRIB" else { return nil }
     }
 
-    /// The steps of the band that begins with a number.
+    /// Returns the steps of the series that starts at this band number.
     func steps(from number: Int) -> [CubeStep]? { series.first { $0.steps[0].number == number }?.steps }
 
-    /// An element of GRIB that has several levels is called with each.
-    private static func messages(_ info: RasterInfo) -> Parts? {
-        let tags = info.bands.map(\.tags)
-        let levels = Dictionary(grouping: tags) { $0["grib_element"] }.mapValues {
-            Set($0.map { $0["grib_short_name"] }).count
-        }
-        return all(tags) { tags in
-            guard let name = tags["grib_element"],
-                let time = tags["grib_valid_time"]?.split(separator: " ").first.flatMap({ Double($0) }),
-                TimeAxis.possible.contains(time)
-            else { return nil }
-            return (
-                levels[name] == 1 ? name : "\(name)_\(tags["grib_short_name"] ?? "")", SceneDate(time, .file)
-            )
-        }
-    }
-
-    /// MODIS lists its days, and gdal_translate keeps the axis of a NetCDF variable.
-    private static func tagged(_ info: RasterInfo) -> Parts? {
+    /// Reads the band dates from metadata tags: MODIS's list of days, or the NetCDF time axis that
+    /// gdal_translate preserves.
+    private static func datesFromTags(_ info: RasterInfo) -> DatedLabels? {
         let listed = (info.tags["dates"] ?? info.tags["daysofyear"] ?? "").split { ", ".contains($0) }
         if listed.count == info.bands.count {
-            return all(listed) { Timestamp.seconds(String($0)).map { ("", SceneDate($0, .file)) } }
+            return parseAll(listed) { Timestamp.seconds(String($0)).map { ("", SceneDate($0, .file)) } }
         }
         let values = info.bands.compactMap { $0.tags["netcdf_dim_time"].flatMap(Double.init) }
         let axis = CubeVariable.Axis(
@@ -84,9 +74,9 @@ struct DatedBands {
         return TimeAxis.dates(of: axis)?.map { (info.bands[0].tags["netcdf_varname"] ?? "", $0) }
     }
 
-    /// `2020_01_17_NDVI`, `ndvi.2020.01`, and what Earth Engine makes of the ids of Sentinel-2 and Landsat.
-    private static func dated(_ labels: [String]) -> Parts? {
-        let parts = all(labels) { label in
+    /// Parses labels such as `2020_01_17_NDVI`, `ndvi.2020.01` and Earth Engine's Sentinel-2 and Landsat ids.
+    private static func datesFromLabels(_ labels: [String]) -> DatedLabels? {
+        let parts = parseAll(labels) { label in
             let bare = label.replacing(
                 compiled(/^(?:[12]_)*L[CETO]0[4-9]_[0-9]{6}_|_[0-9]{8}T[0-9]{6}_T[0-9]{2}[A-Z]{3}/), with: "")
             return NamedDate.split(bare).map {
@@ -97,9 +87,9 @@ struct DatedBands {
     }
 
     /// Earth Engine counts repeated names: `B4`, `B4_1`, `B4_2`, or `0_B4`, `1_B4`.
-    private static func counted(_ labels: [String]) -> Parts? {
+    private static func numberedRepeats(_ labels: [String]) -> DatedLabels? {
         var seen: [String: Int] = [:]
-        let parts = all(labels) { label in
+        let parts = parseAll(labels) { label in
             var name = label
             if let found = label.wholeMatch(of: compiled(/(.+)_([0-9]+)/)), let count = seen[String(found.1)],
                 "\(count)" == found.2
@@ -118,9 +108,9 @@ struct DatedBands {
         return 2 * seen.values.count { $0 > 1 } > seen.count ? parts : nil
     }
 
-    /// The period of an item with a band for each day, and that of MODIS's fires, which may lack some.
+    /// Returns the period of an item with one band per day, or of a MODIS fire product, which may lack days.
     private static func days(of info: RasterInfo, _ period: SceneDate?) -> (SceneDate, Int)? {
-        let days = period.flatMap { own in own.end.map { Int((($0 - own.start) / 86_400).rounded(.up)) } }
+        let days = period.flatMap { span in span.end.map { Int((($0 - span.start) / 86_400).rounded(.up)) } }
         if let period, days == info.bands.count { return (period, info.bands.count) }
         guard let name = info.file.address.firstMatch(of: compiled(/M[OY]D14A1\.A[0-9]{7}/)),
             info.bands.count <= 8
@@ -128,11 +118,13 @@ struct DatedBands {
         return NamedDate.of([name.output + ".hdf"]).map { ($0, days ?? 8) }
     }
 
-    private static func all<Band>(_ bands: [Band], _ part: (Band) -> (String, SceneDate?)?) -> Parts? {
-        var parts: Parts = []
+    private static func parseAll<Band>(_ bands: [Band], _ part: (Band) -> (String, SceneDate?)?)
+        -> DatedLabels?
+    {
+        var parts: DatedLabels = []
         for band in bands {
-            guard let own = part(band) else { return nil }
-            parts.append(own)
+            guard let parsed = part(band) else { return nil }
+            parts.append(parsed)
         }
         return parts
     }

@@ -1,88 +1,95 @@
-import Mosaic
-import Raster
+import Basics
+package import Products
+import Requests
 
-/// Folders of band files: with the STAC item that lies among them, or by the files' names alone.
-enum FolderScenes {
-    /// - Throws: `NoScene` for a folder without a raster that has no product's name; `SceneError` or
-    ///   `RasterError` when it cannot be read or no band is found.
-    static func drafts(
+/// Reads scenes from a folder of band files, using the STAC item in the folder or else the file names. A
+/// draft is a scene as known from names and metadata.
+package enum FolderScenes {
+    /// - Throws: `NotAScene` if the folder has no rasters and is not named like a product; `SceneError` or
+    ///   `RasterError` if it cannot be read or no band is found.
+    package static func drafts(
         folder outer: String, called address: String, in files: SceneFiles,
-        _ wishes: ReadingWishes = ReadingWishes()
-    ) throws
-        -> [SceneDraft]
-    {
+        _ readOptions: ReadOptions = ReadOptions()
+    ) throws -> [SceneDraft] {
         let folder = try unwrapped(outer, in: files)
         let names = try BandFolder.names(in: folder, files).filter {
-            !wishes.isMask(SourceAddress.join(folder, $0))
+            !readOptions.isMask(SourceAddress.join(folder, $0))
         }
-        // An order has many scenes in one folder, each with an item.
-        let described = try DescribedScenes(wishes: wishes, files: files).drafts(
+        // A provider's delivery can have many scenes in one folder, each with an item.
+        let profileDrafts = try ProfileScenes(readOptions: readOptions, files: files).drafts(
             of: names, in: folder, called: address)
-        if described.count <= 1, let item = try ItemScenes.item(in: folder, names: names, files, wishes) {
+        if profileDrafts.count <= 1,
+            let item = try ItemScenes.item(in: folder, names: names, files, readOptions)
+        {
             return [try ItemScenes.draft(item, in: folder, files: files, called: address)]
         }
-        guard described.isEmpty else {
-            try BandFolder.refusePacked(names, called: address)
-            return described
+        guard profileDrafts.isEmpty else {
+            try BandFolder.rejectGzipped(names, called: address)
+            return profileDrafts
         }
-        return try drafts(of: names, in: folder, called: address, files, wishes)
+        return try drafts(of: names, in: folder, called: address, files, readOptions)
     }
 
-    /// By the codes and common names of bands in the names of the files.
+    /// Finds scenes by the band codes and common band names in the file names.
     private static func drafts(
         of names: [String], in folder: String, called address: String, _ files: SceneFiles,
-        _ wishes: ReadingWishes
+        _ readOptions: ReadOptions
     ) throws -> [SceneDraft] {
         let rasters = names.filter(BandFileName.isRaster)
         let others = names.filter { !BandFileName.isRaster($0) }
         guard !rasters.isEmpty else {
-            let sentence =
+            let message =
                 "cannot read scene \(address.onOneLine): the folder contains no bands; "
                 + remedy(folder, names, files)
-            throw !SourceAddress.isLocal(folder) || ProductFolder.isMeant(SourceAddress.name(of: folder))
-                ? SceneError(sentence) : NoScene(address, sentence)
+            throw !SourceAddress.isLocal(folder)
+                || ProductFolder.isProductName(SourceAddress.name(of: folder))
+                ? SceneError(message) : NotAScene(address, message)
         }
-        let owner =
-            try wishes.product.map(BandOwner.init(requested:))
-            ?? BandOwner(files: rasters, in: files.names(above: folder), called: address)
+        let identified =
+            try readOptions.product.map(SensorIdentity.init(requested:))
+            ?? SensorIdentity(files: rasters, in: files.names(above: folder), called: address)
         let bands = BandFolder.bandFiles(
-            wishes.product?.isDescribed == true ? [] : rasters, sensor: owner.sensor,
-            satellite: owner.satellite)
+            readOptions.product?.isProfileDefined == true ? [] : rasters, sensor: identified.sensor,
+            satellite: identified.satellite)
         guard bands.contains(where: { $0.1.band != BandFileName.classification }) else {
             if let raw = rasters.first(where: { LandsatProduct([$0]) == .level1 }) {
-                throw SceneError(LandsatProduct.refusal(of: raw, in: address), isAboutBands: true)
+                throw SceneError(LandsatProduct.level1Message(of: raw, in: address), isAboutBands: true)
             }
             throw SceneError(
-                "cannot read scene \(address.onOneLine): the file names do not say which bands "
-                    + "they are (\(rasters.prefix(4).map(\.onOneLine).joined(separator: ", "))); "
-                    + "rename the files to B04.tif or red.tif, or give a raster as the scene, with "
-                    + "`bands`; to use plain numbers, name them as the files do: "
-                    + "`indices=\(PlainScenes.name(of: rasters[0]))`" + BandWords.pointer, isAboutBands: true)
+                "cannot read scene \(address.onOneLine): the file names do not say which bands they are "
+                    + "(\(rasters.prefix(4).map(\.onOneLine).joined(separator: ", "))); rename the files to "
+                    + "B04.tif or red.tif, or give a raster as the scene, with `bands`; to use the values as "
+                    + "stored, select the bands by file name: `indices=\(PlainScenes.name(of: rasters[0]))`"
+                    + FormulaNames.inspectHint,
+                isAboutBands: true)
         }
-        let (scenes, unread) = (groups(bands), Set(rasters).subtracting(bands.map(\.0)).sorted())
-        let dates = unread.reduce(into: [String: SceneDate]()) { $0[$1] = NamedDate.of([$1]) }
+        let (scenes, unassigned) = (groups(bands), Set(rasters).subtracting(bands.map(\.0)).sorted())
+        let dates = unassigned.reduce(into: [String: SceneDate]()) { $0[$1] = NamedDate.of([$1]) }
         return try scenes.map { group in
-            // The classification's name tells nothing of reflectance.
+            // Use a spectral band's name, because the classification's name says nothing about reflectance.
             let spectral = group.files.first { $0.1.band != BandFileName.classification } ?? group.files[0]
             let names = files.names(above: SourceAddress.join(folder, spectral.0))
-            var draft = draft(prefix: group.prefix, files: group.files, named: names, folder, address, owner)
-            if let told = try LandsatMetadata.beside(spectral.0, among: others, in: folder, files) {
-                draft.about.date = told.acquired.map { SceneDate($0, .file) } ?? draft.about.date
-                draft.about.cloudCover = told.cloudCover
+            var draft = draft(
+                prefix: group.prefix, files: group.files, named: names, folder, address, identified)
+            if let metadata = try LandsatMetadata.beside(spectral.0, among: others, in: folder, files) {
+                draft.about.date = metadata.acquired.map { SceneDate($0, .file) } ?? draft.about.date
+                draft.about.cloudCover = metadata.cloudCover
             }
-            try CodeDoubt.check(draft, in: files)
+            try BandCodeCheck.check(draft, in: files)
             let date = NamedDate.of([spectral.0])
-            // Other bands of the scene, such as its aerosol.
-            for name in unread
+            // Add the scene's other bands that the request names, such as its aerosol band.
+            for name in unassigned
             where scenes.count == 1 || dates[name] == date {
                 guard
-                    let word = PlainScenes.word(in: BandFileName.stem(name), wishes, beside: spectral.0)?
+                    let word = PlainScenes.bandIdentifier(
+                        in: BandFileName.stem(name), readOptions, beside: spectral.0)?
                         .word,
-                    draft.band(meant: word) == nil
+                    draft.band(for: word) == nil
                 else { continue }
-                // An index that the bands give is computed, whatever lies beside them.
-                let usual = BandWords.usualBands(of: word)
-                guard usual.count != 1, usual.isEmpty || usual.contains(where: { draft.sources[$0] == nil })
+                // An index that can be computed from the bands is computed, even if a file has its name.
+                let inputBands = FormulaNames.defaultBands(of: word)
+                guard inputBands.count != 1,
+                    inputBands.isEmpty || inputBands.contains(where: { draft.sources[$0] == nil })
                 else { continue }
                 draft.sources[word] = SceneDraft.Source(
                     address: SourceAddress.join(folder, name),
@@ -92,7 +99,7 @@ enum FolderScenes {
         }
     }
 
-    /// What to do about a folder without rasters.
+    /// Returns the advice for a folder without rasters.
     private static func remedy(_ folder: String, _ names: [String], _ files: SceneFiles) -> String {
         let inner = names.filter { files.isFolder(SourceAddress.join(folder, $0)) }
         if !inner.isEmpty {
@@ -104,27 +111,27 @@ enum FolderScenes {
         }
         return SourceAddress.isLocal(folder)
             ? "give a SAFE product, a folder of band files, or a raster"
-            : "or its server does not list them in a form that GDAL can read; give the address of "
-                + "the item's JSON or of a raster"
+            : "its server may not list files in a form that GDAL can read; give the URL of the item's "
+                + "JSON or of a raster"
     }
 
-    /// The one folder in an archive that holds nothing else; else the folder itself.
+    /// Returns an archive's only folder if it holds nothing else, and otherwise `folder` itself.
     static func unwrapped(_ folder: String, in files: SceneFiles) throws -> String {
-        guard PeerAddress.isArchived(folder) else { return folder }
+        guard Location(folder).isArchived else { return folder }
         let names = try files.list(folder)
         let path = SourceAddress.join(folder, names.first ?? "")
         return names.count == 1 && files.isFolder(path) ? path : folder
     }
 
-    /// One group a scene: all files, unless a band occurs in several, or their names speak of several tiles
-    /// or dates; then files whose names differ in the band only.
+    /// Groups files into scenes. They form one scene unless a band repeats or the names have several tiles or
+    /// dates. In that case, files belong together if their names differ only in the band.
     private static func groups(
         _ files: [(String, BandFileName)]
     ) -> [(prefix: String?, files: [(String, BandFileName)])] {
         let distinct = Set(files.map { "\($0.1.band) \($0.1.metres)" })
         let stamps = Set(files.compactMap(\.1.stamp))
         guard distinct.count < files.count || stamps.count > 1 else { return [(nil, files)] }
-        // The masks of Landsat lack the SR of its bands.
+        // Landsat's mask files lack the `SR` that its band files have in their names.
         let groups = Dictionary(grouping: files) {
             $0.1.prefix.replacing(compiled(/(?:^|_)(?i:sr)$/), with: "")
         }
@@ -133,19 +140,19 @@ enum FolderScenes {
 
     private static func draft(
         prefix: String?, files: [(String, BandFileName)], named first: [String], _ folder: String,
-        _ address: String, _ owner: BandOwner
+        _ address: String, _ identified: SensorIdentity
     ) -> SceneDraft {
         let chosen = BandFolder.finest(files)
-        let own = SceneArchive.stem(SourceAddress.name(of: folder))
-        let name = prefix.flatMap { $0.isEmpty ? nil : $0 } ?? own
+        let folderName = SceneArchive.stem(SourceAddress.name(of: folder))
+        let name = prefix.flatMap { $0.isEmpty ? nil : $0 } ?? folderName
         var draft = SceneDraft(
-            address: address, about: Acquisition(id: name, of: owner, named: first),
-            warnings: owner.warnings + BandFolder.notes(on: files))
-        if owner.sensor == .sentinel2, draft.about.level == nil {
+            address: address, about: Acquisition(id: name, of: identified, named: first),
+            warnings: identified.warnings + BandFolder.notes(on: files))
+        if identified.sensor == .sentinel2, draft.about.level == nil {
             draft.about.level =
                 chosen[BandFileName.classification] != nil ? "L2A" : chosen["cirrus"] != nil ? "L1C" : nil
         }
-        let evidence = RadiometryEvidence(named: first, sensor: owner.sensor)
+        let evidence = RadiometryEvidence(named: first, sensor: identified.sensor)
         for (band, choice) in chosen {
             draft.sources[band] = SceneDraft.Source(
                 address: SourceAddress.join(folder, choice.name), evidence: evidence)

@@ -1,20 +1,22 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Requests
 
-/// Found scenes as drafts, beside those of files and folders.
+/// Converts the results of a catalogue search into scene drafts for planning. A draft is a scene as known
+/// from names and metadata.
 enum FoundDrafts {
-    /// - Parameter files: takes down the signatures that the request has.
-    /// - Throws: `SceneError` when the request wants scenes found and nobody has looked for them.
+    /// - Parameter files: records the signatures of signed URLs in the request.
+    /// - Throws: `SceneError` if the request has a search that was not run.
     static func drafts(
-        of request: MosaicRequest, _ files: SceneFiles, _ wishes: ReadingWishes = ReadingWishes()
-    ) throws
-        -> [SceneDraft]
-    {
+        of request: MosaicRequest, _ files: SceneFiles, _ readOptions: ReadOptions = ReadOptions()
+    ) throws -> [SceneDraft] {
         guard request.search == nil || request.found != nil else {
             throw SceneError("the search was not run before planning; this is a bug in Arbutus")
         }
+        // Results with an address are on the nodes' disks, and are read by `ListedDrafts`.
         return try (request.found ?? []).filter { $0.address == nil }.map {
-            try draft($0.item(as: wishes.product), $0.id, files)
+            try draft($0.item(as: readOptions.product), $0.id, files)
         }
     }
 
@@ -23,7 +25,8 @@ enum FoundDrafts {
         for (band, places) in item.places {
             let path = try files.address(of: SourceAddress.virtualPath(places[0].href))
             var evidence = ItemScenes.evidence(item, band, places[0], files.names(above: path))
-            // The flag speaks of the catalogue's own GeoTIFFs; original JP2 files are as ESA made them.
+            // An item's claim that the reflectance offset is already applied refers only to the catalogue's
+            // GeoTIFFs. Original JP2 files are as ESA made them.
             if SourceAddress.name(of: path).lowercased().hasSuffix(".jp2") {
                 evidence.isOffsetApplied = false
             }
@@ -37,10 +40,10 @@ enum FoundDrafts {
         return draft
     }
 
-    /// Formats in which servers have scenes. Others may name further files, on this machine's disk, too.
+    /// The formats allowed in search results. Others could refer to further files, including local ones.
     private static let formats = ["GTiff", "COG", "JP2"]
 
-    /// - Throws: `SceneError` when a server gives another file than one of pixels.
+    /// - Throws: `SceneError` if a remote search result has a format that is not allowed.
     static func check(_ info: RasterInfo, of draft: SceneDraft) throws {
         let isOnDisk = SourceAddress.isLocal(info.file.address)
         guard
@@ -56,22 +59,21 @@ enum FoundDrafts {
     }
 }
 
-/// Found scenes whose files cannot be read: the catalogue was wrong, or is older than the files.
-struct LostScenes {
+/// Collects search results that are skipped as unreadable, because the catalogue is wrong or out of date.
+struct SkippedScenes {
     private var names: [String] = []
     private var first: (any Error)?
 
-    /// Passes over a scene that was found and cannot be read, now or later.
+    /// Skips a search result that is permanently unreadable.
     ///
-    /// - Throws: `error` when the scene was named by the user, or may be readable soon.
+    /// - Throws: `error` if the user named the scene, or if the error is transient.
     mutating func add(_ draft: SceneDraft, _ error: any Error) throws {
-        guard draft.isFound, let failure = (error as? RasterError)?.failure, !failure.passes else {
+        guard draft.isFound, let failure = (error as? RasterError)?.failure, !failure.isTransient else {
             throw error
         }
         add(draft.about.id, error)
     }
 
-    /// Passes over a scene that is not where it was found.
     mutating func add(_ id: String, _ error: any Error) {
         names.append(id)
         if first == nil { first = error }
@@ -82,7 +84,7 @@ struct LostScenes {
         guard let first else { return nil }
         guard scenes > 0 else { throw first }
         let more = names.count > 5 ? " and \(names.count - 5) more" : ""
-        return "ignored, because they cannot be used: "
+        return "ignoring scenes that cannot be used: "
             + names.prefix(5).map(\.onOneLine).joined(separator: ", ") + more + " (\(first))"
     }
 }

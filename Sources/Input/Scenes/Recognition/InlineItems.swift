@@ -1,9 +1,12 @@
-import Mosaic
+import Basics
+import Products
+import Requests
 
-/// The STAC items that a request carries itself: a notebook has them, and the nodes have no file of them.
-enum CarriedItems {
-    /// - Throws: `SceneError` for a text that is no item.
-    static func drafts(of request: MosaicRequest, _ files: SceneFiles, _ wishes: ReadingWishes) throws
+/// Reads scenes from STAC items that are embedded in a request, as when a notebook has them only in memory. A
+/// draft is a scene as known from names and metadata.
+enum InlineItems {
+    /// - Throws: `SceneError` for a text that is not a STAC item.
+    static func drafts(of request: MosaicRequest, _ files: SceneFiles, _ readOptions: ReadOptions) throws
         -> [SceneDraft]
     {
         try (request.items ?? []).enumerated().map { number, text in
@@ -13,7 +16,8 @@ enum CarriedItems {
             }
             let name = json["id"]?.string ?? "item \(number + 1)"
             var draft = try ItemScenes.draft(
-                StacItem(json, called: name, wishes), in: "/", files: files, called: name, isAlone: false,
+                StacItem(json, called: name, readOptions), in: "/", files: files, called: name,
+                isAlone: false,
                 beside: [])
             draft.files = files
             return draft

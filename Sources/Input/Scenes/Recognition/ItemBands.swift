@@ -1,20 +1,24 @@
-import Mosaic
-import Raster
+import Basics
+import Files
+import Products
+import Requests
 
-/// The bands in the assets of a STAC item, and what it calls them.
+/// Lists the bands in the assets of a STAC item, and matches them to the names in profiles and formulas.
 struct ItemBands {
     private struct Entry {
-        let place: StacItem.Place
+        let place: StacItem.AssetBand
         /// The asset's key without the resolution and the format.
         let key: String
-        /// The band's `name` and `common_name`, which for red edges is vague.
+        /// The band's `name` and `common_name`. The latter does not distinguish the red-edge bands.
         let names: [String]
         /// How many bands the item describes in the asset.
         let count: Int
         let isRaster: Bool
 
-        /// What it is called where no product knows it.
-        var word: String { count > 1 ? names.first ?? "\(place.assetKey)_b\(place.number)" : place.assetKey }
+        /// The band's name if no product profile defines it.
+        var fallbackName: String {
+            count > 1 ? names.first ?? "\(place.assetKey)_b\(place.number)" : place.assetKey
+        }
     }
 
     private var entries: [Entry] = []
@@ -28,17 +32,17 @@ struct ItemBands {
             let type = asset["type"]?.string ?? ""
             let isCube =
                 type.containsBytes(of: "zarr") || type.containsBytes(of: "netcdf")
-                || type.isEmpty && CubeAddress.isNamed(href)
+                || type.isEmpty && CubeAddress.isCube(href)
             let isRaster =
                 isCube || asset["type"]?.string?.hasPrefix("image/") == true
                 || BandFileName.isRaster(SourceAddress.name(of: href))
             for number in 1...max(1, described.count) {
                 let band = described.indices.contains(number - 1) ? described[number - 1] : nil
-                let own = raster.indices.contains(number - 1) ? raster[number - 1] : nil
-                let type = (own?["data_type"] ?? asset["data_type"])?.string ?? ""
-                var place = StacItem.Place(
+                let rasterBand = raster.indices.contains(number - 1) ? raster[number - 1] : nil
+                let type = (rasterBand?["data_type"] ?? asset["data_type"])?.string ?? ""
+                var place = StacItem.AssetBand(
                     assetKey: key, href: href, number: number,
-                    facts: BandFacts(item: [own, band, asset].compactMap(\.self)),
+                    facts: BandFacts(item: [rasterBand, band, asset].compactMap(\.self)),
                     isFloat: type.hasPrefix("float"),
                     rank: suffix + (described.count > 1 ? 100_000 : 0), isWholeFile: described.isEmpty)
                 let names = [band?["name"]?.string, band?[first: "common_name", "eo:common_name"]?.string]
@@ -55,7 +59,7 @@ struct ItemBands {
             }
             for (name, _) in asset["cube:variables"]?.members ?? []
             where isCube && described.isEmpty && name != key {
-                let place = StacItem.Place(
+                let place = StacItem.AssetBand(
                     assetKey: key, href: href, number: 1, facts: BandFacts(), isFloat: false, rank: 400_000,
                     variable: name)
                 entries.append(Entry(place: place, key: base, names: [name], count: 2, isRaster: true))
@@ -63,13 +67,13 @@ struct ItemBands {
         }
     }
 
-    /// The places of a product's bands and of its mask, best first.
+    /// Returns the assets that hold each of a product's bands and its mask, best first.
     ///
-    /// - Parameter byCodes: whether the product's codes of reflectance count, beside common names.
-    func places(of product: Product, byCodes: Bool = true) -> [String: [StacItem.Place]] {
-        var found: [String: [StacItem.Place]] = [:]
+    /// - Parameter byCodes: whether to match the product's band codes, such as `B4`, besides common names.
+    func places(of product: Product, byCodes: Bool = true) -> [String: [StacItem.AssetBand]] {
+        var found: [String: [StacItem.AssetBand]] = [:]
         for entry in entries {
-            guard product.isDescribed else {
+            guard product.isProfileDefined else {
                 if let name = Self.name(of: entry, product, byCodes) {
                     found[name, default: []].append(entry.place)
                 }
@@ -79,7 +83,7 @@ struct ItemBands {
                 var place = entry.place
                 place.number = number ?? place.number
                 if number != nil || name == BandName.classification { place.isWholeFile = false }
-                // A key that is a name of the band goes before one that only contains it.
+                // An asset key that equals a name of the band ranks before one that only contains it.
                 if product[NameWords(entry.key).identifier] == nil { place.rank += 1 }
                 found[name, default: []].append(place)
             }
@@ -87,51 +91,55 @@ struct ItemBands {
         return found.mapValues { $0.sorted { ($0.rank, $0.assetKey) < ($1.rank, $1.assetKey) } }
     }
 
-    /// The places of the bands that a request's words mean.
-    func places(_ wishes: ReadingWishes) -> [String: [StacItem.Place]] {
-        guard wishes.words?.isEmpty != true else { return [:] }
+    /// Returns the assets that hold the bands named in the request's formulas.
+    func places(_ readOptions: ReadOptions) -> [String: [StacItem.AssetBand]] {
+        guard readOptions.identifiers?.isEmpty != true else { return [:] }
         let rasters = entries.filter(\.isRaster)
-        let others = wishes.words == nil ? [] : [rasters.map(\.names.first), rasters.map(\.names.last)]
-        var found: [String: [StacItem.Place]] = [:]
-        for names in [rasters.map(\.word)] + others.map({ $0.map { $0 ?? "" } }) {
-            found.merge(wishes.places(among: names.map(NameWords.init)).mapValues { [rasters[$0].place] }) {
+        let others =
+            readOptions.identifiers == nil ? [] : [rasters.map(\.names.first), rasters.map(\.names.last)]
+        var found: [String: [StacItem.AssetBand]] = [:]
+        for names in [rasters.map(\.fallbackName)] + others.map({ $0.map { $0 ?? "" } }) {
+            found.merge(
+                readOptions.bandIndices(among: names.map(NameWords.init)).mapValues { [rasters[$0].place] }
+            ) {
                 known, _ in known
             }
         }
         // `image_b48` is a band of the asset `image`, and `b48` one of the asset with most bands.
-        for word in wishes.words ?? [] where found[word] == nil {
-            guard let match = word.wholeMatch(of: compiled(/(?:(.+)_)?b([1-9][0-9]{0,3})/)),
+        for identifier in readOptions.identifiers ?? [] where found[identifier] == nil {
+            guard let match = identifier.wholeMatch(of: compiled(/(?:(.+)_)?b([1-9][0-9]{0,3})/)),
                 let number = Int(match.2)
             else { continue }
-            let own = rasters.filter { entry in
+            let candidates = rasters.filter { entry in
                 match.1.map { NameWords(entry.place.assetKey).identifier == $0 }
                     ?? (entry.names.isEmpty && (entry.count > 1 || rasters.count == 1))
             }
             guard
-                var place = own.filter({ $0.place.number == number || $0.count == 0 }).max(by: {
+                var place = candidates.filter({ $0.place.number == number || $0.count == 0 }).max(by: {
                     $0.count < $1.count
                 })?.place
             else { continue }
             (place.number, place.isWholeFile) = (number, false)
-            found[word] = [place]
+            found[identifier] = [place]
         }
         return found
     }
 
-    /// The first of the words that formulas may use, for a message.
+    /// The first few band names that formulas may use, for error messages.
     var shownNames: String {
-        let words = entries.filter(\.isRaster).map { NameWords($0.word).identifier }.filter {
-            BandWords.isBand($0) && $0 != BandName.classification
+        let identifiers = entries.filter(\.isRaster).map { NameWords($0.fallbackName).identifier }.filter {
+            FormulaNames.isBand($0) && $0 != BandName.classification
         }
-        guard !words.isEmpty else { return "no asset is a GeoTIFF, JPEG 2000, NetCDF or Zarr" }
-        return words.prefix(12).map(BandWords.written).joined(separator: ", ")
-            + (words.count > 12 ? ", …" : "")
+        guard !identifiers.isEmpty else { return "no asset is a GeoTIFF, JPEG 2000, NetCDF or Zarr" }
+        return identifiers.prefix(12).map(FormulaNames.quotedIfNeeded).joined(separator: ", ")
+            + (identifiers.count > 12 ? ", …" : "")
     }
 
     private static func name(of entry: Entry, _ product: Product, _ byCodes: Bool) -> String? {
         let isSingle = entry.count <= 1
         if isSingle,
-            entry.key.lowercased() == BandName.classification || Product.Mask.ending(entry.key) != nil
+            entry.key.lowercased() == BandName.classification
+                || Product.Mask.matchingSuffix(of: entry.key) != nil
         {
             return BandName.classification
         }
@@ -140,7 +148,7 @@ struct ItemBands {
         }.first
     }
 
-    /// Of a product that its profile alone describes; with their numbers where the item has none.
+    /// Returns the profile's bands in an asset, with their band numbers if the item does not give them.
     private static func bands(in entry: Entry, of product: Product) -> [(String, Int?)] {
         let key = NameWords(entry.key)
         guard product.mask(named: key) == nil else {
@@ -160,16 +168,16 @@ struct ItemBands {
         }
     }
 
-    /// Pictures, previews and metadata are no bands.
+    /// Returns false for visual images, previews and metadata.
     private static func isData(_ key: String, _ asset: Json) -> Bool {
         let roles = (asset["roles"]?.array ?? []).compactMap { $0.string?.lowercased() }
-        let pictures = ["visual", "thumbnail", "overview", "metadata", "tiles"]
-        guard !roles.contains(where: pictures.contains) else { return false }
+        let otherRoles = ["visual", "thumbnail", "overview", "metadata", "tiles"]
+        guard !roles.contains(where: otherRoles.contains) else { return false }
         let name = key.lowercased()
         return !["visual", "preview", "thumbnail", "tci", "rendered"].contains(where: name.hasPrefix)
     }
 
-    /// `red_20m` → (`red`, 20); `red-jp2` → (`red`, 10000): the suffix as a rank.
+    /// Splits an asset key into its base and a rank for its suffix: `red_20m` gives 20, and `red-jp2` 10000.
     private static func splitKey(_ key: String) -> (base: String, rank: Int) {
         var base = key
         var rank = 0

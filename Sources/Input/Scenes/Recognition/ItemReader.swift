@@ -1,67 +1,71 @@
-public import Mosaic
-import Raster
+package import Basics
+package import Products
+public import Requests
 
-/// Turns the items of a search into scenes that a job can keep. What a server says is not trusted: items name
-/// files on servers and nothing else.
+/// Converts the items of a STAC search into the scene records that a job stores. Items are untrusted, so they
+/// may refer only to files on servers.
 public struct ItemReader: Sendable {
-    /// Common names of the bands to keep; nil: all.
+    /// The common names of the bands to keep, or nil for all.
     public var bands: Set<String>?
-    /// Bands without which a scene is of no use.
+    /// The bands that an item must have to be usable.
     public var required: Set<String>
-    /// Files are taken from object storage where both ways are there: the service gives keys for it.
+    /// Whether to prefer object storage to HTTP URLs, because the service has access keys for it.
     public var prefersS3 = false
-    /// Whether this machine's keys pay for what they read (`AWS_REQUEST_PAYER`).
-    public var pays = false
-    /// The API that gives the items; nil: not known.
-    var root: APIRoot?
-    private(set) var wishes = ReadingWishes()
-    /// Whether pages give all properties of their items.
+    /// Whether the user accepts the cost of requester-pays buckets (`AWS_REQUEST_PAYER`).
+    public var acceptsRequesterPays = false
+    /// The API that returned the items, if known.
+    package var root: APIRoot?
+    package private(set) var readOptions = ReadOptions()
+    /// Whether each `ItemPage` also returns all properties of its items.
     public var keepsProperties = false
     /// Whether items of other collections may have the rest of the bands.
-    private var takesParts = false
-    /// What does in place of `required`: codes and indices as bands under these names.
+    private var acceptsPartialScenes = false
+    /// The bands that suffice instead of `required` if a name such as `ndvi` is a stored band, not an index
+    /// to compute.
     private var requiredAsStored: Set<String>?
 
-    /// A reader for a job that needs `bands`; nil: for any job.
+    /// Creates a reader for a job that needs `bands`, or for any job if nil.
     public init(required bands: Set<String>? = nil) {
         required = bands ?? []
-        // The visible bands and an infrared tell whether offsets are right, and nir08 replaces nir.
-        let witnesses = OffsetEvidence.visible.keys + ["nir", "nir08", BandName.classification]
-        self.bands = bands.map { $0.union(witnesses) }
+        // The visible and near-infrared bands are kept to check Sentinel-2's reflectance offset, and nir08
+        // can replace nir.
+        let referenceBands = OffsetEvidence.visible.keys + ["nir", "nir08", BandName.classification]
+        self.bands = bands.map { $0.union(referenceBands) }
     }
 
-    /// The same for the job of a request, whose words and product count.
+    /// Creates a reader that also uses the band names, product and filter of a request.
     ///
-    /// - Throws: `RequestError` for a product that there is not.
+    /// - Throws: `RequestError` for an unknown product.
     public init(required bands: Set<String>?, for request: MosaicRequest) throws {
-        let bands = try request.hasOpenArguments() ? nil : bands
+        let bands = try request.hasUnresolvedArguments() ? nil : bands
         self.init(required: bands)
-        wishes = try ReadingWishes(request)
+        readOptions = try ReadOptions(request)
         requiredAsStored = try bands.map { _ in
-            try request.reading(own: wishes.words?.subtracting(BandWords.dates) ?? []).neededBands()
+            try request.reading(storedBands: readOptions.identifiers?.subtracting(FormulaNames.dates) ?? [])
+                .neededBands()
         }
-        if bands == nil { wishes.words = nil }
-        takesParts = request.search?.collections.count ?? 0 > 1
+        if bands == nil { readOptions.identifiers = nil }
+        acceptsPartialScenes = request.search?.collections.count ?? 0 > 1
     }
 
-    /// What formulas may call the bands of Sentinel-2, which a search finds unless it names collections.
+    /// The names that formulas use for the bands of Sentinel-2, which is searched by default.
     public static let usualNames = Set(
         Product.sentinel2.bands.flatMap(\.names).map(\.identifier) + ["aot", "wvp", BandName.classification])
 
-    /// An item that gives no scene.
-    struct LeftOut: Error {
-        var id: String
-        /// `has no red`
-        var reason: String
+    /// Reports a STAC item that cannot be used as a scene.
+    package struct LeftOut: Error {
+        package var id: String
+        /// The reason as the end of a sentence, such as `has no red`.
+        package var reason: String
     }
 
-    /// - Throws: `LeftOut` when the item is none, or lacks what the job needs.
-    func scene(_ json: Json) throws -> FoundScene {
+    /// - Throws: `LeftOut` if the item is invalid, or lacks bands that the job needs.
+    package func scene(_ json: Json) throws -> FoundScene {
         func leftOut(_ reason: String) -> LeftOut {
             LeftOut(id: json["id"]?.string.map { RequestError.quoted($0) } ?? "an item", reason: reason)
         }
         let item: StacItem
-        do { item = try StacItem(json, called: "item", wishes) } catch {
+        do { item = try StacItem(json, called: "item", readOptions) } catch {
             throw leftOut(
                 "has no band with a known name (\(ItemBands(json["assets"]?.members ?? []).shownNames))")
         }
@@ -69,39 +73,41 @@ public struct ItemReader: Sendable {
             id: item.about.id, collection: json["collection"]?.string ?? "", sensor: item.about.sensor)
         scene.describe(item, json)
         let links = ItemLinks(item: json, root: root)
-        let meant = required.union(wishes.words ?? []).compactMap {
-            item.about.band(meant: $0) { item.places[$0] != nil }
+        let referencedBands = required.union(readOptions.identifiers ?? []).compactMap {
+            item.about.band(for: $0) { item.places[$0] != nil }
         }
-        for (name, places) in item.places where bands?.contains(name) ?? true || meant.contains(name) {
-            let isOwn =
+        for (name, places) in item.places
+        where bands?.contains(name) ?? true || referencedBands.contains(name) {
+            let isGeneric =
                 name != BandName.classification
                 && (!BandName.common.contains(name) || item.about.sensor == .plain)
-            if let band = band(places, isOwn: isOwn, in: json, links) { scene.bands[name] = band }
+            if let band = band(places, isGeneric: isGeneric, in: json, links) { scene.bands[name] = band }
         }
         for (number, more) in item.moreMasks.enumerated() {
             scene.bands["\(BandName.classification) \(number + 2)"] = band(
-                [more.place], isOwn: false, in: json, links)
+                [more.place], isGeneric: false, in: json, links)
         }
         let masks =
             scene.bands[BandName.classification] == nil
             ? [] : (item.about.profile.masks + [.scl]).flatMap(\.names)
-        func lacks(_ word: String) -> Bool {
-            !masks.contains { $0.identifier == word }
-                && item.about.band(meant: word) { scene.bands[$0] != nil } == nil
+        func lacks(_ identifier: String) -> Bool {
+            !masks.contains { $0.identifier == identifier }
+                && item.about.band(for: identifier) { scene.bands[$0] != nil } == nil
         }
         let missing = required.filter(lacks)
-        // The reflectance of a scene comes from one item.
+        // An item may supply only some bands, but all reflectance bands must come from one item.
         let isPart =
-            takesParts
-            && [required, requiredAsStored ?? []].contains { words in
-                !words.allSatisfy(lacks) && Set(words.filter(BandName.common.contains).map(lacks)).count < 2
+            acceptsPartialScenes
+            && [required, requiredAsStored ?? []].contains { identifiers in
+                !identifiers.allSatisfy(lacks)
+                    && Set(identifiers.filter(BandName.common.contains).map(lacks)).count < 2
             }
         guard missing.isEmpty || isPart || requiredAsStored?.contains(where: lacks) == false else {
             let names = missing.sorted().joined(separator: ", ")
             let isNamed = missing.contains { item.places[$0] != nil }
             throw leftOut(
                 isNamed
-                    ? "has no file on a server for \(names)"
+                    ? "has no remote file for \(names)"
                     : "has no \(names) among its bands "
                         + "(\(ItemBands(json["assets"]?.members ?? []).shownNames))"
             )
@@ -109,62 +115,62 @@ public struct ItemReader: Sendable {
         return scene
     }
 
-    /// The best place of a band that a job may read: the first that is reached in the preferred way, else
-    /// any.
-    private func band(_ places: [StacItem.Place], isOwn: Bool, in json: Json, _ links: ItemLinks)
+    /// Chooses an allowed URL for a band: the first with the preferred protocol, or else any.
+    private func band(_ places: [StacItem.AssetBand], isGeneric: Bool, in json: Json, _ links: ItemLinks)
         -> FoundBand?
     {
-        var spare: FoundBand?
+        var fallback: FoundBand?
         for place in places {
             let asset = json["assets"]?[place.assetKey]
-            let own = links.resolve(place.href)
-            var hrefs = [own]
+            let mainURL = links.resolve(place.href)
+            var hrefs = [mainURL]
             let others = (asset?["alternate"]?.members ?? []).map(\.value)
             let terms = StorageTerms(json)
-            let sold = terms.sold(among: [asset].compactMap(\.self) + others)
-            if isInStorage(own) != prefersS3 {
+            let paidURLs = terms.requesterPaysURLs(among: [asset].compactMap(\.self) + others)
+            if isInStorage(mainURL) != prefersS3 {
                 hrefs += others.compactMap { $0["href"]?.string }.map(links.resolve)
             }
             for href in hrefs where ServerAddress.isAllowed(href) {
-                var band = FoundBand(place, at: href, isOwn: isOwn)
-                let isFree = isInStorage(href) ? !sold.map(links.resolve).contains(href) : terms.isFree(asset)
-                band.isSold = sold.isEmpty || isFree ? nil : true
-                // Who sells the copy in a bucket wants a login for the one at a web server.
-                if pays, !isInStorage(own), !terms.isFree(asset),
-                    let bucket = sold.first(where: ServerAddress.isAllowed)
+                var band = FoundBand(place, at: href, isGeneric: isGeneric)
+                let isFree =
+                    isInStorage(href) ? !paidURLs.map(links.resolve).contains(href) : terms.isFree(asset)
+                band.isRequesterPays = paidURLs.isEmpty || isFree ? nil : true
+                // A provider with a requester-pays bucket requires a login for the copy on its web server.
+                if acceptsRequesterPays, !isInStorage(mainURL), !terms.isFree(asset),
+                    let bucket = paidURLs.first(where: ServerAddress.isAllowed)
                 {
                     band.href = bucket
                     return band
                 }
                 if isInStorage(href) == prefersS3 { return band }
-                spare = spare ?? band
+                fallback = fallback ?? band
             }
         }
-        return spare
+        return fallback
     }
 
     private func isInStorage(_ href: String) -> Bool { !href.hasPrefix("http") }
 }
 
 extension FoundBand {
-    /// - Parameter isOwn: whether it is no reflectance, where 0 is no data anyway.
-    fileprivate init(_ place: StacItem.Place, at href: String, isOwn: Bool) {
+    /// - Parameter isGeneric: false for masks and a known sensor's reflectance, where nodata 0 is not stored.
+    fileprivate init(_ place: StacItem.AssetBand, at href: String, isGeneric: Bool) {
         self.init(asset: place.assetKey, href: href)
-        number = place.number == 1 && (place.isWholeFile || !isOwn) ? nil : place.number
+        number = place.number == 1 && (place.isWholeFile || !isGeneric) ? nil : place.number
         variable = place.variable
         var rest = place.facts
         (scale, offset, isFloat) = (rest.scale, rest.offset, place.isFloat ? true : nil)
-        nodata = rest.nodata?.first.flatMap { $0 != 0 || isOwn ? $0 : nil }
+        nodata = rest.nodata?.first.flatMap { $0 != 0 || isGeneric ? $0 : nil }
         (rest.scale, rest.offset) = (nil, nil)
         if rest.nodata?.count == 1 { rest.nodata = nil }
-        facts = rest == BandFacts() || !isOwn && rest.nodata == nil ? nil : rest
+        facts = rest == BandFacts() || !isGeneric && rest.nodata == nil ? nil : rest
     }
 
-    fileprivate var place: StacItem.Place {
+    fileprivate var place: StacItem.AssetBand {
         var all = facts ?? BandFacts()
         (all.scale, all.offset) = (scale, offset)
         all.nodata = all.nodata.map { Array($0.prefix(BandFacts.maxNodata)) } ?? nodata.map { [$0] }
-        return StacItem.Place(
+        return StacItem.AssetBand(
             assetKey: asset, href: href, number: number ?? 1, facts: all, isFloat: isFloat ?? false, rank: 0,
             isWholeFile: number == nil, variable: variable)
     }
@@ -179,20 +185,20 @@ extension FoundScene {
         (cloudCover, tile, datatake, strip) = (about.cloudCover, about.tile, about.datatake, about.strip)
         (generated, baseline, isOffsetApplied) = (about.generated, about.baseline, item.isOffsetApplied)
         footprint = Footprint(of: json)
-        // What takes less than an hour is one picture.
+        // A period of up to an hour is a single image, not a composite.
         period = DateRange(of: json).flatMap { ($0.end ?? 0) - ($0.start ?? 0) > 3600 ? $0 : nil }
     }
 
-    /// Takes down its product.
-    mutating func name(_ own: Product?) {
-        satellite = own.flatMap { $0.sharesCodes ? $0.name.filter { $0 != "-" } : nil }
-        product = own.flatMap { $0.isDescribed ? $0.name : nil }
+    /// Records the scene's product.
+    package mutating func name(_ profile: Product?) {
+        satellite = profile.flatMap { $0.usesBandCodes ? $0.name.filter { $0 != "-" } : nil }
+        product = profile.flatMap { $0.isProfileDefined ? $0.name : nil }
     }
 
-    /// What names and metadata told of it.
+    /// Returns the scene's acquisition metadata.
     ///
     /// - Parameter requested: the product that a request says it is.
-    func about(as requested: Product? = nil) -> Acquisition {
+    package func about(as requested: Product? = nil) -> Acquisition {
         var about = Acquisition(id: id, sensor: requested?.sensor ?? sensor)
         about.product = requested ?? (product ?? satellite).flatMap(Product.named)
         about.evidence = requested == nil ? .metadata : .request
@@ -203,9 +209,9 @@ extension FoundScene {
         return about
     }
 
-    /// The item that this scene was, as far as it was kept.
+    /// Rebuilds the STAC item from the fields that were kept.
     func item(as requested: Product? = nil) -> StacItem {
-        // Further masks are `scl 2` and so on.
+        // Further masks are stored under keys such as `scl 2`, and are grouped with `scl` here.
         let places = Dictionary(
             bands.sorted { $0.key < $1.key }.map { (String($0.key.prefix { $0 != " " }), [$0.value.place]) },
             uniquingKeysWith: +)
@@ -214,7 +220,7 @@ extension FoundScene {
 }
 
 extension Footprint {
-    /// What an item draws: a polygon, several, or only the rectangle around them.
+    /// Reads an item's polygon or multipolygon, or else its bounding box.
     fileprivate init?(of json: Json) {
         let geometry = json["geometry"]
         let polygons: [Json]
