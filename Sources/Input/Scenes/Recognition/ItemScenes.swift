@@ -1,15 +1,17 @@
+import Basics
 import Foundation
-import Mosaic
-import Raster
+import Products
+import Requests
 
-/// STAC items on disk: each with its band files, those beside the item before those it points to elsewhere.
+/// Reads scenes from STAC item files. Band files beside an item are preferred to the URLs that it lists. A
+/// draft is a scene as known from names and metadata.
 enum ItemScenes {
     /// The items in a JSON file: one item, or the features of a collection in their order.
     ///
     /// - Throws: `RasterError` or `SceneError` when the file cannot be read or holds no item.
     static func drafts(
         file path: String, called address: String, in files: SceneFiles = SceneFiles(),
-        _ wishes: ReadingWishes = ReadingWishes()
+        _ readOptions: ReadOptions = ReadOptions()
     ) throws -> [SceneDraft] {
         let json = try files.json(path)
         let folder = SourceAddress.folder(of: path)
@@ -19,27 +21,31 @@ enum ItemScenes {
                     "cannot read scene \(address.onOneLine): its list of items is empty; give another file")
             }
             let names = try Self.names(in: folder, files)
-            let items = features.map { feature in Result { try StacItem(feature, called: path, wishes) } }
+            let items = features.map { feature in Result { try StacItem(feature, called: path, readOptions) }
+            }
             let hasScenes = items.contains { if case .success = $0 { true } else { false } }
             return try zip(features, items).map { feature, read in
-                // An item of other bands is named as no scene of this job.
+                // An item without usable bands becomes an empty draft, which is reported as ignored.
                 if hasScenes, case .failure(let error as SceneError) = read, error.isAboutBands {
                     let id = feature["id"]?.string ?? address
                     return SceneDraft(address: id, about: Acquisition(id: id, sensor: .plain))
                 }
                 let item = try read.get()
-                let own = ownFolder(of: feature, item, listedIn: folder, files)
+                let itemFolder = selfLinkFolder(of: feature, item, listedIn: folder, files)
                 return try draft(
-                    item, in: own ?? folder, files: files, called: address,
-                    isAlone: own != nil || features.count == 1, beside: own == nil ? names : nil)
+                    item, in: itemFolder ?? folder, files: files, called: address,
+                    isAlone: itemFolder != nil || features.count == 1, beside: itemFolder == nil ? names : nil
+                )
             }
         }
-        return [try draft(StacItem(json, called: path, wishes), in: folder, files: files, called: address)]
+        return [
+            try draft(StacItem(json, called: path, readOptions), in: folder, files: files, called: address)
+        ]
     }
 
-    /// The folder of an item's self link, where its files are and not beside the list that holds it: relative
-    /// addresses count from that link, and pystac saves lists so.
-    private static func ownFolder(
+    /// Returns the folder of an item's self link, if its files are there rather than beside the collection.
+    /// Relative hrefs are resolved against that link, and pystac saves collections that way.
+    private static func selfLinkFolder(
         of feature: Json, _ item: StacItem, listedIn folder: String, _ files: SceneFiles
     ) -> String? {
         let link = feature["links"]?.array?.first { $0["rel"]?.string == "self" }?["href"]?.string
@@ -52,22 +58,23 @@ enum ItemScenes {
             }
                 ?? false
         }
-        let own = SourceAddress.folder(of: link)
-        return !isFound(in: folder) && isFound(in: own) ? own : nil
+        let itemFolder = SourceAddress.folder(of: link)
+        return !isFound(in: folder) && isFound(in: itemFolder) ? itemFolder : nil
     }
 
-    /// Whether a JSON file is meant to hold scenes, and is no outline, catalogue or mosaic of ours. One that
-    /// cannot be read may be.
+    /// Returns whether a JSON file holds scenes rather than polygons, a catalogue or an Arbutus result. An
+    /// unreadable file is assumed to hold scenes.
     static func holdsItems(_ path: String, in files: SceneFiles) throws -> Bool {
         guard let json = try? files.json(path) else { return true }
         guard json["properties"]?["processing:software"]?["arbutus"] == nil else { return false }
         return StacItem.isItem(json) || json["features"]?.array?.contains(where: StacItem.isItem) == true
     }
 
-    /// The item in a folder of bands, by the folder's name or alone; nil when there is none with a band.
+    /// Returns the item that is named like the folder, or the only item, or nil if none has a band.
     ///
     /// - Throws: `SceneError` when there are several and none has the folder's name.
-    static func item(in folder: String, names: [String], _ files: SceneFiles, _ wishes: ReadingWishes) throws
+    static func item(in folder: String, names: [String], _ files: SceneFiles, _ readOptions: ReadOptions)
+        throws
         -> StacItem?
     {
         var found: [(name: String, item: StacItem)] = []
@@ -80,10 +87,12 @@ enum ItemScenes {
             guard json["properties"]?["processing:software"]?["arbutus"] == nil,
                 name != "mosaic.json" || json["id"]?.string?.hasPrefix("arbutus-") != true
             else { continue }
-            if let item = try? StacItem(json, called: path, wishes) { found.append((name, item)) }
+            if let item = try? StacItem(json, called: path, readOptions) { found.append((name, item)) }
         }
-        let own = SourceAddress.name(of: folder)
-        if let match = found.first(where: { $0.name == "\(own).json" || $0.item.about.id == own }) {
+        let folderName = SourceAddress.name(of: folder)
+        if let match = found.first(where: {
+            $0.name == "\(folderName).json" || $0.item.about.id == folderName
+        }) {
             return match.item
         }
         guard found.count <= 1 else {
@@ -97,9 +106,9 @@ enum ItemScenes {
     /// The scene of an item whose folder is `folder`.
     ///
     /// - Parameters:
-    ///   - isAlone: whether files in the folder that only their names join to a band can be this item's.
+    ///   - isAlone: whether files in the folder may be assigned to this item by their names alone.
     ///   - listed: the names in the folder, where they are known.
-    /// - Throws: `SceneError` when an asset's address is none that an item may name.
+    /// - Throws: `SceneError` if an asset's address is not allowed in items.
     static func draft(
         _ item: StacItem, in folder: String, files: SceneFiles = SceneFiles(), called address: String,
         isAlone: Bool = true, beside listed: [String]? = nil
@@ -121,14 +130,16 @@ enum ItemScenes {
                 address: try files.address(of: SourceAddress.resolve(place.href, in: folder)), mask: mask)
         }
         if item.about.sensor == .landsat, !draft.sources.values.contains(where: \.isLocal),
-            let raw = names.first(where: { BandFileName.isRaster($0) && LandsatProduct([$0]) == .level1 })
+            let level1File = names.first(where: {
+                BandFileName.isRaster($0) && LandsatProduct([$0]) == .level1
+            })
         {
-            throw SceneError(LandsatProduct.refusal(of: raw, in: address))
+            throw SceneError(LandsatProduct.level1Message(of: level1File, in: address))
         }
-        if isAlone, !item.about.profile.isDescribed {
+        if isAlone, !item.about.profile.isProfileDefined {
             addUnlisted(names, folder: folder, of: item, to: &draft)
         }
-        // The flag speaks of Earth Search's own COGs; the original JP2 files are as ESA made them.
+        // `isOffsetApplied` holds only for Earth Search's COGs. The original JP2 files are as ESA made them.
         for (band, source) in draft.sources
         where SourceAddress.name(of: source.address).lowercased().hasSuffix(".jp2") {
             draft.sources[band]?.evidence.isOffsetApplied = false
@@ -136,15 +147,15 @@ enum ItemScenes {
         return draft
     }
 
-    /// What lies beside an item on a disk.
+    /// Lists the folder of a local item.
     private static func names(in folder: String, _ files: SceneFiles) throws -> [String] {
         let here = folder.isEmpty ? "." : folder
         return SourceAddress.isLocal(folder) && files.isFolder(here)
             ? try BandFolder.names(in: here, files) : []
     }
 
-    /// Bands that lie beside the item and that it does not list, as when the folder was downloaded in parts.
-    /// Their numbers mean what those of the listed bands mean, where these agree.
+    /// Adds bands in the item's folder that it does not list, as when the folder was downloaded in parts.
+    /// They inherit the radiometry of the listed bands, if those agree.
     private static func addUnlisted(
         _ names: [String], folder: String, of item: StacItem, to draft: inout SceneDraft
     ) {
@@ -162,12 +173,12 @@ enum ItemScenes {
         }
     }
 
-    /// The file on this machine that holds a band: an asset's own, one in the folder with an asset's file
-    /// name, or one in the folder whose name says the band.
+    /// Finds the local file of a band: the asset's own path, or else a file in the folder that has the
+    /// asset's file name or is named after the band.
     private static func local(
-        _ band: String, _ places: [StacItem.Place], folder: String, names: [String], of item: StacItem,
+        _ band: String, _ places: [StacItem.AssetBand], folder: String, names: [String], of item: StacItem,
         _ files: SceneFiles
-    ) throws -> (place: StacItem.Place, path: String)? {
+    ) throws -> (place: StacItem.AssetBand, path: String)? {
         for place in places {
             // An address is a URL or a path: `scene%201/B04.tif` may be either.
             for href in [place.href, place.href.removingPercentEncoding ?? place.href] {
@@ -176,41 +187,44 @@ enum ItemScenes {
             }
         }
         for place in places {
-            let own = SourceAddress.name(of: place.href)
-            if let name = names.first(where: { $0 == own || place.href.hasSuffix("/\($0)") }) {
+            let fileName = SourceAddress.name(of: place.href)
+            if let name = names.first(where: { $0 == fileName || place.href.hasSuffix("/\($0)") }) {
                 return (place, SourceAddress.join(folder, name))
             }
         }
         guard places[0].number == 1,
             let name = names.first(where: {
                 BandFileName.isRaster($0)
-                    && (item.about.profile.isDescribed
+                    && (item.about.profile.isProfileDefined
                         ? NameWords($0).range(of: NameWords(places[0].assetKey)) != nil
                         : BandFileName($0, sensor: item.about.sensor, satellite: item.about.product)?.band
                             == band)
             })
         else { return nil }
-        // An original JP2 belongs to the asset of the originals, where the item has one.
+        // Match a JP2 file with the item's `-jp2` asset, if it has one.
         let isOriginal = name.lowercased().hasSuffix(".jp2")
         let place = places.first { $0.assetKey.lowercased().hasSuffix("-jp2") == isOriginal } ?? places[0]
         return (place, SourceAddress.join(folder, name))
     }
 
-    /// What the item says of a band's numbers, and, where it is silent, the names of the file.
+    /// Collects evidence about a band's scale and offset from the item, or else from the file's path.
     static func evidence(
-        _ item: StacItem, _ band: String, _ place: StacItem.Place, _ names: @autoclosure () -> [String]
+        _ item: StacItem, _ band: String, _ place: StacItem.AssetBand, _ names: @autoclosure () -> [String]
     ) -> RadiometryEvidence {
         guard band != BandFileName.classification else { return RadiometryEvidence() }
-        let isSilent = item.about.sensor == .landsat || item.about.baseline == nil
+        let needsNameEvidence = item.about.sensor == .landsat || item.about.baseline == nil
         let named =
-            isSilent
+            needsNameEvidence
             ? RadiometryEvidence(named: names(), sensor: item.about.sensor) : RadiometryEvidence()
-        // A file of level 1 stays one, whatever item lies beside it.
+        // A level 1 file name takes precedence over the item.
         let isLevel1 = named.landsat == .level1 || item.about.level?.hasPrefix("L1") == true
-        let isOld = named.landsat == .collection1
+        let isCollection1 = named.landsat == .collection1
         return RadiometryEvidence(
-            isOffsetApplied: item.isOffsetApplied == true, item: place.facts, isItemFloat: place.isFloat,
+            isOffsetApplied: item.isOffsetApplied == true,
+            deniesAppliedOffset: item.isOffsetApplied == false ? true : nil, item: place.facts,
+            isItemFloat: place.isFloat,
             baseline: item.about.baseline ?? named.baseline,
-            landsat: item.about.sensor != .landsat ? nil : isLevel1 ? .level1 : isOld ? .collection1 : nil)
+            landsat: item.about.sensor != .landsat
+                ? nil : isLevel1 ? .level1 : isCollection1 ? .collection1 : nil)
     }
 }

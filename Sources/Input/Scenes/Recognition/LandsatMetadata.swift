@@ -1,14 +1,14 @@
-import Mosaic
-import Raster
+import Basics
+import Products
 
-/// What the file beside a Landsat scene's bands tells of it: `…_MTL.txt`, or the same as JSON.
+/// Reads the acquisition time and cloud cover from a Landsat metadata file (`…_MTL.txt` or `…_MTL.json`).
 struct LandsatMetadata: Equatable {
-    /// Seconds since 1970, UTC.
+    /// The acquisition time in seconds since 1970, UTC.
     private(set) var acquired: Double?
-    /// Percent.
+    /// The cloud cover in percent.
     private(set) var cloudCover: Double?
 
-    /// It has some 20 kB, and this is in its first half.
+    /// This read limit is ample: the file has about 20 kB, and the values are in its first half.
     private static let maxBytes = 1 << 18
 
     /// Reads `CLOUD_COVER = 12.3` and `"CLOUD_COVER": "12.3"` alike.
@@ -26,7 +26,7 @@ struct LandsatMetadata: Equatable {
             value("SCENE_CENTER_TIME").flatMap { Timestamp.seconds("\(day)T\($0)") } ?? Timestamp.seconds(day)
     }
 
-    /// That of the scene to which a band's file belongs; nil where there is none.
+    /// Reads the metadata file that belongs to a band file. Returns nil if there is none.
     ///
     /// - Throws: `RasterError` when it cannot be opened.
     static func beside(_ band: String, among names: [String], in folder: String, _ files: SceneFiles) throws

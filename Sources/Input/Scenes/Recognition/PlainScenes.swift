@@ -1,19 +1,21 @@
-import Mosaic
+import Basics
+import Products
+import Requests
 
-/// Rasters of no known product: bands under their own names (Recognition.md, Plain numbers).
+/// Reads rasters of no known product as scenes, with bands named by their descriptions or file names
+/// (Recognition.md, Plain numbers). A draft is a scene as known from names and metadata.
 enum PlainScenes {
-    /// The bands of a file that the request's words mean: by their descriptions, else by their numbers
-    /// (`b1`).
-    static func sources(in raster: RasterContents, _ wishes: ReadingWishes, byNumber: Bool) -> [String:
+    /// Returns the bands that the request's formulas refer to, by description or else by number (`b1`).
+    static func sources(in raster: RasterContents, _ readOptions: ReadOptions, byNumber: Bool) -> [String:
         SceneDraft.Source]
     {
         let numbers = raster.layers.map { layer in
             NameWords(
-                byNumber && (wishes.words != nil || layer.label.isEmpty && raster.layers.count > 1)
+                byNumber && (readOptions.identifiers != nil || layer.label.isEmpty && raster.layers.count > 1)
                     ? layer.number.map { "b\($0)" } ?? "" : "")
         }
-        return wishes.places(among: raster.layers.map { NameWords($0.label) })
-            .merging(wishes.places(among: numbers)) { own, _ in own }
+        return readOptions.bandIndices(among: raster.layers.map { NameWords($0.label) })
+            .merging(readOptions.bandIndices(among: numbers)) { byLabel, _ in byLabel }
             .reduce(into: [:]) { sources, found in
                 let label = NameWords(raster.layers[found.value].label)
                 sources[found.key] = raster.layers[found.value].source
@@ -22,25 +24,24 @@ enum PlainScenes {
             }
     }
 
-    /// The scene of a file that has a band for one of the request's words; a single band may also be called
-    /// as its file. Files whose names differ in that word alone are parts of one scene.
+    /// Returns the scene of a file that has a requested band. A single band may also be named by its file.
+    /// Files whose names differ only in the band name are parts of one scene.
     static func draft(
-        of raster: RasterContents, _ wishes: ReadingWishes, _ files: SceneFiles, called address: String
-    )
-        -> SceneDraft?
-    {
+        of raster: RasterContents, _ readOptions: ReadOptions, _ files: SceneFiles, called address: String
+    ) -> SceneDraft? {
         var draft = SceneDraft(address: address, about: Acquisition(id: raster.stem, sensor: .plain))
-        draft.about.evidence = wishes.product == nil ? .none : .request
+        draft.about.evidence = readOptions.product == nil ? .none : .request
         let places = files.names(above: raster.path)
-        if let product = wishes.product, product.isDescribed {
+        if let product = readOptions.product, product.isProfileDefined {
             draft.about.describe(as: product, product.files.match(raster.stem))
+            // The draft is unnamed if its file name fits no pattern of the requested product.
             draft.isUnnamed = product.files.match(raster.stem) == nil
         }
         draft.about.date = draft.about.date ?? NamedDate.of(places)
-        draft.otherBands = raster.layers.map { NameWords($0.label).identifier }.filter(BandWords.isBand)
-        draft.sources = sources(in: raster, wishes, byNumber: true)
+        draft.otherBands = raster.layers.map { NameWords($0.label).identifier }.filter(FormulaNames.isBand)
+        draft.sources = sources(in: raster, readOptions, byNumber: true)
         guard raster.layers.count == 1 else { return draft.sources.isEmpty ? nil : draft }
-        let named = word(in: raster.stem, wishes)
+        let named = bandIdentifier(in: raster.stem, readOptions)
         if let named, draft.sources.isEmpty {
             draft.sources[named.word] = raster.layers[0].source
             draft.sources[named.word]?.isQualified =
@@ -48,16 +49,18 @@ enum PlainScenes {
         } else if draft.sources.isEmpty, name(of: raster.stem) == "b1" {
             // A file that is named by its date alone has the band that its folder names.
             let folder = places.dropFirst().first { name(of: $0) != "b1" } ?? ""
-            if let word = word(in: folder, wishes)?.word ?? (wishes.words == nil ? "b1" : nil) {
+            if let word = bandIdentifier(in: folder, readOptions)?.word
+                ?? (readOptions.identifiers == nil ? "b1" : nil)
+            {
                 draft.sources[word] = raster.layers[0].source
             }
         }
         let rest = Array(
             raster.stem.utf8.enumerated().filter { named?.range.contains($0.offset) != true }.map(\.element))
         if named != nil {
-            // Where all bands are listed, `Lai_500m` and `FparLai_QC` are of one scene.
+            // When all bands are listed, `Lai_500m` and `FparLai_QC` must form one scene.
             let shared =
-                wishes.words != nil
+                readOptions.identifiers != nil
                 ? NameWords.joined(rest)
                 : NameWords(NameWords.joined(rest)).words.filter { !$0.hasSuffix("0m") }.joined(
                     separator: "_")
@@ -66,43 +69,48 @@ enum PlainScenes {
         return draft.sources.isEmpty ? nil : draft
     }
 
-    /// The longest of the request's words that a file's name contains, or the file's `name`.
+    /// Returns the longest identifier of the formulas that a file name contains, or else its `name(of:)`.
     ///
-    /// - Parameter other: a file of the same scene; what both names have is no part of a band's.
-    static func word(in stem: String, _ wishes: ReadingWishes, beside other: String = "") -> (
+    /// - Parameter other: a file of the same scene. Words in both names are not part of the band name.
+    static func bandIdentifier(in stem: String, _ readOptions: ReadOptions, beside other: String = "") -> (
         word: String, range: Range<Int>
     )? {
-        guard wishes.words?.isEmpty != true else { return nil }
-        let (words, own) = (NameWords(stem), name(of: stem, beside: other))
+        guard readOptions.identifiers?.isEmpty != true else { return nil }
+        let (words, bandName) = (NameWords(stem), name(of: stem, beside: other))
         let found = words.longest(
-            of: (wishes.words ?? [own]).filter { !BandWords.dates.contains($0) || $0 == own }.sorted()
+            of: (readOptions.identifiers ?? [bandName]).filter {
+                !FormulaNames.dates.contains($0) || $0 == bandName
+            }
+            .sorted()
         ) { [NameWords($0)] }
         return found.map { ($0.thing, $0.range) }
-            ?? (own != "b1" && wishes.words?.contains(own) != false ? (own, 0..<0) : nil)
+            ?? (bandName != "b1" && readOptions.identifiers?.contains(bandName) != false
+                ? (bandName, 0..<0) : nil)
     }
 
-    /// The files of a folder that may have what the request names. Where names say it, the others are not
-    /// opened; and beside `lai_2020.tif`, `lai_error_2020.tif` is something else.
-    static func wanted(among names: [String], _ wishes: ReadingWishes) -> [String] {
-        guard wishes.words != nil else { return names }
-        let said = names.compactMap { name in
-            word(in: BandFileName.stem(name), wishes).map { (name, $0.word) }
+    /// Returns the files that may hold the requested bands. If the names settle this, other files are not
+    /// opened. An exact match such as `lai_2020.tif` excludes `lai_error_2020.tif`.
+    static func candidateFiles(among names: [String], _ readOptions: ReadOptions) -> [String] {
+        guard readOptions.identifiers != nil else { return names }
+        let filesWithBand = names.compactMap { name in
+            bandIdentifier(in: BandFileName.stem(name), readOptions).map { (file: name, band: $0.word) }
         }
-        let exact = Set(said.filter { undated($0.0) == $0.1 }.map(\.1))
-        let meant = said.filter { !exact.contains($0.1) || undated($0.0) == $0.1 }
-        let isWhole = wishes.words?.subtracting(BandWords.dates).isSubset(of: meant.map(\.1)) == true
-        return isWhole && !meant.isEmpty ? meant.map(\.0) : names
+        let exact = Set(filesWithBand.filter { undated($0.file) == $0.band }.map(\.band))
+        let bestMatches = filesWithBand.filter { !exact.contains($0.band) || undated($0.file) == $0.band }
+        let coversAllBands =
+            readOptions.identifiers?.subtracting(FormulaNames.dates).isSubset(of: bestMatches.map(\.band))
+            == true
+        return coversAllBands && !bestMatches.isEmpty ? bestMatches.map(\.file) : names
     }
 
-    /// What a file's name is without its date, as an expression writes it.
+    /// Returns a file name without its date, as an identifier.
     static func undated(_ name: String) -> String {
         NameWords(BandFileName.stem(name)).words.filter { word in
             word.wholeMatch(of: compiled(/(?:doy|a)?[0-9]+(?:t[0-9]+z?)?|nc4?/)) == nil
         }.joined(separator: "_")
     }
 
-    /// What an expression may call the only band of a file: the words of its name that are no date, tile or
-    /// version.
+    /// Derives the name of a file's only band from the file name, omitting dates, tiles and versions.
     static func name(of file: String, beside other: String = "") -> String {
         let shared = NameWords(other).words + ["nc", "nc4", "doy"] + NamedDate.monthWords
         let words = NameWords(BandFileName.stem(file)).words.filter { word in
@@ -116,13 +124,13 @@ enum PlainScenes {
         return words.isEmpty ? "b1" : words.joined(separator: "_")
     }
 
-    /// What a reader is told who names no band of a file.
-    static func offer(_ raster: RasterContents) -> String {
+    /// Suggests band names to a user whose request matches no band of a file.
+    static func bandSuggestion(_ raster: RasterContents) -> String {
         var names = raster.layers.enumerated().map { place, layer in
-            let own = NameWords(layer.label).identifier
-            return BandWords.isBand(own) ? own : "b\(layer.number ?? place + 1)"
+            let identifier = NameWords(layer.label).identifier
+            return FormulaNames.isBand(identifier) ? identifier : "b\(layer.number ?? place + 1)"
         }
         if names == ["b1"] { names = [name(of: raster.stem)] }
-        return "or use plain numbers: `indices=\(names.prefix(8).joined(separator: ","))`"
+        return "or use the values as stored: `indices=\(names.prefix(8).joined(separator: ","))`"
     }
 }

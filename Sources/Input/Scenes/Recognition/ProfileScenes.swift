@@ -1,62 +1,69 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Requests
 
-/// Files of the products that a profile alone describes. Each file gives a part of a scene, and
-/// `SceneDraft.joined` makes scenes of them.
-struct DescribedScenes {
-    let wishes: ReadingWishes
+/// Reads scenes of products that are defined entirely by a YAML profile, such as MODIS and HLS. Each file
+/// yields a part of a scene, and `SceneDraft.joined` merges the parts. A draft is a scene as known from names
+/// and metadata.
+struct ProfileScenes {
+    let readOptions: ReadOptions
     let files: SceneFiles
-    /// Of the request: band name → band number.
+    /// The request's mapping from band names to band numbers.
     var bands: [String: Int] = [:]
 
-    /// A file that has a product's name.
-    private struct File {
+    /// A file and a product to which it may belong.
+    private struct Candidate {
         let product: Product
         let path: String
         let match: NamePattern.Match?
-        /// Whether the match is that of its folder's name.
-        let isOfFolder: Bool
+        /// Whether the pattern matched the folder's name rather than the file's.
+        let matchesFolder: Bool
         let words: NameWords
     }
 
-    /// The scenes of a folder's files; empty when none is of such a product.
+    /// Returns the scenes in a folder, or nothing if no file matches a profile.
     func drafts(of names: [String], in folder: String, called address: String) throws -> [SceneDraft] {
         let named = names.filter(BandFileName.isRaster).map { candidates(SourceAddress.join(folder, $0)) }
         var parts: [SceneDraft] = []
-        var others: [[File]] = []
+        var unidentified: [[Candidate]] = []
+        // Strays are files whose names match no pattern of a user's profile.
         var strays: [SceneDraft] = []
-        let isStrict = wishes.product?.isBuiltIn == false && named.joined().contains { $0.match != nil }
+        let requiresNameMatch =
+            readOptions.product?.isBuiltIn == false && named.joined().contains { $0.match != nil }
         for files in named where !files.isEmpty {
-            if isStrict, files[0].match == nil, files[0].product.mask(named: files[0].words) == nil {
+            if requiresNameMatch, files[0].match == nil, files[0].product.mask(named: files[0].words) == nil {
                 strays.append(draft(files[0], [:], without: nil, called: files[0].path))
-            } else if let part = try files.lazy.compactMap({ try byName($0, called: address) }).first {
+            } else if let part = try files.lazy.compactMap({ try draftFromName($0, called: address) }).first {
                 parts.append(part)
             } else {
-                others.append(files)
+                unidentified.append(files)
             }
         }
-        // Angles and flags lie beside the files of bands, and need not be opened.
+        // The remaining files of a recognised product hold angles and flags, and need not be opened.
         let complete = Set(parts.filter(\.hasBands).map(\.about.product))
-        for files in others where !files.contains(where: { complete.contains($0.product) }) {
-            parts += try byContents(files, called: address)
+        for files in unidentified where !files.contains(where: { complete.contains($0.product) }) {
+            parts += try draftsFromContents(files, called: address)
         }
-        let some = parts.first(where: \.hasBands)?.sources.values.map(\.name).min() ?? ""
-        parts += others.joined().filter { complete.contains($0.product) }.compactMap {
-            byWord($0, beside: some, called: address)
+        let bandFileName = parts.first(where: \.hasBands)?.sources.values.map(\.name).min() ?? ""
+        parts += unidentified.joined().filter { complete.contains($0.product) }.compactMap {
+            draftOfUnlistedBand($0, beside: bandFileName, called: address)
         }
         let scenes = SceneDraft.joined(parts).filter(\.hasBands)
         return scenes.isEmpty ? [] : scenes + strays
     }
 
-    /// What one file gives: a scene for each of its dates, or a part of one; empty when it is of no such
-    /// product. Its mask is looked for beside it.
+    /// Returns a scene, or a part of one, for each date in a file, or nothing if the file matches no profile.
+    /// The scene's mask is looked up in the same folder.
     func drafts(ofFile path: String, called address: String) throws -> [SceneDraft] {
         let named = candidates(path)
         guard !named.isEmpty else { return [] }
-        if let mask = try named.lazy.compactMap({ try byName($0, called: address) }).first, !mask.hasBands {
+        if let mask = try named.lazy.compactMap({ try draftFromName($0, called: address) }).first,
+            !mask.hasBands
+        {
             return [mask]
         }
-        return try byContents(named, called: address).map { draft in
+        return try draftsFromContents(named, called: address).map { draft in
             guard draft.sources[BandName.classification] == nil, draft.about.product?.masks.isEmpty == false,
                 SourceAddress.isLocal(path)
             else { return draft }
@@ -64,35 +71,36 @@ struct DescribedScenes {
             let masks = files.names(in: folder, beginning: String(draft.about.id.prefix(15)))
                 .filter(BandFileName.isRaster).flatMap { candidates(SourceAddress.join(folder, $0)) }
                 .filter { $0.product == draft.about.product && $0.product.mask(named: $0.words) != nil }
-            let parts = try masks.compactMap { try byName($0, called: address) }.filter {
+            let parts = try masks.compactMap { try draftFromName($0, called: address) }.filter {
                 $0.whole == draft.whole
             }
             return SceneDraft.joined([draft] + parts)[0]
         }
     }
 
-    /// Whether a file's own name is that of a part of such a product.
+    /// Returns whether the file's name, rather than its folder's, matches a profile.
     func isNamed(_ path: String) -> Bool {
-        candidates(path).contains { $0.match != nil && !$0.isOfFolder }
+        candidates(path).contains { $0.match != nil && !$0.matchesFolder }
     }
 
-    private func candidates(_ path: String) -> [File] {
+    private func candidates(_ path: String) -> [Candidate] {
         let name = SourceAddress.name(of: SubdatasetName(path)?.file ?? path)
         let stem = String(name[..<(name.lastIndex(of: ".") ?? name.endIndex)])
         let folder = SourceAddress.name(of: SourceAddress.folder(of: path))
-        return (wishes.product.map { $0.isDescribed ? [$0] : [] } ?? Product.described).compactMap {
-            product in
-            let own = product.files.match(stem)
-            let match = own ?? product.files.match(folder)
-            guard match != nil || wishes.product != nil else { return nil }
-            return File(
-                product: product, path: path, match: match, isOfFolder: own == nil,
-                words: NameWords(own?[.band] ?? stem))
-        }
+        return (readOptions.product.map { $0.isProfileDefined ? [$0] : [] } ?? Product.profileDefined)
+            .compactMap {
+                product in
+                let fileMatch = product.files.match(stem)
+                let match = fileMatch ?? product.files.match(folder)
+                guard match != nil || readOptions.product != nil else { return nil }
+                return Candidate(
+                    product: product, path: path, match: match, matchesFolder: fileMatch == nil,
+                    words: NameWords(fileMatch?[.band] ?? stem))
+            }
     }
 
-    /// The band or the mask that a file's name says; nil where it says none.
-    private func byName(_ file: File, called address: String) throws -> SceneDraft? {
+    /// Returns a draft with the band or mask that a file's name identifies, or nil if it identifies none.
+    private func draftFromName(_ file: Candidate, called address: String) throws -> SceneDraft? {
         let product = file.product
         let band = file.words.longest(of: product.bands, \.names)
         let mask = file.words.longest(of: product.masks, \.names)
@@ -101,13 +109,14 @@ struct DescribedScenes {
             source.mask = mask.thing
             return draft(file, [BandName.classification: source], without: mask.range, called: address)
         }
-        guard let band, file.words.longest(of: product.stack, { [$0] }) == nil, try fits(file) else {
+        guard let band, file.words.longest(of: product.stack, { [$0] }) == nil, try hasExpectedType(file)
+        else {
             return nil
         }
         source.isQualified = file.words.isQualified(band.range)
         var sources = [band.thing.name: source]
-        // The request may call it by more of its name.
-        if let word = file.words.longest(of: (wishes.words ?? []).sorted(), { [NameWords($0)] }),
+        // The request may refer to the band by a longer part of the file name.
+        if let word = file.words.longest(of: (readOptions.identifiers ?? []).sorted(), { [NameWords($0)] }),
             product[word.thing] == nil, word.range.overlaps(band.range),
             !source.isQualified || word.range.upperBound > band.range.upperBound
         {
@@ -116,33 +125,35 @@ struct DescribedScenes {
         return draft(file, sources, without: band.range, called: address)
     }
 
-    /// A band that the profile does not list and the request names, such as an angle.
-    private func byWord(_ file: File, beside other: String, called address: String) -> SceneDraft? {
+    /// Returns a draft for a band that the request names but the profile does not list, such as an angle.
+    private func draftOfUnlistedBand(_ file: Candidate, beside other: String, called address: String)
+        -> SceneDraft?
+    {
         let name = file.match?[.band] ?? BandFileName.stem(SourceAddress.name(of: file.path))
-        guard let (word, range) = PlainScenes.word(in: name, wishes, beside: other),
-            file.product[word] == nil, BandWords.usualBands(of: word).isEmpty
+        guard let (word, range) = PlainScenes.bandIdentifier(in: name, readOptions, beside: other),
+            file.product[word] == nil, FormulaNames.defaultBands(of: word).isEmpty
         else { return nil }
         return draft(file, [word: SceneDraft.Source(address: file.path)], without: range, called: address)
     }
 
-    private func fits(_ file: File) throws -> Bool {
-        guard let sample = file.product.sample, wishes.product == nil else { return true }
+    private func hasExpectedType(_ file: Candidate) throws -> Bool {
+        guard let sample = file.product.sample, readOptions.product == nil else { return true }
         let stored = try files.info(file.path).bands[0].sample
         return stored == sample || !stored.isInteger && !sample.isInteger
     }
 
-    /// What the first product that fits finds in a file, by descriptions and numbers, else by its name.
-    private func byContents(_ named: [File], called address: String) throws -> [SceneDraft] {
-        let raster = try RasterContents(named[0].path, in: files, wishes)
+    /// Reads a file as the first product that fits its band descriptions, band numbers or name.
+    private func draftsFromContents(_ named: [Candidate], called address: String) throws -> [SceneDraft] {
+        let raster = try RasterContents(named[0].path, in: files, readOptions)
         for file in named {
             let (product, labels) = (file.product, raster.layers.map { NameWords($0.label) })
-            if raster.layers.count == 1, bands.isEmpty, let part = try byName(file, called: address) {
+            if raster.layers.count == 1, bands.isEmpty, let part = try draftFromName(file, called: address) {
                 return try raster.steps(of: part)
             }
             let isStack = product.stack.isEmpty || file.words.longest(of: product.stack, { [$0] }) != nil
             let count = product.bands.compactMap(\.number).max()
-            guard wishes.product != nil || isStack && raster.layers.count >= count ?? 0,
-                try raster.hasVariables || fits(file)
+            guard readOptions.product != nil || isStack && raster.layers.count >= count ?? 0,
+                try raster.hasVariables || hasExpectedType(file)
             else { continue }
             var sources = try raster.sources(bands, called: address)
             if bands.isEmpty {
@@ -154,7 +165,7 @@ struct DescribedScenes {
                 }
             }
             if sources.isEmpty, raster.layers.count == 1, !product.bands.isEmpty, file.match != nil,
-                !file.isOfFolder, let part = byWord(file, beside: "", called: address)
+                !file.matchesFolder, let part = draftOfUnlistedBand(file, beside: "", called: address)
             {
                 return try raster.steps(of: part)
             }
@@ -164,16 +175,17 @@ struct DescribedScenes {
                 sources[BandName.classification]?.mask = product.mask(named: labels[place])
             }
             sources.merge(
-                PlainScenes.sources(in: raster, wishes, byNumber: false).filter { product[$0.key] == nil }
-            ) { own, _ in own }
+                PlainScenes.sources(in: raster, readOptions, byNumber: false).filter {
+                    product[$0.key] == nil
+                }
+            ) { existing, _ in existing }
             let stack = file.words.longest(of: product.stack, { [$0] })?.range
             return try raster.steps(of: draft(file, sources, without: stack, called: address))
         }
         return []
     }
 
-    /// The places of a product's bands among some descriptions. One that is nothing but a band's name goes
-    /// before one that contains it.
+    /// Returns the index of each product band among the labels. An exact match precedes a partial one.
     static func sources(_ labels: [NameWords], of product: Product) -> [String: Int] {
         var found: [String: Int] = [:]
         for isExact in [true, false] {
@@ -189,23 +201,23 @@ struct DescribedScenes {
         return found
     }
 
-    /// - Parameter band: the bytes of the name that say what the file holds.
+    /// - Parameter band: the byte range of the file name that identifies the band.
     private func draft(
-        _ file: File, _ sources: [String: SceneDraft.Source], without band: Range<Int>?,
+        _ file: Candidate, _ sources: [String: SceneDraft.Source], without band: Range<Int>?,
         called address: String
     ) -> SceneDraft {
         let (places, folder) = (files.names(above: file.path), SourceAddress.folder(of: file.path))
         let rest = BandFileName.stem(places[0]).utf8.enumerated().filter { band?.contains($0.offset) != true }
-        let isInside = !file.isOfFolder && file.match?[.band] == nil
+        let isInside = !file.matchesFolder && file.match?[.band] == nil
         var id = file.match?.identity(without: isInside ? band : nil) ?? ""
         // A folder with a product's name may hold several dates.
-        if file.isOfFolder, file.match?.stamp == nil || id.isEmpty {
-            let own = NameWords.joined(rest.map(\.element))
-            id = own.isEmpty ? SourceAddress.name(of: folder) : own
+        if file.matchesFolder, file.match?.stamp == nil || id.isEmpty {
+            let fileID = NameWords.joined(rest.map(\.element))
+            id = fileID.isEmpty ? SourceAddress.name(of: folder) : fileID
         }
         var about = Acquisition(id: id, sensor: file.product.sensor)
         about.describe(as: file.product, file.match)
-        about.evidence = wishes.product == nil ? .name : .request
+        about.evidence = readOptions.product == nil ? .name : .request
         about.date = about.date ?? NamedDate.of(places)
         var draft = SceneDraft(address: address, about: about, sources: sources)
         draft.whole = SourceAddress.join(folder, id)
@@ -215,11 +227,11 @@ struct DescribedScenes {
 }
 
 extension Acquisition {
-    /// Takes what a product's profile, and its pattern for the scene's name, tell.
+    /// Sets the product, and the tile, date and datatake that its name pattern captured.
     mutating func describe(as product: Product, _ match: NamePattern.Match?) {
         (self.product, sensor) = (product, product.sensor)
         tile = match?[.tile] ?? tile
         date = date ?? match?.stamp.flatMap(Timestamp.seconds).map { SceneDate($0, .profile) }
-        if product.passes?.namesDatatake == true, match?[.hh] != nil { datatake = match?.stamp }
+        if product.passes?.hasDatatakeInName == true, match?[.hh] != nil { datatake = match?.stamp }
     }
 }

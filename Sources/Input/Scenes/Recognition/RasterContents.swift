@@ -1,33 +1,34 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Requests
 
-/// The bands of one file: those of its raster, or the rasters that it holds, as NetCDF, Zarr and HDF do.
+/// Lists the layers of one file: the bands of a raster, or the variables of a NetCDF, Zarr or HDF file.
 struct RasterContents {
     /// One band, perhaps with many dates.
     struct Layer {
-        /// Its description or the name of its variable; empty where it has none.
+        /// The band description or the variable name, which may be empty.
         let label: String
-        /// What `bands` and `b1` call it; nil: it has only its name.
+        /// The number that `bands` and names such as `b1` refer to, or nil if the layer has only a name.
         let number: Int?
         let source: SceneDraft.Source
     }
 
     let path: String
     private(set) var layers: [Layer] = []
-    /// Whether its layers are variables.
     private(set) var hasVariables = true
-    /// The description of its first band, where layers have only a part of it.
+    /// The full description of the first band, if the dates were stripped from the labels.
     private(set) var fullLabel: String?
     private let cubes: CubeScenes
     private var stack: DatedBands?
     private var warning: String?
 
-    /// - Throws: `SceneError` or `RasterError` when it is no raster that can be used.
-    init(_ path: String, in files: SceneFiles, _ wishes: ReadingWishes) throws {
-        (self.path, cubes) = (path, CubeScenes(files: files, wishes: wishes))
+    /// - Throws: `SceneError` or `RasterError` when it is not a raster that can be used.
+    init(_ path: String, in files: SceneFiles, _ readOptions: ReadOptions) throws {
+        (self.path, cubes) = (path, CubeScenes(files: files, readOptions: readOptions))
         let variables = try files.variables(of: path)
         guard variables.isEmpty else {
-            for member in variables { add(member, isAlone: variables.count == 1, wishes) }
+            for member in variables { add(member, isAlone: variables.count == 1, readOptions) }
             return
         }
         layers = try files.members(of: path).enumerated().map {
@@ -43,15 +44,16 @@ struct RasterContents {
                 label: $0.description ?? "", number: $0.number,
                 source: SceneDraft.Source(address: info.file.address, number: $0.number))
         }
-        if let dated = DatedBands(info) { fold(dated, wishes) }
+        if let dated = DatedBands(info) { groupBySeries(dated, readOptions) }
     }
 
-    private mutating func add(_ member: CubeFile.Member, isAlone: Bool, _ wishes: ReadingWishes) {
+    private mutating func add(_ member: CubeFile.Member, isAlone: Bool, _ readOptions: ReadOptions) {
         let (variable, levels) = (member.variable, member.variable.levels)
-        // Its own name stands for all levels, and gets a sentence about them.
+        // The bare variable name covers all levels. Using it gives a message that lists them.
         if levels.count == 1
-            || wishes.words != nil
-                && (!isAlone || wishes.words?.contains(NameWords(variable.name).identifier) == true)
+            || readOptions.identifiers != nil
+                && (!isAlone
+                    || readOptions.identifiers?.contains(NameWords(variable.name).identifier) == true)
         {
             layers.append(
                 Layer(
@@ -67,21 +69,23 @@ struct RasterContents {
     }
 
     /// Makes a layer of each series, unless the request names single bands of the file.
-    private mutating func fold(_ dated: DatedBands, _ wishes: ReadingWishes) {
-        let known = wishes.places(among: dated.series.map { NameWords($0.label) })
-        let single = wishes.places(
+    private mutating func groupBySeries(_ dated: DatedBands, _ readOptions: ReadOptions) {
+        let known = readOptions.bandIndices(among: dated.series.map { NameWords($0.label) })
+        let single = readOptions.bandIndices(
             among: layers.map { NameWords($0.label) } + layers.indices.map { NameWords("b\($0 + 1)") })
-        let named = wishes.words == nil ? [] : single.keys.filter { known[$0] == nil }
-        // One band has nothing to compare over time.
-        guard !wishes.assignsBands, named.isEmpty || named == ["b1"] && wishes.looksOverTime else {
-            if wishes.looksOverTime, dated.series.count < layers.count {
+        let named = readOptions.identifiers == nil ? [] : single.keys.filter { known[$0] == nil }
+        // A time series of `b1` means all dates, because a single band could not be compared over time.
+        guard !readOptions.assignsBands, named.isEmpty || named == ["b1"] && readOptions.needsTimeSeries
+        else {
+            if readOptions.needsTimeSeries, dated.series.count < layers.count {
                 let names = dated.series.prefix(8).map {
-                    $0.label.isEmpty ? "b1" : BandWords.written(NameWords($0.label).identifier)
+                    $0.label.isEmpty ? "b1" : FormulaNames.quotedIfNeeded(NameWords($0.label).identifier)
                 }
                 warning =
-                    "its bands are dates, and the job names single ones; to read all dates, "
-                    + "name \(names.joined(separator: ", "))"
+                    "its bands are dates, but the job uses individual bands by name; to read all dates, "
+                    + "use \(names.joined(separator: ", "))"
             }
+            warning = warning ?? dated.warning
             return
         }
         (stack, fullLabel) = (dated, layers[0].label)
@@ -90,16 +94,16 @@ struct RasterContents {
         }
     }
 
-    /// The file's name without its ending; of one raster in a file, that one's.
+    /// The name of the file or subdataset, without its extension.
     var stem: String {
         let name = SubdatasetName(path)?.variable ?? SourceAddress.name(of: path)
         guard let dot = name.lastIndex(of: "."), dot != name.startIndex else { return name }
         return String(name[..<dot])
     }
 
-    /// The layers that `bands` of a request assigns.
+    /// Returns the layers that the request's `bands` option selects by number.
     ///
-    /// - Throws: `SceneError` for a number that the file has not.
+    /// - Throws: `SceneError` for a band number that the file lacks.
     func sources(_ bands: [String: Int], called address: String) throws -> [String: SceneDraft.Source] {
         var sources: [String: SceneDraft.Source] = [:]
         for (name, number) in bands.sorted(by: { $0.key < $1.key }) {
@@ -116,18 +120,18 @@ struct RasterContents {
         return sources
     }
 
-    /// Its first layers for a message: `1 t2m, 2 tp`.
+    /// A list of the first layers for messages, such as `1 t2m, 2 tp`.
     var numbered: String {
         let all = layers.compactMap { layer in layer.number.map { "\($0) \(layer.label.onOneLine)" } }
         return all.prefix(8).joined(separator: ", ") + (all.count > 8 ? ", …" : "")
     }
 
-    /// A scene for each of its dates; the scene itself where it has none.
+    /// Returns one draft per date in the file, or a single draft if it has no time axis.
     ///
-    /// - Throws: `SceneError` for an axis of time that cannot be read.
+    /// - Throws: `SceneError` for a time axis that cannot be read.
     func steps(of draft: SceneDraft) throws -> [SceneDraft] {
         var draft = draft
-        // The name of the file has said its only band.
+        // A band that was identified by the file name refers to the file's only variable.
         for (name, source) in draft.sources where hasVariables && layers.count == 1 && source.address == path
         {
             draft.sources[name]?.address = layers[0].source.address

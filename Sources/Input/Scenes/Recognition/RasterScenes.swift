@@ -1,83 +1,87 @@
-import Mosaic
-import Raster
+import Basics
+import Products
+import Requests
 
-/// A single file as a scene, or as one for each of its dates: bands by `bands`, by their descriptions, or by
-/// the file's own name.
+/// Reads a single raster file as a scene, or as one scene per date. Bands are identified by the `bands`
+/// option, by their descriptions or by the file name. A draft is a scene as known from names and metadata.
 struct RasterScenes {
-    /// Of the request: band name → band number. In a file of several rasters it counts these.
+    /// The request's mapping from band names to band numbers, or to subdataset numbers in a container file.
     let bands: [String: Int]
-    let wishes: ReadingWishes
+    let readOptions: ReadOptions
     let files: SceneFiles
 
-    /// - Throws: `SceneError` when nothing tells which band is which, `NoScene` for a part of a product that
-    ///   is no band; `RasterError` when it cannot be read.
+    /// - Throws: `SceneError` if the bands cannot be identified, `NotAScene` for a product's auxiliary file,
+    ///   `RasterError` if the file cannot be read.
     func drafts(_ path: String, called address: String) throws -> [SceneDraft] {
-        try BandFolder.refusePacked([path], called: address)
-        let products = DescribedScenes(wishes: wishes, files: files, bands: bands)
-        let described = try products.drafts(ofFile: path, called: address)
-        guard described.isEmpty else { return described }
-        let raster = try RasterContents(path, in: files, wishes)
+        try BandFolder.rejectGzipped([path], called: address)
+        let products = ProfileScenes(readOptions: readOptions, files: files, bands: bands)
+        let profileDrafts = try products.drafts(ofFile: path, called: address)
+        guard profileDrafts.isEmpty else { return profileDrafts }
+        let raster = try RasterContents(path, in: files, readOptions)
         do {
             return try raster.steps(of: draft(raster, called: address))
         } catch let error as SceneError {
-            // A preview has bands, too.
-            if error.isAboutBands, !NoScene.isStray(path, in: files),
-                let plain = PlainScenes.draft(of: raster, wishes, files, called: address)
+            // Preview images have bands too, but must not become scenes.
+            if error.isAboutBands, !NotAScene.isStray(path, in: files),
+                let plain = PlainScenes.draft(of: raster, readOptions, files, called: address)
             {
                 return try raster.steps(of: plain)
             }
-            // Angles and flags lie beside the bands of a product.
-            // And heat lies beside rain.
-            let isOther =
-                error == unnamed(raster, address) && (raster.hasVariables || raster.layers.count == 1)
-            guard isOther || raster.layers.count == 1 && products.isNamed(path) else { throw error }
-            throw NoScene(address, error.description)
+            // Skip a product's angle and flag files, and variables that the job does not read, such as
+            // temperature beside precipitation.
+            let isUnusedVariable =
+                error == unnamedBandsError(raster, address)
+                && (raster.hasVariables || raster.layers.count == 1)
+            guard isUnusedVariable || raster.layers.count == 1 && products.isNamed(path) else { throw error }
+            throw NotAScene(address, error.description)
         }
     }
 
-    /// By the names that bands of reflectance have.
+    /// Identifies the bands by the usual names and codes of reflectance bands.
     private func draft(_ raster: RasterContents, called address: String) throws -> SceneDraft {
         let labels = raster.layers.map(\.label)
-        if let product = wishes.product, product.isDescribed {
+        if let product = readOptions.product, product.isProfileDefined {
             throw SceneError(
-                "cannot read scene \(address.onOneLine): its name and its bands are not those of "
+                "cannot read scene \(address.onOneLine): its file name and band names do not match "
                     + "\(product.title) (\(product.bandNames.joined(separator: ", "))); "
-                    + "assign them with `bands`",
+                    + "assign the bands with `bands`",
                 isAboutBands: product.bands.isEmpty)
         }
         let stack = try StackBands(
             labels, in: files.names(above: raster.path) + [raster.fullLabel].compactMap(\.self),
-            isNamed: !bands.isEmpty, as: wishes.product,
+            isNamed: !bands.isEmpty, as: readOptions.product,
             called: address)
         var draft = stack.draft(id: raster.stem, called: address)
         var numbers = bands.isEmpty ? stack.numbers : bands
-        if numbers.isEmpty, stack.owner.sensor == .earthDaily, labels.count >= 4 {
+        if numbers.isEmpty, stack.identity.sensor == .earthDaily, labels.count >= 4 {
             for band in Product.earthDaily.bands where band.number ?? 0 <= labels.count {
                 numbers[band.name] = band.number
             }
             draft.warnings.append("the bands have no names; assuming blue, green, red and nir in this order")
         }
-        guard !numbers.isEmpty else { throw unnamed(raster, address) }
+        guard !numbers.isEmpty else { throw unnamedBandsError(raster, address) }
         draft.sources =
             try bands.isEmpty
             ? numbers.mapValues { raster.layers[$0 - 1].source } : raster.sources(bands, called: address)
-        if bands.isEmpty { try CodeDoubt.check(draft, in: files) }
-        let own = PlainScenes.sources(in: raster, wishes, byNumber: false)
-        draft.sources.merge(own.filter { draft.about.product?.band($0.key) == nil }) { known, _ in known }
+        if bands.isEmpty { try BandCodeCheck.check(draft, in: files) }
+        let plainSources = PlainScenes.sources(in: raster, readOptions, byNumber: false)
+        draft.sources.merge(plainSources.filter { draft.about.product?.band($0.key) == nil }) { known, _ in
+            known
+        }
         for name in draft.sources.keys { draft.sources[name]?.evidence = stack.evidence }
-        draft.otherBands = labels.map { NameWords($0).identifier }.filter(BandWords.isBand)
+        draft.otherBands = labels.map { NameWords($0).identifier }.filter(FormulaNames.isBand)
         return draft
     }
 
-    private func unnamed(_ raster: RasterContents, _ address: String) -> SceneError {
+    private func unnamedBandsError(_ raster: RasterContents, _ address: String) -> SceneError {
         let names = raster.layers.map(\.label)
         let count = names.count == 1 ? "its band" : "its \(names.count) bands"
         let reason =
             names.allSatisfy(\.isEmpty)
-            ? "nothing names \(count)"
-            : "it has no band with a name of reflectance, but \(raster.numbered)"
+            ? "the file gives no name for \(count)"
+            : "none of its bands has the name of a reflectance band; it has \(raster.numbered)"
         return SceneError(
             "cannot read scene \(address.onOneLine): \(reason); assign them by number: `bands=red=N,nir=N`, "
-                + PlainScenes.offer(raster) + BandWords.pointer, isAboutBands: true)
+                + PlainScenes.bandSuggestion(raster) + FormulaNames.inspectHint, isAboutBands: true)
     }
 }

@@ -1,7 +1,8 @@
-import Mosaic
-import Raster
+import Basics
+import Files
+import Products
 
-/// What a Sentinel-2 product's own XML says (MTD_MSIL2A.xml, MTD_MSIL1C.xml and their older forms).
+/// Parses the metadata of a Sentinel-2 SAFE product (MTD_MSIL2A.xml, MTD_MSIL1C.xml and their older forms).
 struct SafeMetadata: Equatable {
     struct Granule: Equatable {
         var identifier: String
@@ -15,11 +16,11 @@ struct SafeMetadata: Equatable {
     var uri: String?
     var baseline: Double?
     var datatake: String?
-    /// Seconds since 1970, UTC.
+    /// The acquisition time in seconds since 1970, UTC.
     var acquired: Double?
-    /// Percent.
+    /// The cloud cover in percent.
     var cloudCover: Double?
-    /// DN for a reflectance of one.
+    /// The digital number (DN) that represents a reflectance of 1.
     var quantification: Double
     /// Offset in DN by band name (`B04`); empty in products before baseline 04.00, which have none.
     var offsets: [String: Double]
@@ -32,7 +33,7 @@ struct SafeMetadata: Equatable {
         "B01", "B02", "B03", "B04", "B05", "B06", "B07", "B08", "B8A", "B09", "B10", "B11", "B12",
     ]
 
-    /// - Throws: `SceneError` when the XML is no Sentinel-2 product's, or its numbers are none.
+    /// - Throws: `SceneError` if the XML is not that of a Sentinel-2 product, or has invalid numbers.
     init(_ root: MetadataElement, called name: String) throws {
         let shown = name.onOneLine
         switch root.name {
@@ -96,19 +97,19 @@ struct SafeMetadata: Equatable {
         return result
     }
 
-    /// The radiometry of a band by ESA's name. Since baseline 04.00 every product lists an offset for each
-    /// band; one that does not has lost it.
+    /// Returns the radiometry of a band, given by its ESA name. Since baseline 04.00, every product lists an
+    /// offset for each band, so a missing one means that the metadata are incomplete.
     func radiometry(of band: String) -> RadiometryEvidence.Metadata {
         .init(quantification: quantification, offset: offsets.isEmpty && !lostOffsets ? 0 : offsets[band])
     }
 
-    /// Whether the product should list offsets and lists none. 99.99 is the baseline of all that users
-    /// process themselves, with old versions of Sen2Cor too, which knew no offsets.
+    /// Whether the product should list offsets but does not. Baseline 99.99 is exempt: it marks all products
+    /// that users process themselves, even with old versions of Sen2Cor that had no offsets.
     var lostOffsets: Bool { offsets.isEmpty && (4..<90).contains(baseline ?? 0) }
 }
 
 extension Footprint {
-    /// Latitudes and longitudes in turn, as ESA writes them; nil when they are no outline.
+    /// Parses ESA's alternating latitudes and longitudes. Returns nil if they do not form a polygon.
     fileprivate init?(positions text: String) {
         let numbers = text.split(whereSeparator: \.isWhitespace).compactMap { Double($0) }
         self.init([stride(from: 0, to: numbers.count - 1, by: 2).map { [numbers[$0 + 1], numbers[$0]] }])
@@ -136,16 +137,15 @@ extension [MetadataElement] {
     }
 }
 
-/// What a granule's own XML says (MTD_TL.xml).
+/// Parses the metadata of a granule (MTD_TL.xml).
 struct GranuleMetadata: Equatable {
     var tile: String?
     /// Sensing time in seconds since 1970, UTC.
     var acquired: Double?
-    /// Percent.
+    /// The cloud cover in percent.
     var cloudCover: Double?
-    /// The beginning of the data strip.
+    /// The start time of the data strip.
     var strip: String?
-    /// Processing baseline.
     var baseline: Double?
 
     init(_ root: MetadataElement) {

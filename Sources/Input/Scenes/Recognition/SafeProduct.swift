@@ -1,9 +1,10 @@
-import Mosaic
-import Raster
+import Basics
+import Products
+import Requests
 
-/// A Sentinel-2 product in ESA's SAFE layout: a folder, or one inside a zip.
-struct SafeProduct {
-    /// What the user called it.
+/// Finds and reads Sentinel-2 products in ESA's SAFE layout, either unpacked or in a zip file.
+package struct SafeProduct {
+    /// The path as the user gave it, for messages.
     let address: String
     let folder: String
     /// The product's XML; nil when it is missing.
@@ -14,9 +15,9 @@ struct SafeProduct {
     /// product's XML. Empty when the path holds none.
     ///
     /// - Parameter depth: how far down to look; some programs unpack `X.zip` to `X.SAFE/X.SAFE`.
-    /// - Throws: `RasterError` when a folder cannot be listed, `SceneError` when one of several products is
-    ///   none: its scene would be missing without a word.
-    static func find(
+    /// - Throws: `RasterError` if a folder cannot be listed; `SceneError` if one of several products is
+    ///   empty, because its scene would otherwise be dropped silently.
+    package static func find(
         at path: String, called address: String, in files: SceneFiles = SceneFiles(), depth: Int = 2
     ) throws -> [SafeProduct] {
         func product(_ folder: String, metadata: String?) -> [SafeProduct] {
@@ -33,7 +34,7 @@ struct SafeProduct {
             return product(path, metadata: nil)
         }
         guard depth > 0 else { return [] }
-        let found = try productNames(among: names, inArchive: PeerAddress.isArchived(path)).map {
+        let found = try productNames(among: names, inArchive: Location(path).isArchived).map {
             name -> (name: String, products: [SafeProduct]) in
             var place = SourceAddress.join(path, name)
             if name.lowercased().hasSuffix(".zip") {
@@ -44,18 +45,17 @@ struct SafeProduct {
         }
         let products = found.flatMap(\.products)
         if !products.isEmpty,
-            let hollow = found.first(where: { $0.products.isEmpty && $0.name.hasPrefix("S2") })
+            let emptyProduct = found.first(where: { $0.products.isEmpty && $0.name.hasPrefix("S2") })
         {
             throw SceneError(
-                "cannot read scene \(SourceAddress.join(address, hollow.name).onOneLine): it "
+                "cannot read scene \(SourceAddress.join(address, emptyProduct.name).onOneLine): it "
                     + "has neither images nor the product's XML; restore it, or move it out of the "
                     + "folder")
         }
         return products
     }
 
-    /// Names in a folder that are products': `X.SAFE`, and zips of Sentinel-2 that are not unpacked beside
-    /// it.
+    /// Returns the names of the products in a folder: `X.SAFE`, and Sentinel-2 zips without an unpacked copy.
     private static func productNames(among names: [String], inArchive: Bool) -> [String] {
         let folders = names.filter {
             $0.lowercased().hasSuffix(".safe") && $0.lowercased() != "manifest.safe"
@@ -64,7 +64,7 @@ struct SafeProduct {
     }
 
     /// Names of zips of Sentinel-2 products that are not unpacked beside them.
-    static func archives(among names: [String], unpacked folders: [String]) -> [String] {
+    package static func archives(among names: [String], unpacked folders: [String]) -> [String] {
         let unpacked = Set(folders.map { $0.dropLast(".SAFE".count) })
         return names.filter { name in
             guard let match = name.wholeMatch(of: compiled(/(S2[A-Z]_.*?)(?i:\.safe)?(?i:\.zip)/)) else {
@@ -75,7 +75,7 @@ struct SafeProduct {
     }
 
     /// Whether a file name is that of a product's own XML, in the new or the old naming.
-    static func isProductXML(_ name: String) -> Bool {
+    package static func isProductXML(_ name: String) -> Bool {
         name.wholeMatch(of: compiled(/MTD_MSI(L1C|L2A)\.xml|S2[A-Z]_[A-Z]{4}_MTD_SAF(L1C|L2A)_.*\.xml/))
             != nil
     }
@@ -85,11 +85,11 @@ struct SafeProduct {
         return try files.list(folder).contains { files.isFolder("\(folder)/\($0)/IMG_DATA") }
     }
 
-    /// One draft a granule.
+    /// Returns one draft per granule.
     ///
     /// - Parameter metres: only images with pixels of this size, where the product has such copies.
     /// - Throws: `SceneError` or `RasterError` when the product's XML or folders cannot be read.
-    func drafts(metres: Int? = nil) throws -> [SceneDraft] {
+    package func drafts(metres: Int? = nil) throws -> [SceneDraft] {
         guard let metadata else { return try draftsByName() }
         let parsed = try SafeMetadata(files.xml(metadata), called: metadata)
         return try parsed.granules.map { granule in
@@ -105,16 +105,16 @@ struct SafeProduct {
         var warnings: [String] = []
         let (images, missing) = try imageFiles(granule, warnings: &warnings)
         let place = images.first.map { SourceAddress.folder(of: $0.path) } ?? folder
-        let own = try granuleMetadata(near: place, granule: granule.identifier, warnings: &warnings)
+        let granuleInfo = try granuleMetadata(near: place, granule: granule.identifier, warnings: &warnings)
         let name = product.uri ?? SourceAddress.name(of: folder)
         let ids = ProductName(granule.identifier)
         let isAlone = product.granules.count == 1
         let about = Acquisition(
             id: isAlone ? stem(name) : granule.identifier, sensor: .sentinel2, level: product.level,
-            acquired: own?.acquired ?? product.acquired,
-            cloudCover: (isAlone ? product.cloudCover : nil) ?? own?.cloudCover ?? product.cloudCover,
-            tile: own?.tile ?? ids.tile ?? ProductName(name).tile,
-            datatake: product.datatake ?? ProductName(name).datatake, strip: own?.strip,
+            acquired: granuleInfo?.acquired ?? product.acquired,
+            cloudCover: (isAlone ? product.cloudCover : nil) ?? granuleInfo?.cloudCover ?? product.cloudCover,
+            tile: granuleInfo?.tile ?? ids.tile ?? ProductName(name).tile,
+            datatake: product.datatake ?? ProductName(name).datatake, strip: granuleInfo?.strip,
             generated: ProductName(name).times.last.flatMap(Timestamp.seconds), baseline: product.baseline)
         var draft = SceneDraft(address: address, about: about, warnings: warnings)
         draft.footprint = isAlone ? product.footprint : nil
@@ -136,7 +136,7 @@ struct SafeProduct {
     private struct Image {
         var path: String
         var name: BandFileName
-        /// `B04`, as the product's XML counts bands.
+        /// The band's name in the product's XML, such as `B04`.
         var esaName: String
     }
 
@@ -149,7 +149,7 @@ struct SafeProduct {
         var (found, missing) = ([Image](), [String]())
         for band in finest.keys.sorted() {
             let files = listed.filter { $0.1.band == band }
-            if let image = try finestThere(files, of: granule) {
+            if let image = try finestExisting(files, of: granule) {
                 found.append(image)
             } else {
                 missing.append(band)
@@ -167,13 +167,13 @@ struct SafeProduct {
         let coarse = found.filter { $0.name.metres > finest[$0.name.band]!.file.metres }
         if !coarse.isEmpty {
             warnings.append(
-                "the finest files of \(coarse.map(\.name.band).joined(separator: ", ")) are "
+                "the highest-resolution files of \(coarse.map(\.name.band).joined(separator: ", ")) are "
                     + "missing; using coarser ones")
         }
         return (found, missing)
     }
 
-    private func finestThere(_ files: [(String, BandFileName)], of granule: SafeMetadata.Granule) throws
+    private func finestExisting(_ files: [(String, BandFileName)], of granule: SafeMetadata.Granule) throws
         -> Image?
     {
         var rest = files
@@ -192,8 +192,7 @@ struct SafeProduct {
             ?? ""
     }
 
-    /// Where an image of the XML lies: relative to the product, or, in old products, by its name in
-    /// `IMG_DATA`.
+    /// Finds an image that the XML lists: relative to the product, or in `IMG_DATA` for old products.
     private func locate(_ image: String, granule: String) throws -> String? {
         var places = [image]
         if !image.contains("/") {
@@ -215,7 +214,7 @@ struct SafeProduct {
         return nil
     }
 
-    /// The granule's XML, found upwards of its images; nil, with a warning, when it is missing.
+    /// Reads the granule's XML from a folder above its images. Returns nil, with a warning, if it is missing.
     private func granuleMetadata(
         near images: String, granule: String, warnings: inout [String]
     ) throws -> GranuleMetadata? {
@@ -241,7 +240,7 @@ struct SafeProduct {
 
     private func stem(_ name: String) -> String { name.hasSuffix(".SAFE") ? String(name.dropLast(5)) : name }
 
-    /// Granules by folder and file names alone: for products whose XML is missing.
+    /// Finds the granules by folder and file names alone, for products whose XML is missing.
     private func draftsByName() throws -> [SceneDraft] {
         let root = SourceAddress.join(folder, "GRANULE")
         let product = ProductName(SourceAddress.name(of: folder))
@@ -252,16 +251,16 @@ struct SafeProduct {
             let rasters = try BandFolder.names(in: place, files).filter(BandFileName.isRaster)
             let sources = BandFolder.finest(BandFolder.bandFiles(rasters, sensor: .sentinel2))
             let names = ProductName(granule)
-            var unsaid: [String] = []
-            let own = try granuleMetadata(near: place, granule: granule, warnings: &unsaid)
+            var ignoredWarnings: [String] = []
+            let granuleInfo = try granuleMetadata(near: place, granule: granule, warnings: &ignoredWarnings)
             let about = Acquisition(
                 id: stem(SourceAddress.name(of: folder)), sensor: .sentinel2,
                 level: product.level ?? names.level ?? (sources["scl"] == nil ? nil : "L2A"),
-                acquired: own?.acquired ?? product.times.first.flatMap(Timestamp.seconds),
-                cloudCover: own?.cloudCover, tile: own?.tile ?? names.tile ?? product.tile,
-                datatake: product.datatake, strip: own?.strip ?? names.strip ?? names.times.last,
+                acquired: granuleInfo?.acquired ?? product.times.first.flatMap(Timestamp.seconds),
+                cloudCover: granuleInfo?.cloudCover, tile: granuleInfo?.tile ?? names.tile ?? product.tile,
+                datatake: product.datatake, strip: granuleInfo?.strip ?? names.strip ?? names.times.last,
                 generated: product.times.last.flatMap(Timestamp.seconds),
-                baseline: own?.baseline ?? product.baseline ?? names.baseline)
+                baseline: granuleInfo?.baseline ?? product.baseline ?? names.baseline)
             var draft = SceneDraft(
                 address: address, about: about,
                 warnings: ["the product's XML is missing; bands and baseline are taken from file names"])

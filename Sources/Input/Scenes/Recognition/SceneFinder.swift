@@ -1,19 +1,27 @@
-import Mosaic
-import Raster
+import Basics
+import Files
+package import Products
 
-/// Finds out what lies at an address: a product, a folder of bands or of scenes, an item, a raster.
-struct SceneFinder {
-    /// Of the request: common band name → band number.
-    let bands: [String: Int]
-    let files: SceneFiles
-    var wishes = ReadingWishes()
+/// Detects what a path or URL holds (a product, a folder of bands or scenes, a STAC item or a raster), and
+/// passes it to the matching reader. A draft is a scene as known from names and metadata.
+package struct SceneFinder {
+    /// The request's mapping from common band names to band numbers.
+    package let bands: [String: Int]
+    package let files: SceneFiles
+    var readOptions = ReadOptions()
     /// Looks at the entries of a large folder in parallel.
-    var findMany: (([ScenePlace]) throws -> [Result<Found, any Error>])?
+    var findMany: (([SceneSearchPath]) throws -> [Result<Found, any Error>])?
 
-    typealias Found = (drafts: [SceneDraft], strays: [NoScene])
+    package init(bands: [String: Int], files: SceneFiles, readOptions: ReadOptions = ReadOptions()) {
+        self.bands = bands
+        self.files = files
+        self.readOptions = readOptions
+    }
 
-    /// Returns the scenes at a place of any kind.
-    func drafts(at place: ScenePlace) throws -> Found {
+    /// Strays are the paths that turned out to hold no scene.
+    package typealias Found = (drafts: [SceneDraft], strays: [NotAScene])
+
+    func drafts(at place: SceneSearchPath) throws -> Found {
         switch place.kind {
         case .named: try drafts(files.address(of: place.path), called: place.address)
         case .entry: try drafts(place.path, called: place.address, depth: place.depth)
@@ -23,10 +31,11 @@ struct SceneFinder {
 
     /// Returns the scenes at some entries of a folder, in their order.
     private func drafts(
-        at names: [String], in folder: String, called address: String, _ kind: ScenePlace.Kind, depth: Int = 0
+        at names: [String], in folder: String, called address: String, _ kind: SceneSearchPath.Kind,
+        depth: Int = 0
     ) throws -> Found {
         let places = names.map {
-            ScenePlace(
+            SceneSearchPath(
                 path: SourceAddress.join(folder, $0), address: SourceAddress.join(address, $0), kind: kind,
                 depth: depth)
         }
@@ -38,39 +47,38 @@ struct SceneFinder {
                 found.drafts += inner.drafts
                 found.strays += inner.strays
             } catch let error as SceneError where kind == .raster && error.isAboutBands {
-                found.strays.append(NoScene(place.address, error.description))
-            } catch let stray as NoScene {
+                found.strays.append(NotAScene(place.address, error.description))
+            } catch let stray as NotAScene {
                 found.strays.append(stray)
             }
         }
         return found
     }
 
-    /// What names and metadata tell of the scenes at one path, and what beside them is none.
+    /// Returns the scene drafts at a path, and the entries there that are not scenes.
     ///
-    /// - Parameter address: what messages call it: the path as the user wrote it.
-    /// - Throws: `NoScene` when nothing there is meant to be one; `SceneError` or `RasterError` when it
-    ///   cannot be read.
-    func drafts(_ path: String, called address: String) throws -> Found {
+    /// - Parameter address: the path as the user wrote it, for messages.
+    /// - Throws: `NotAScene` if the path holds no scene; `SceneError` or `RasterError` if it cannot be read.
+    package func drafts(_ path: String, called address: String) throws -> Found {
         if SourceAddress.isLocal(path) {
-            try files.refuseSpecial(
-                PeerAddress.isArchived(path) ? String(path.dropFirst("/vsizip/".count)) : path)
+            let location = Location(path)
+            try files.refuseSpecial(location.isArchived ? location.name : path)
         }
-        return try drafts(path, called: address, depth: ScenePlace.maxDepth)
+        return try drafts(path, called: address, depth: SceneSearchPath.maxDepth)
     }
 
     private func drafts(_ path: String, called address: String, depth: Int) throws -> Found {
-        // What an item's server answers tells whether there is one.
-        if path.hasPrefix("/vsicurl/"), SourceAddress.name(of: path).lowercased().hasSuffix(".json") {
+        // A remote item is fetched directly, since the response shows whether it exists.
+        if Location(path).fileSystem == .web, SourceAddress.name(of: path).lowercased().hasSuffix(".json") {
             return (try file(path, called: address), [])
         }
         var path = path
         // A folder may have such a name, too: some programs unpack into it.
-        let isArchive = SceneArchive.isNamed(SourceAddress.name(of: path))
+        let isArchive = SceneArchive.hasArchiveExtension(SourceAddress.name(of: path))
         if isArchive, !SourceAddress.isLocal(path) || !files.isFolder(path) {
             path = SourceAddress.archive(path)
         }
-        if let archive = PeerAddress.archive(path), files.isFile(archive) {
+        if let archive = Location(path).archive, files.isFile(archive) {
             try files.checkArchive(archive)
         }
         if CubeAddress.isZarr(path), !SourceAddress.isLocal(path) {
@@ -80,7 +88,7 @@ struct SceneFinder {
         if status?.isFolder ?? !SourceAddress.isLocal(path), files.isZarr(path) {
             return (try rasters.drafts(path, called: address), [])
         }
-        if status?.isFolder == true || PeerAddress.isArchived(path) && status == nil {
+        if status?.isFolder == true || Location(path).isArchived && status == nil {
             return try folder(path, called: address, depth: depth)
         }
         guard status != nil || !SourceAddress.isLocal(path) else {
@@ -88,18 +96,19 @@ struct SceneFinder {
                 "cannot read scene \(address.onOneLine): no such file or folder; check the "
                     + "path, or remove the scene from the job")
         }
-        // GDAL would go on saying that there is no such file, and not why.
+        // GDAL would otherwise repeat its cached "no such file" without the cause.
         if status == nil { files.forget(path) }
         if SourceAddress.name(of: path) == "mosaic.json" {
-            var stray = NoScene(address, "cannot use \(address.onOneLine): it is the item of a mosaic")
-            stray.results = try OwnResults.drafts(in: SourceAddress.folder(of: path), called: address, files)
+            var stray = NotAScene(address, "cannot use \(address.onOneLine): it is the item of a mosaic")
+            stray.results = try ResultScenes.drafts(
+                in: SourceAddress.folder(of: path), called: address, files)
             guard stray.results.isEmpty else { throw stray }
         }
         do {
             return (try file(path, called: address), [])
         } catch {
             guard try isStray(path) else { throw error }
-            throw NoScene(address, "\(error)")
+            throw NotAScene(address, "\(error)")
         }
     }
 
@@ -113,12 +122,12 @@ struct SceneFinder {
         }
         if !products.isEmpty { return (try products.flatMap { try $0.drafts() }, []) }
         do {
-            return (try FolderScenes.drafts(folder: path, called: address, in: files, wishes), [])
+            return (try FolderScenes.drafts(folder: path, called: address, in: files, readOptions), [])
         } catch let error as SceneError where error.isAboutBands {
             return try series(in: inner, called: address) ?? { throw error }()
-        } catch var stray as NoScene {
+        } catch var stray as NotAScene {
             if let found = try series(in: inner, called: address) { return found }
-            stray.results = try OwnResults.drafts(in: inner, called: address, files)
+            stray.results = try ResultScenes.drafts(in: inner, called: address, files)
             guard depth > 0, SourceAddress.isLocal(path) else { throw stray }
             let found = try scenes(in: inner, called: address, depth: depth - 1)
             guard
@@ -129,28 +138,28 @@ struct SceneFinder {
         }
     }
 
-    /// The scenes of a folder whose files are no bands of one scene, but each a scene or a part of one; nil
-    /// when none of them has a band that is known or wanted.
+    /// Reads a folder in which each file is a scene or a part of one. Returns nil if no file has a known or
+    /// requested band.
     private func series(in folder: String, called address: String) throws -> Found? {
         let all = try BandFolder.names(in: folder, files)
-        try BandFolder.refusePacked(all, called: address)
+        try BandFolder.rejectGzipped(all, called: address)
         let names = all.filter { name in
             (BandFileName.isRaster(name) || BandFolder.isContainer(name))
-                && !wishes.isMask(SourceAddress.join(folder, name))
+                && !readOptions.isMask(SourceAddress.join(folder, name))
         }
         let found = try drafts(
-            at: PlainScenes.wanted(among: names, wishes), in: folder, called: address, .raster)
+            at: PlainScenes.candidateFiles(among: names, readOptions), in: folder, called: address, .raster)
         if found.drafts.contains(where: \.hasBands) { return found }
-        // The names of such files say nothing of their variables.
+        // The names of containers such as NetCDF files do not reveal their variables.
         if let first = found.strays.first, names.allSatisfy(BandFolder.isContainer) {
-            throw NoScene(address, first.description)
+            throw NotAScene(address, first.description)
         }
         return nil
     }
 
-    private var rasters: RasterScenes { RasterScenes(bands: bands, wishes: wishes, files: files) }
+    private var rasters: RasterScenes { RasterScenes(bands: bands, readOptions: readOptions, files: files) }
 
-    /// The scenes of a folder that holds no band itself: one a folder.
+    /// Returns the scenes in the subfolders and archives of a folder without bands.
     private func scenes(in folder: String, called address: String, depth: Int) throws -> Found {
         let names = try files.list(folder)
         let archives = Set(SceneArchive.landsat(among: names, unpacked: names))
@@ -169,39 +178,41 @@ struct SceneFinder {
                 return try SafeProduct.find(at: path, called: address, in: files).flatMap { try $0.drafts() }
             }
             if try isJson(path) {
-                do { return try ItemScenes.drafts(file: path, called: address, in: files, wishes) } catch let
+                do {
+                    return try ItemScenes.drafts(file: path, called: address, in: files, readOptions)
+                } catch let
                     error as SceneError where error.isAboutBands
-                { throw NoScene(address, error.description) }
+                { throw NotAScene(address, error.description) }
             }
         }
         return try rasters.drafts(path, called: address)
     }
 
-    /// Whether a file that gives no scene was none in the first place.
+    /// Returns whether a file that failed to read is unrelated rather than a damaged scene.
     private func isStray(_ path: String) throws -> Bool {
         guard SourceAddress.isLocal(path), SubdatasetName(path) == nil else { return false }
         let folder = SourceAddress.folder(of: path)
-        let isNamed = SourceAddress.name(of: path).lowercased().hasSuffix("json")
-        if try isNamed || isJson(path) { return try !ItemScenes.holdsItems(path, in: files) }
+        let hasJsonExtension = SourceAddress.name(of: path).lowercased().hasSuffix("json")
+        if try hasJsonExtension || isJson(path) { return try !ItemScenes.holdsItems(path, in: files) }
         if files.status(SourceAddress.join(folder, "mosaic.json")) != nil,
             try BandFolder.mosaic(in: folder, files).contains(SourceAddress.name(of: path))
         {
             return true
         }
-        return NoScene.isStray(path, in: files)
+        return NotAScene.isStray(path, in: files)
     }
 
-    /// Whether a file is JSON: by its name, or, unless that is a raster's elsewhere, by its beginning. That
-    /// of a raster without a header of its own may be any byte, `{` too.
+    /// Detects JSON by the extension or, except for remote rasters, by the first bytes. One byte is not
+    /// enough, because a headerless raster may also start with `{`.
     private func isJson(_ path: String) throws -> Bool {
         let name = SourceAddress.name(of: path).lowercased()
         if name.hasSuffix(".json") || name.hasSuffix(".geojson") { return true }
         guard !BandFileName.isRaster(name) || SourceAddress.isLocal(path) else { return false }
         let start = try files.start(path, bytes: 64)
         let spaces = " \t\r\n".utf8
-        let marks = start.filter { !spaces.contains($0) }.prefix(2)
-        return marks.first == UInt8(ascii: "{")
-            && [UInt8(ascii: "\""), UInt8(ascii: "}")].contains(marks.last)
+        let firstCharacters = start.filter { !spaces.contains($0) }.prefix(2)
+        return firstCharacters.first == UInt8(ascii: "{")
+            && [UInt8(ascii: "\""), UInt8(ascii: "}")].contains(firstCharacters.last)
             && start.allSatisfy { $0 >= 32 && $0 != 127 || spaces.contains($0) }
     }
 }

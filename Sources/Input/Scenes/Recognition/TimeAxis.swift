@@ -1,15 +1,17 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Requests
 
-/// The dates of a cube, by the CF conventions (version 1.11, section 4.4).
+/// Decodes the time axis of a data cube according to the CF conventions (version 1.11, section 4.4).
 enum TimeAxis {
-    private static let lengths: [String: Double] = [
+    private static let secondsPerUnit: [String: Double] = [
         "nanosecond": 1e-9, "microsecond": 1e-6, "millisecond": 1e-3, "second": 1, "sec": 1, "s": 1,
-        "minute": 60,
+        "nsec": 1e-9, "usec": 1e-6, "msec": 1e-3, "minute": 60,
         "min": 60, "hour": 3600, "hr": 3600, "h": 3600, "day": 86_400, "d": 86_400, "week": 604_800,
     ]
 
-    /// The years 1 to 9999.
+    /// The range of valid times: the years 1 to 9999, in seconds since 1970.
     static let possible = -62_135_596_800.0..<253_402_300_800
 
     /// The date of each step; nil for units, a calendar or values that are not understood.
@@ -24,72 +26,83 @@ enum TimeAxis {
             let (start, end) = (
                 min(bounds[2 * step], bounds[2 * step + 1]), max(bounds[2 * step], bounds[2 * step + 1])
             )
-            // Bounds that do not hold their time are left from before a calculation.
+            // Bounds that neither start nor end at the step's time may be stale after processing.
             return time == start || time == end
                 ? SceneDate(start, until: end - 1, .file) : SceneDate(time, .file)
         }
     }
 
-    /// What the summary says of how its dates were read.
+    /// Returns notes for the job summary on how the dates were interpreted.
     static func notes(on axis: CubeVariable.Axis) -> [String] {
         var notes: [String] = []
         if let bounds = axis.bounds, bounds[0] < bounds[1], bounds[1] == axis.values.first {
-            notes.append("time: stamped at the end of each step, and dated by the beginning of its bounds")
+            notes.append(
+                "time: the timestamps mark the end of each step, so the start of the step's time bounds is "
+                    + "used as the date")
         }
         if let name = axis.calendar?.lowercased(), !name.hasSuffix("gregorian"), name != "standard" {
-            notes.append("time: the dates as the calendar \(name.onOneLine) names them")
+            notes.append("time: dates are taken unchanged from the calendar \(name.onOneLine)")
         }
         return notes
     }
 
     private static func seconds(_ all: [Double], in units: String?, _ calendar: Calendar) -> [Double]? {
         let values = all.filter { abs($0) < 9.2e18 }
-        // CDO writes dates themselves.
+        // CDO can write absolute dates instead of offsets.
         let times =
             units?.hasPrefix("day as %Y%m%d") == true
             ? values.compactMap { value in
                 Timestamp.seconds("\(Int(value))").map { $0 + (value - value.rounded(.down)) * 86_400 }
             }
-            : counted(values, in: units, calendar)
+            : secondsSinceReference(values, in: units, calendar)
         return times.count == all.count && times.allSatisfy(possible.contains)
             ? times.map { $0.rounded() } : nil
     }
 
-    private static func counted(_ values: [Double], in units: String?, _ calendar: Calendar) -> [Double] {
-        let form = compiled(
+    private static func secondsSinceReference(_ values: [Double], in units: String?, _ calendar: Calendar)
+        -> [Double]
+    {
+        let pattern = compiled(
             #/
             \s* ([a-z]+?) s? \s+ since \s+ (\d{1,4}) (?:-(\d\d?))? (?:-(\d\d?))?
             (?:[t\s]+ (\d\d?) (?::(\d\d?))? (?::([\d.]+))?)?
-            \s* (?:z|utc|gmt|([+-]\d\d?):?(\d\d)?)? \s*
+            \s* (?:z|utc|gmt)? \s* (?:([-+\s]\d\d?):?(\d\d)?)? \s*
             /#)
-        guard let found = units?.lowercased().wholeMatch(of: form) else { return [] }
+        let text = units?.lowercased().replacing(compiled(/since\s+(\d{4})\/?(\d\d)\/?(\d\d)/)) {
+            "since \($0.1)-\($0.2)-\($0.3)"
+        }
+        .replacing(compiled(/^\s*([mun])s\s/)) { "\($0.1)sec " }
+        guard let found = text?.wholeMatch(of: pattern) else { return [] }
         func part(_ text: Substring?, _ usual: Int = 0) -> Int { text.flatMap { Int($0) } ?? usual }
         let (unit, year, month, day) = (String(found.1), part(found.2), part(found.3, 1), part(found.4, 1))
-        let zone = part(found.8) * 60 + (found.8?.first == "-" ? -1 : 1) * part(found.9)
-        let clock =
+        let zone =
+            part(found.8?.drop(while: \.isWhitespace)) * 60 + (found.8?.first == "-" ? -1 : 1) * part(found.9)
+        let timeOfDay =
             Double(part(found.5) * 3600 + (part(found.6) - zone) * 60) + (found.7.flatMap { Double($0) } ?? 0)
         guard (1...12).contains(month), (1...31).contains(day) else { return [] }
         return values.compactMap { value -> Double? in
-            // Months have no one length: whole ones are those of the calendar.
+            // Months vary in length, so whole months are counted in the calendar.
             guard let months = ["month": 1.0, "year": 12][unit].map({ $0 * value }) else {
-                return lengths[unit].flatMap { calendar.time(year, month, day, plus: clock + value * $0) }
+                return secondsPerUnit[unit].flatMap {
+                    calendar.time(year, month, day, plus: timeOfDay + value * $0)
+                }
             }
             guard abs(months) < 120_000 else { return nil }
             let (whole, part) = (Int(months.rounded(.down)), months - months.rounded(.down))
             let count = year * 12 + month - 1 + whole
             return count < 0
-                ? nil : calendar.time(count / 12, count % 12 + 1, day, plus: clock + part * 30 * 86_400)
+                ? nil : calendar.time(count / 12, count % 12 + 1, day, plus: timeOfDay + part * 30 * 86_400)
         }
 
     }
 
     private enum Calendar {
-        /// Julian before 15 October 1582, as "hours since 1-1-1" of old reanalyses means it.
+        /// Dates before 15 October 1582 are Julian, as in "hours since 1-1-1" of old reanalyses.
         case standard
         case proleptic
         /// Every fourth year has a 29 February.
         case julian
-        /// Of climate models: all years have these months.
+        /// Every year has these month lengths, as in climate models.
         case fixed([Int])
 
         init?(_ name: String) {
@@ -105,18 +118,18 @@ enum TimeAxis {
             }
         }
 
-        /// So many seconds after a date. A day that the real month has not is its last one.
+        /// Adds seconds to a date. A day beyond the end of the real month becomes its last day.
         func time(_ year: Int, _ month: Int, _ day: Int, plus seconds: Double) -> Double? {
             guard abs(seconds) < 4e11 else { return nil }
             if case .julian = self {
-                // These four years repeat.
-                let (passed, first) = ((seconds / 86_400).rounded(.down), Timestamp.days(2000, 1, 1))
+                // The Julian calendar repeats every four years (1461 days), as the years from 2000 on do.
+                let (wholeDays, first) = ((seconds / 86_400).rounded(.down), Timestamp.days(2000, 1, 1))
                 let number =
-                    year / 4 * 1461 + Timestamp.days(2000 + year % 4, month, day) - first + Int(passed)
+                    year / 4 * 1461 + Timestamp.days(2000 + year % 4, month, day) - first + Int(wholeDays)
                 let (leap, rest) = (number / 1461 * 4, number % 1461)
                 let days =
                     rest < 59 ? Timestamp.days(leap, 1, 1) + rest : Timestamp.days(leap, 3, 1) + rest - 60
-                return number < 366 ? nil : (Double(days) - passed) * 86_400 + seconds
+                return number < 366 ? nil : (Double(days) - wholeDays) * 86_400 + seconds
             }
             guard case .fixed(let months) = self else {
                 var days = Timestamp.days(year, month, day)
@@ -126,14 +139,16 @@ enum TimeAxis {
                 }
                 return Double(days) * 86_400 + seconds
             }
-            let (length, passed) = (months.reduce(0, +), (seconds / 86_400).rounded(.down))
-            let number = year * length + months[..<(month - 1)].reduce(0, +) + day - 1 + Int(passed)
+            let (length, wholeDays) = (months.reduce(0, +), (seconds / 86_400).rounded(.down))
+            let number = year * length + months[..<(month - 1)].reduce(0, +) + day - 1 + Int(wholeDays)
             guard number >= length else { return nil }
-            var (rest, own) = (number % length, 1)
-            while rest >= months[own - 1] { (rest, own) = (rest - months[own - 1], own + 1) }
-            let next = Timestamp.days(number / length + own / 12, own % 12 + 1, 1)
-            let days = min(Timestamp.days(number / length, own, 1) + rest, next - 1)
-            return (Double(days) - passed) * 86_400 + seconds
+            var (rest, monthNumber) = (number % length, 1)
+            while rest >= months[monthNumber - 1] {
+                (rest, monthNumber) = (rest - months[monthNumber - 1], monthNumber + 1)
+            }
+            let next = Timestamp.days(number / length + monthNumber / 12, monthNumber % 12 + 1, 1)
+            let days = min(Timestamp.days(number / length, monthNumber, 1) + rest, next - 1)
+            return (Double(days) - wholeDays) * 86_400 + seconds
         }
     }
 }
