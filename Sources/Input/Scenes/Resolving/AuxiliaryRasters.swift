@@ -1,16 +1,20 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Projection
+import Requests
 
-/// The rasters that a request names beside its scenes: layers, and the one whose grid the mosaic gets.
-struct OwnRasters {
+/// Opens the auxiliary rasters of a request: its undated `layers`, such as an elevation model, and the `like`
+/// raster whose grid the output copies.
+struct AuxiliaryRasters {
     let request: MosaicRequest
-    let owners: SceneOwners
-    let ledger: SceneFiles.Ledger
+    let providers: SceneProviders
+    let registry: SceneFiles.FileRegistry
 
-    /// nil when the request names none.
+    /// Returns the grid of the `like` raster, or nil if the request has none.
     func grid() throws -> Grid? { try request.like.map { try open($0, as: "`like`").info.grid } }
 
-    /// The first band of each layer, as it describes itself; nil without any.
+    /// Returns the band of each layer by name, or nil if the request has no layers.
     ///
     /// - Throws: `SceneError` for one that cannot be read, has several bands, or lies outside the mosaic.
     func layers(over mosaic: Grid) throws -> [String: Band]? {
@@ -20,31 +24,32 @@ struct OwnRasters {
             guard info.bands.count - (info.alpha == nil ? 0 : 1) == 1 else {
                 throw SceneError(
                     "cannot use layer \(name): \(address.onOneLine) has \(info.bands.count) bands; give a "
-                        + "file with one, such as gdal_translate -b 1 makes")
+                        + "single-band file, which gdal_translate -b 1 can create"
+                )
             }
             var grid = info.grid
-            // One of them may count its longitudes up to 360.
+            // Either grid may use longitudes from 0 to 360.
             if grid.crs == mosaic.crs, try CoordinateSystem(grid.crs).isGeographic {
                 grid.originX += ((mosaic.bounds.centre.x - grid.bounds.centre.x) / 360).rounded() * 360
             }
             let wanted = try? CoordinateTransform(from: mosaic.crs, to: grid.crs).bounds(of: mosaic.bounds)
             guard (grid.crs == mosaic.crs ? mosaic.bounds : wanted)?.intersects(grid.bounds) != false else {
                 throw SceneError(
-                    "cannot use layer \(name): \(address.onOneLine) lies outside the mosaic; "
-                        + "give one of this area"
+                    "cannot use layer \(name): \(address.onOneLine) is outside the mosaic; give a raster "
+                        + "that covers this area"
                 )
             }
-            // The request's numbers are those of its scenes, but a layer needs a way out of the usual fill,
-            // too.
+            // The request's band options apply to scenes only, except that an empty `nodata` also turns off a
+            // layer's assumed fill value.
             var options = BandOptions(uses: try BandUses(request))
             if request.nodata == [], info.bands[0].nodata == nil { options.facts.nodata = [] }
             let draft = SceneDraft(
                 address: address, files: files, about: Acquisition(id: name, sensor: .plain))
             var describer = BandDescriber(
                 name, SceneDraft.Source(address: info.file.address), info, of: draft, options)
-            var band = try describer.stated(offset: nil)
+            var band = try describer.band(sampled: nil)
             band.grid = grid
-            // No layer is clamped.
+            // Layers are never clamped, so they need no exemption from clamping.
             band.radiometry.keepsSign = nil
             if !band.sample.isInteger, band.isClasses == nil, try describer.sample().lookLikeClasses {
                 band.isClasses = true
@@ -61,8 +66,8 @@ struct OwnRasters {
     }
 
     private func open(_ address: String, as name: String) throws -> (files: SceneFiles, info: RasterInfo) {
-        let place = try owners.place(of: address)
-        let files = SceneFiles(on: place.disk, ledger)
+        let place = try providers.place(of: address)
+        let files = SceneFiles(on: place.disk, registry)
         do { return (files, try files.info(files.address(of: place.path))) } catch {
             throw SceneError("cannot use \(name): \(error)")
         }

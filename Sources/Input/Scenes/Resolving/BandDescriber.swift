@@ -1,16 +1,22 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Requests
 
-/// Gathers what is said of one band of a scene or of a layer, and makes the plan's band of the merged
-/// description (Description.md).
+/// Merges the metadata of one band (scale, offset, nodata) from its file, STAC item, product profile and the
+/// request, and builds the plan's `Band` from them (Description.md).
 struct BandDescriber {
-    /// The word that the job has for it.
+    /// A larger offset is a mistake in the metadata. The option `offset` has the same limit.
+    private static let maxOffset = 65_535.0
+
+    /// The band's name in the job's formulas.
     let name: String
     let source: SceneDraft.Source
     let info: RasterInfo
     let draft: SceneDraft
     private(set) var description: BandDescription
     private(set) var warnings: [String] = []
+    private let options: BandOptions
     private let profile: Product.Band?
     private var sources: [FactOrigin: BandFacts] = [:]
 
@@ -21,98 +27,181 @@ struct BandDescriber {
         sources.contains { $0.key != .option && ($0.value.scale ?? $0.value.offset) != nil }
     }
 
-    /// Whether it is reflectance of which names and samples have to tell how it is stored.
-    var isJudged: Bool {
+    /// Whether the band is reflectance whose scale and offset must be inferred from names and samples.
+    var needsInference: Bool {
         description.isReflectance?.value == true && profile?.facts.scale == nil
             && (profile == nil || BandName.common.contains(profile?.name ?? ""))
     }
 
-    /// Reads no pixel.
+    /// Merges the metadata without reading any pixels.
     init(
         _ name: String, _ source: SceneDraft.Source, _ info: RasterInfo, of draft: SceneDraft,
         _ options: BandOptions
     ) {
         (self.name, self.source, self.info, self.draft) = (name, source, info, draft)
-        let (product, own, stored) = (
-            draft.about.profile, draft.band(meant: name) ?? name, info.bands[source.number - 1]
+        self.options = options
+        let (product, storedName, stored) = (
+            draft.about.profile, draft.band(for: name) ?? name, info.bands[source.number - 1]
         )
         profile =
-            product.band(called: own) ?? (product.isDescribed && product.bands.isEmpty ? product.usual : nil)
+            product.band(called: storedName)
+            ?? (product.isProfileDefined && product.bands.isEmpty ? product.bandDefaults : nil)
         sources[.file] = BandFacts(file: stored, isNetCDF: info.variable != nil)
-        sources[.item] = source.evidence.item.withoutIdleScale
+        sources[.item] = source.evidence.item.withoutIdentityScale
         sources[product.isBuiltIn ? .profile : .userProfile] = profile?.facts
         sources[.correction] = product.correction(
             of: profile, stated: [sources[.item], sources[.file]].compactMap(\.self))
         sources[.name] = BandFacts(
-            name: own, isOptical: !product.isDescribed && BandName.common.contains(where: draft.has))
+            name: storedName,
+            isOptical: !product.isProfileDefined && BandName.common.contains(where: draft.has))
         description = BandDescription(merging: sources, of: stored.sample)
         if description.isReflectance?.value == true || description.scale?.value ?? 1 != 1 {
             for origin in [FactOrigin.item, .file, .name] { sources[origin]?.isClasses = nil }
         } else if options.uses.classes.contains(name) {
             sources[.formula] = BandFacts(isClasses: true)
         }
-        // The rules of these sensors say more of 0 than that it is no data (`ZeroMeaning`).
-        if isJudged, draft.about.sensor != .plain, sources[.item]?.nodata == [0] {
+        // These sensors have more specific rules for 0 than plain nodata (`ZeroMeaning`).
+        if needsInference, draft.about.sensor != .plain, sources[.item]?.nodata == [0] {
             sources[.item]?.nodata = nil
         }
-        lay(options)
+        applyOptions()
         let count = info.bands.count - (info.alpha == nil ? 0 : 1)
         if source.isWholeFile, count > 1, description.isReflectance?.value != true {
             warnings.append(
                 "\(name) is a file of \(count) bands without names; "
-                    + "using the first band. The others are called as the asset, with _b2 and so on"
+                    + "using the first band. To use another band, add _b2, _b3 and so on to the asset's name"
             )
         }
     }
 
-    private mutating func lay(_ options: BandOptions) {
+    private mutating func applyOptions() {
         let declared = description
-        // Bits have no range, and the numbers of a measurement are not meant for its quality.
+        // Bit flags have no valid range, and options for measurements do not apply to their quality bands.
         if options.uses.bits.contains(name) { sources[.file]?.valid = nil }
         if !options.uses.bits.contains(name) || options.facts.nodata == [] {
             sources[.option] = options.facts
         }
-        // `scale` speaks only of bands that declare none.
-        let isCoded = sources.values.contains { $0.isClasses == true } && options.readsSeveral
-        if declaresScale || isCoded { sources[.option]?.scale = nil }
+        // The `scale` option applies only to bands that declare no scale.
+        let isClassBand = sources.values.contains { $0.isClasses == true } && options.readsSeveral
+        if declaresScale || isClassBand { sources[.option]?.scale = nil }
         description = BandDescription(merging: sources, of: stored.sample)
 
-        let lost = (declared.nodata?.value ?? []).filter { description.nodata?.value.contains($0) == false }
-        if !lost.isEmpty, options.facts.nodata != [] {
-            let list = lost.map(RequestError.shown).joined(separator: ",")
+        let replacedNodata = (declared.nodata?.value ?? []).filter {
+            description.nodata?.value.contains($0) == false
+        }
+        if !replacedNodata.isEmpty, options.facts.nodata != [] {
+            let list = replacedNodata.map(RequestError.formatted).joined(separator: ",")
             warnings.append(
-                "`nodata` replaces what \(name) declares, so \(list) counts as a value; to keep it out, "
-                    + "add it to the list"
+                "`nodata` replaces the nodata value that \(name) declares, so \(list) counts as valid data; "
+                    + "to exclude it, add it to `nodata`"
             )
         }
     }
 
-    /// The band, where its numbers mean what is stated.
+    /// Makes the plan's band.
     ///
-    /// - Parameter offset: of the request, in stored numbers.
-    /// - Throws: `SceneError` for floating-point samples that are neither the product's numbers nor its
-    ///   values; `RasterError` when they cannot be read.
-    mutating func stated(offset: Double?) throws -> Band {
-        if source.evidence.landsat == .level1, profile != nil {
-            throw SceneError(LandsatProduct.refusal(of: source.name, in: draft.address))
+    /// - Parameter pixels: samples of the scene's bands. Without them, nothing is inferred.
+    /// - Throws: `SceneError` if the numbers cannot be interpreted; `RasterError` if they cannot be read.
+    mutating func band(sampled pixels: PixelSample?) throws -> Band {
+        let pixels = needsInference ? pixels : nil
+        if pixels == nil, source.evidence.landsat == .level1, profile != nil {
+            throw SceneError(LandsatProduct.level1Message(of: source.name, in: draft.address))
         }
         if !stored.sample.isInteger { try checkFloats() }
+        let distribution = pixels?.distributions[name]
+        let areDigitalNumbers =
+            stored.sample.isInteger ? true : distribution.map { $0.kind == .digitalNumbers }
+        let radiometry =
+            try pixels == nil
+            ? statedRadiometry() : inferredRadiometry(areDigitalNumbers: areDigitalNumbers, distribution)
+        var band = Band(
+            file: info.file, number: source.number, grid: info.grid, sample: stored.sample,
+            nodata: description.nodata?.value.first, zero: hasMask ? .masked : .value, radiometry: radiometry)
+        if let pixels, description.nodata?.origin != .option {
+            band.nodata = inferredNodata(
+                of: band, areDigitalNumbers: areDigitalNumbers, fill: pixels.bands[name]?.fill)
+        }
+        completeNodata(of: &band)
+        band.chunks = isCube ? info.chunks : nil
+        band.isClasses = description.isClasses?.value == true ? true : nil
+        band.unit = description.isReflectance?.value == true ? nil : description.unit?.value
+        return band
+    }
+
+    private mutating func statedRadiometry() -> Radiometry {
         let (scale, isReflectance) = (description.scale?.value ?? 1, description.isReflectance?.value == true)
         var radiometry = Radiometry(
             scale: scale, offset: description.offset.map { $0.value / scale } ?? 0,
             origin: Radiometry.Origin((description.scale ?? description.offset)?.origin))
-        if let offset, isReflectance || draft.about.profile == .plain {
+        if let offset = options.offset, isReflectance || draft.about.profile == .plain {
             (radiometry.offset, radiometry.origin) = (offset, .option)
             description.offset = Fact(offset * scale, .option)
         }
         radiometry.keepsSign = isReflectance ? nil : true
-        return band(radiometry, nodata: description.nodata?.value.first, zero: hasMask ? .masked : .value)
+        return radiometry
     }
 
-    /// Takes down what the rules of reflectance have found.
-    mutating func settle(_ band: Band) {
+    /// Infers the scale and offset of reflectance from metadata, the sensor's conventions and the samples.
+    private func inferredRadiometry(areDigitalNumbers: Bool?, _ distribution: ReflectanceDistribution?) throws
+        -> Radiometry
+    {
+        let sensor = draft.about.sensor
+        var evidence = source.evidence
+        if sensor == .landsat, areDigitalNumbers == true {
+            if evidence.landsat == .level1 {
+                let file = SourceAddress.name(of: source.address)
+                throw SceneError(LandsatProduct.level1Message(of: file, in: draft.address))
+            }
+            if evidence.landsat == .unknown {
+                let isKnown = options.offset != nil || distribution?.isInTenThousandths ?? true
+                guard isKnown else {
+                    throw SceneError(LandsatProduct.unknownCollectionMessage(in: draft.address))
+                }
+                if options.offset ?? 0 == 0 { evidence.landsat = .collection1 }
+            }
+        }
+        var radiometry = evidence.decide(
+            sensor: sensor, sample: stored.sample, areDigitalNumbers: areDigitalNumbers,
+            fileScale: stored.scale,
+            fileOffset: stored.offset, option: options.offset)
+        let isDeclared = ![evidence.item.scale ?? 1, stored.scale ?? 1].allSatisfy { $0 == 1 }
+        if let scale = options.facts.scale, sensor == .plain || stored.sample.bytes == 1, !isDeclared {
+            radiometry = Radiometry(scale: scale, offset: options.offset ?? 0, origin: .scaleOption)
+        }
+        if radiometry.origin == .option, areDigitalNumbers == true {
+            try OffsetOption.check(radiometry, of: sensor)
+        }
+        if stored.sample.isInteger, stored.sample.bytes <= 2, !(abs(radiometry.offset) <= Self.maxOffset) {
+            throw SceneError(
+                "cannot use scene \(draft.address.onOneLine): its metadata specifies an "
+                    + "impossible offset of \(radiometry.offset) for \(name); restore the metadata, "
+                    + "or set `offset`"
+            )
+        }
+        return radiometry
+    }
+
+    /// - Parameter fill: a nodata value that the samples have although the file does not declare it.
+    private func inferredNodata(of band: Band, areDigitalNumbers: Bool?, fill: Double?) -> Nodata {
+        // Satellite products reserve the digital number 0 for nodata, even if they are stored as floats.
+        let isFloatNumber =
+            !stored.sample.isInteger && areDigitalNumbers == true && draft.about.sensor != .plain
+        let named =
+            band.nodata.value ?? stored.nodata.flatMap { $0.isFinite ? $0 : nil } ?? (isFloatNumber ? 0 : nil)
+        let companions = isCube ? [] : UndeclaredFill.companions(of: source, info, in: draft)
+        var nodata = Nodata(fill ?? named)
+        nodata.zero = ZeroMeaning(
+            sensor: draft.about.sensor, sample: stored.sample, nodata: named ?? fill,
+            isOffsetTaken: draft.mayLackOffset(band.radiometry), hasMask: hasMask,
+            bandCount: isCube ? 1 : info.bands.count + companions.count)
+        if nodata.zero == .fill { nodata.companions = companions }
+        return nodata
+    }
+
+    /// Copies the inferred scale, offset and nodata of a band into the description.
+    mutating func recordInferred(_ band: Band) {
         let radiometry = band.radiometry
-        if description.nodata == nil, band.assumesFill == nil, !band.missing.isEmpty {
+        if description.nodata == nil, !band.nodata.assumesFill, !band.missing.isEmpty {
             (description.nodata, description.assumesFill) = (Fact(band.missing, .assumed), false)
         }
         description.scale = Fact(radiometry.scale, radiometry.origin.fact)
@@ -120,36 +209,33 @@ struct BandDescriber {
             radiometry.offset == 0 ? nil : Fact(radiometry.offset * radiometry.scale, radiometry.origin.fact)
     }
 
-    var hasMask: Bool { stored.hasMask && !draft.names(info.alpha, in: source) }
+    private var hasMask: Bool { stored.hasMask && !draft.names(info.alpha, in: source) }
 
-    /// - Parameter nodata: the value that is looked for first.
-    func band(_ radiometry: Radiometry, nodata: Double?, zero: ZeroMeaning?) -> Band {
-        // NetCDF has a value of its own where nothing was written.
-        let own =
+    private var isCube: Bool { source.isStep || info.variable != nil }
+
+    /// Adds the other declared nodata values, the valid range and the usual fill.
+    private func completeNodata(of band: inout Band) {
+        // NetCDF has a default fill value for cells that were never written.
+        let defaultFill =
             info.variable != nil && sources[.file]?.nodata == nil && stored.sample.bytes > 1
             ? stored.nodata : nil
-        let all = ([nodata, own].compactMap(\.self) + (description.nodata?.value ?? [])).filter(\.isFinite)
-        var band = Band(
-            file: info.file, number: source.number, grid: info.grid, sample: stored.sample, nodata: all.first,
-            zero: zero, radiometry: radiometry)
-        band.chunks = source.isStep || info.variable != nil ? info.chunks : nil
-        band.gaps = SampleGaps(
+        let main = [band.nodata.value, defaultFill].compactMap(\.self)
+        let all = (main + (description.nodata?.value ?? [])).filter(\.isFinite)
+        band.nodata.value = all.first
+        band.nodata.gaps = NodataSet(
             values: Set(all).subtracting(band.missing).filter(stored.sample.canHold).sorted(),
             valid: description.valid?.value)
         if description.assumesFill, let fill = stored.sample.usualFill,
             fill.valid != nil || !fill.values.allSatisfy(band.missing.contains)
         {
-            band.assumesFill = true
+            band.nodata.assumesFill = true
         }
-        band.isClasses = description.isClasses?.value == true ? true : nil
-        band.unit = description.isReflectance?.value == true ? nil : description.unit?.value
-        return band
     }
 
-    /// Programs store a product's numbers as floats, and its values, too, and leave the tags as they were.
-    mutating func checkFloats() throws {
+    /// Detects stale metadata. Programs save both raw and scaled values as floats, and keep the old tags.
+    private mutating func checkFloats() throws {
         let range = profile?.facts.scale == nil || description.scale?.origin == .option ? nil : profile?.range
-        // The range of a variable counts, as CF says.
+        // The valid range of a cube variable always applies, as CF requires.
         let valid =
             [.file, .profile].contains(description.valid?.origin) && info.variable == nil
             ? description.valid?.value : nil
@@ -164,12 +250,13 @@ struct BandDescriber {
             guard range.contains((description.scale?.value ?? 1) * typical + (description.offset?.value ?? 0))
             else {
                 throw SceneError(
-                    "cannot use scene \(draft.address.onOneLine): \(name) has numbers of about "
-                        + "\(Float(typical)), which \(draft.about.profile.title) has not; "
-                        + "read it with `product=plain`")
+                    "cannot use scene \(draft.address.onOneLine): \(name) has values of about "
+                        + "\(Float(typical)), which do not occur in \(draft.about.profile.title); read it "
+                        + "with `product=plain`"
+                )
             }
         }
-        // Codes are whole numbers.
+        // Special codes outside the valid range would be integers.
         guard let valid,
             2 * values.count(where: { $0 != $0.rounded() && ($0 < valid.low || $0 > valid.high) })
                 > values.count
@@ -177,48 +264,53 @@ struct BandDescriber {
         description.valid = nil
         warnings.append(
             "ignoring the valid range of \(name) (\(valid.sentence)), "
-                + "because most of its values lie outside; `valid` sets one"
+                + "because most of its values are outside that range; use `valid` to set another range"
         )
     }
 
-    /// Some of its stored numbers, without those that are listed as no data.
+    /// Returns a sample of the stored values, without nodata.
     func sample() throws -> [Double] {
         let (listed, fill) = (description.nodata?.value ?? [], stored.sample.usualFill)
-        return try draft.files.open(source.address).look(band: source.number, side: 256, rest: .nan).values
+        return try draft.files.open(source.address).sparseSample(band: source.number, side: 256, rest: .nan)
+            .values
             .filter {
                 $0.isFinite && !listed.contains($0) && fill?.contains($0) != true
             }
     }
 
-    /// What the summary says of it; nil where it is read as its product always is, or as it is stored.
+    /// Returns the band's line in the job summary, or nil if there is nothing unusual about how it is read.
     func line(for band: Band) -> String? {
         var parts: [String] = []
-        // Packed files have a scale each, so the line leaves out the number.
-        if !isJudged, let origin = (description.scale ?? description.offset)?.origin,
+        // The line omits the scale's value, because packed files each have a different one.
+        if !needsInference, let origin = (description.scale ?? description.offset)?.origin,
             [.option, .item, .file].contains(origin)
         {
-            parts.append("scaled (\(origin.words))")
+            parts.append("scaled (\(origin.displayName))")
         }
         if let valid = description.valid {
-            parts.append("valid \(valid.value.sentence) (\(valid.origin.words))")
+            parts.append("valid \(valid.value.sentence) (\(valid.origin.displayName))")
         }
         if let nodata = description.nodata, [.option, .correction].contains(nodata.origin) {
             let list = nodata.value.map(\.brief).joined(separator: ", ")
             parts.append(
-                "\(list.isEmpty ? "all numbers are data" : "no data \(list)") (\(nodata.origin.words))")
+                "\(list.isEmpty ? "all values are valid" : "nodata \(list)") (\(nodata.origin.displayName))")
         }
-        if band.assumesFill == true { parts.append("no data \(band.sample.usualFillText) (assumed)") }
+        if band.nodata.assumesFill { parts.append("nodata \(band.sample.usualFillText) (assumed)") }
         if let classes = description.isClasses, classes.value {
-            parts.append("classes, not blended (\(classes.origin.words))")
+            parts.append("classes, not interpolated (\(classes.origin.displayName))")
         }
-        if name == "nir", draft.about.profile == .plain, !draft.has(name) { parts.append("the band nir08") }
+        if name == "nir", draft.about.profile == .plain, !draft.has(name) {
+            parts.append("read from the band nir08")
+        }
         return parts.isEmpty ? nil : "\(name): \(parts.joined(separator: "; "))"
     }
 }
 
-/// What a request says of the bands of its scenes.
+/// The request's options that affect how bands are interpreted.
 struct BandOptions: Sendable {
     var facts = BandFacts()
+    /// The request's offset, in stored numbers.
+    var offset: Double?
     var uses = BandUses()
 
     /// Whether the job reads more than one band.

@@ -1,13 +1,18 @@
-package import Mosaic
+public import Basics
+import Plans
+public import Products
+public import Requests
 
-// These are the fields that differ between the scenes of one product.
+// Lets a `CompactList` store scenes and related types as a shared template and one row of bytes each. `move`
+// transfers a field to or from that row. Each conformance lists the fields that differ between the scenes of
+// one product.
 
 extension Scene: CompactElement {
     package mutating func moveVaryingFields(_ coder: inout FieldCoder) {
         moveNamesAndDates(&coder)
-        var own = bands
-        for name in own.keys.sorted() { own[name]?.move(&coder) }
-        bands = own
+        var movedBands = bands
+        for name in movedBands.keys.sorted() { movedBands[name]?.move(&coder) }
+        bands = movedBands
         classification?.move(&coder)
     }
 
@@ -24,7 +29,8 @@ extension Scene: CompactElement {
 
 extension CompactList<Scene> {
     /// Decodes only names and dates; the bands of a scene are decoded on their first use. Invalid bands are
-    /// replaced by those of the template, which no task's key matches. Returns nil if the list is damaged.
+    /// replaced by those of the template, which match no task's key (the hash of its inputs). Returns nil if
+    /// the list is damaged.
     package func deferredScenes() -> [Scene]? {
         var scenes: [Scene] = []
         scenes.reserveCapacity(count)
@@ -50,7 +56,7 @@ extension Band {
         coder.move(&grid.originY)
         coder.move(&grid.columns)
         coder.move(&grid.rows)
-        for index in companions?.indices ?? 0..<0 { companions?[index].move(&coder) }
+        for index in nodata.companions.indices { nodata.companions[index].move(&coder) }
         for index in parts?.indices ?? 0..<0 { parts?[index].move(&coder) }
     }
 }
@@ -65,7 +71,7 @@ extension SourceFile {
 
     /// Returns an address up to its host or bucket, or `/` for a path.
     private static func root(of address: String) -> String {
-        guard address.hasPrefix("/vsi") else { return "/" }
+        guard Location(address).isVirtual else { return "/" }
         var slashes = address.containsBytes(of: "://") ? 5 : 3
         let root = address.utf8.prefix { byte in
             if byte == UInt8(ascii: "/") { slashes -= 1 }
@@ -112,7 +118,7 @@ extension FoundBand {
 extension SceneDraft: CompactElement {
     private static let noFiles = SceneFiles()
 
-    mutating func moveVaryingFields(_ coder: inout FieldCoder) {
+    package mutating func moveVaryingFields(_ coder: inout FieldCoder) {
         files = Self.noFiles
         coder.move(&address)
         coder.move(&whole)
@@ -130,7 +136,7 @@ extension SceneDraft: CompactElement {
         for index in parts.indices { parts[index].moveVaryingFields(&coder) }
     }
 
-    /// Returns the draft with the reader of its files, which is not coded.
+    /// Returns the draft with `files` attached, which is not part of its encoded form.
     func reading(_ files: SceneFiles) -> SceneDraft {
         var draft = self
         (draft.files, draft.parts) = (files, parts.map { $0.reading(files) })

@@ -1,81 +1,88 @@
+import Basics
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Products
+import Projection
+import Requests
 
-/// The masks that the request brings in place of the scenes' own classifications: one file for all scenes, or
-/// one beside each (Clouds.md, Own masks).
-struct OwnMasks {
-    /// With `{scene}` where the name of a scene belongs.
+/// Applies user-supplied cloud masks (`mask_file`) in place of the scenes' classifications. There is either
+/// one file for all scenes or one per scene (Clouds.md, Own masks).
+struct CustomMasks {
+    /// The mask's path, in which `{scene}` is replaced by the name of each scene.
     private let pattern: String
     private let kind: MaskKind?
-    private let hidden: [Int]?
-    /// Of the mask in a scene's own file, where the request says it.
+    private let maskedValues: [Int]?
+    /// The mask's band number within the scene's file, if the request gives one.
     private let number: Int?
     private let files: SceneFiles
 
-    /// nil when the request brings none.
+    /// Returns nil if the request uses no mask file.
     ///
-    /// - Throws: `SceneError` for an address that is none.
-    init?(of request: MosaicRequest, _ owners: SceneOwners, _ ledger: SceneFiles.Ledger) throws {
+    /// - Throws: `SceneError` for an invalid address.
+    init?(of request: MosaicRequest, _ providers: SceneProviders, _ registry: SceneFiles.FileRegistry) throws
+    {
         guard let address = request.maskFile, request.mask != .none else { return nil }
-        let place = try owners.place(of: address)
+        let place = try providers.place(of: address)
         (pattern, kind, number) = (place.path, request.maskKind, request.bands[BandName.classification])
-        files = SceneFiles(on: place.disk, ledger)
-        hidden = if case .classes(let numbers) = request.mask { numbers } else { nil }
+        files = SceneFiles(on: place.disk, registry)
+        maskedValues = if case .classes(let numbers) = request.mask { numbers } else { nil }
     }
 
     /// Returns whether a node that has the files of a scene also has its mask.
     func areReadable(with scene: SceneFiles) -> Bool {
-        files.isOnDisk(of: scene) || PeerAddress.file(pattern) == nil
+        files.isOnDisk(of: scene) || Location(fileOf: pattern).localFile == nil
     }
 
-    /// Gives a scene its mask, and says as what that is read.
+    /// Attaches the mask to a scene, and records how it is interpreted.
     ///
-    /// - Throws: `SceneError` when there is none, when it lies elsewhere, or when nobody can tell what its
-    ///   numbers say; `RasterError` when it cannot be read.
+    /// - Throws: `SceneError` if the mask is missing, does not overlap the scene, or has ambiguous values;
+    ///   `RasterError` if it cannot be read.
     func apply(to scene: inout Scene, _ draft: SceneDraft) throws {
         let (files, address) = try file(of: draft)
         let info: RasterInfo
         do { info = try files.info(address) } catch {
             throw SceneError("cannot mask clouds in scene \(draft.address.onOneLine): \(error)")
         }
-        try checkPlace(info.grid, of: scene, draft, address)
+        try checkOverlap(info.grid, of: scene, draft, address)
         let isScene = draft.sources.values.contains { $0.address == info.file.address }
-        let named = try place(in: info, isScene: isScene, draft)
-        let stored = info.bands[named ?? 0]
-        var seen: [Double]?
-        func look() throws -> [Double] {
-            seen =
-                try seen ?? files.open(address).look(band: stored.number, side: 512).values.filter(\.isFinite)
-            return seen ?? []
+        let bandIndex = try maskBandIndex(in: info, isScene: isScene, draft)
+        let stored = info.bands[bandIndex ?? 0]
+        var cachedSample: [Double]?
+        func sampleValues() throws -> [Double] {
+            cachedSample =
+                try cachedSample
+                ?? files.open(address).sparseSample(band: stored.number, side: 512).values.filter(\.isFinite)
+            return cachedSample ?? []
         }
-        // The name of a scene says nothing of its mask.
-        let whole = isScene ? "" : SourceAddress.name(of: address)
-        let own = isScene ? "" : SourceAddress.name(of: pattern).replacing("{scene}", with: "")
-        let names = [stored.description ?? "", own, whole]
-        let found: (band: Band, title: String, evidence: SceneReading.Evidence)
-        if let decoding = try decoding(of: names, info, stored, draft, look) {
+        // If the mask is a band of the scene's file, the file name says nothing about the mask.
+        let fileName = isScene ? "" : SourceAddress.name(of: address)
+        let patternName = isScene ? "" : SourceAddress.name(of: pattern).replacing("{scene}", with: "")
+        let names = [stored.description ?? "", patternName, fileName]
+        let found: (band: Band, title: String, evidence: SceneRecognition.Evidence)
+        if let decoding = try decoding(of: names, info, stored, draft, sampleValues) {
             found = (
                 try decoding.band(stored.number, of: info, for: draft.address), decoding.mask.title,
                 decoding.evidence
             )
         } else {
-            found = try band(stored, of: info, called: names, look)
+            found = try band(stored, of: info, called: names, sampleValues)
         }
-        if named == nil, info.bands.count > 1, found.band.coding?.bands.contains(where: { $0 != nil }) != true
+        if bandIndex == nil, info.bands.count > 1,
+            found.band.decoding?.coding?.bands.contains(where: { $0 != nil }) != true
         {
             scene.warnings.append(
-                "its mask has \(info.bands.count) bands, and none is named as one; using the first")
+                "its mask has \(info.bands.count) bands, and none has the name of a mask; using the "
+                    + "first band")
         }
         scene.classification = found.band
         scene.reading?.mask = found.title
         scene.reading?.maskEvidence = found.evidence
     }
 
-    /// The place of the band that is the mask; nil where nothing tells.
+    /// Returns the index of the mask band, or nil if nothing identifies it.
     ///
     /// - Parameter isScene: the file holds the scene's bands, too.
-    private func place(in info: RasterInfo, isScene: Bool, _ draft: SceneDraft) throws -> Int? {
+    private func maskBandIndex(in info: RasterInfo, isScene: Bool, _ draft: SceneDraft) throws -> Int? {
         if isScene, let number, number <= info.bands.count { return number - 1 }
         let names = info.bands.map { $0.description ?? "" }
         let masks = draft.about.profile.masks + Product.builtIn.flatMap(\.masks)
@@ -83,30 +90,32 @@ struct OwnMasks {
         let found =
             names.firstIndex { $0.lowercased() == "cs_cdf" }
             ?? names.firstIndex {
-                MaskMaker.named($0) != nil || NameWords($0).longest(of: masks, \.names) != nil
+                MaskTool.named($0) != nil || NameWords($0).longest(of: masks, \.names) != nil
             }
             ?? names.firstIndex {
                 NameWords($0).words.contains(where: ["mask", "cloud", "clouds", "qa"].contains)
             }
         guard found == nil, isScene else { return found }
         throw SceneError(
-            "cannot mask clouds in scene \(draft.address.onOneLine): the mask is its own file, and no band "
-                + "of it is named as one; add its number to `bands` as \(BandName.classification)=N")
+            "cannot mask clouds in scene \(draft.address.onOneLine): the mask file is the scene itself, and "
+                + "none of its bands is named as a mask; add the mask's band number to `bands` as "
+                + "\(BandName.classification)=N"
+        )
     }
 
-    /// As the mask of a product, where the request or a name says that it is one.
+    /// Returns the decoding of a product's mask, if the request or a name identifies one.
     private func decoding(
         of names: [String], _ info: RasterInfo, _ stored: RasterInfo.Band, _ draft: SceneDraft,
-        _ look: () throws -> [Double]
+        _ sampleValues: () throws -> [Double]
     ) throws -> MaskDecoding? {
         let classes = Product.Mask.shared("s2cloudlessClasses")
-        if hidden == nil, [nil, .s2cloudless].contains(kind),
+        if maskedValues == nil, [nil, .s2cloudless].contains(kind),
             names.contains(where: { NameWords($0).longest(of: [classes], \.names) != nil })
         {
             return MaskDecoding(classes, .name)
         }
-        guard hidden == nil, MaskMaker.of(kind) == nil,
-            kind != nil || !names.prefix(2).contains(where: { MaskMaker.named($0) != nil })
+        guard maskedValues == nil, MaskTool.of(kind) == nil,
+            kind != nil || !names.prefix(2).contains(where: { MaskTool.named($0) != nil })
         else { return nil }
         let isUDM2 = info.bands.prefix(3).map { $0.description?.lowercased() } == ["clear", "snow", "shadow"]
         for name in kind.map({ [$0.rawValue] })
@@ -115,68 +124,71 @@ struct OwnMasks {
             let found = try MaskDecoding(
                 naming: name, for: draft.about.profile, evidence: kind == nil ? .name : .request
             ) {
-                (try look(), stored.nodata)
+                (try sampleValues(), stored.nodata)
             }
             guard let found else { continue }
-            // What was made of such a mask keeps its name.
-            let isOpen =
+            // A binary mask derived from such a mask often keeps its name.
+            let mayBeDerived =
                 kind == nil && info.bands.count == 1 && stored.nodata != 0
                 && (found.mask.coding == nil || found.mask.id != nil)
-            guard isOpen, try Set(look()).subtracting([255]) == [0, 1] else { return found }
-            guard Product.Mask.ending(name)?.id?.hasPrefix("fmask") == true else { return nil }
+            guard mayBeDerived, try Set(sampleValues()).subtracting([255]) == [0, 1] else { return found }
+            guard Product.Mask.matchingSuffix(of: name)?.id?.hasPrefix("fmask") == true else { return nil }
             // On a clear day, Fmask itself has only land and water.
-            guard try stored.nodata == 255 || look().contains(255) || !NameWords(name).words.contains("fmask")
-            else { throw doubt(info.file.address, [0, 1]) }
+            guard
+                try stored.nodata == 255 || sampleValues().contains(255)
+                    || !NameWords(name).words.contains("fmask")
+            else { throw ambiguityError(info.file.address, [0, 1]) }
             return found
         }
         return nil
     }
 
-    /// As numbers to hide, classes or scores.
+    /// Interprets the mask as a list of values to mask, as classes or as scores.
     private func band(
-        _ stored: RasterInfo.Band, of info: RasterInfo, called names: [String], _ look: () throws -> [Double]
-    ) throws -> (band: Band, title: String, evidence: SceneReading.Evidence) {
-        // Tools write 0 as no data, though it is what they call clear.
+        _ stored: RasterInfo.Band, of info: RasterInfo, called names: [String],
+        _ sampleValues: () throws -> [Double]
+    ) throws -> (band: Band, title: String, evidence: SceneRecognition.Evidence) {
+        // Tools declare 0 as nodata, although they use it for clear pixels.
         let tagged = stored.nodata == 0 ? nil : stored.nodata
         var band = Band(
             file: info.file, number: stored.number, grid: info.grid, sample: stored.sample,
-            nodata: tagged ?? (stored.sample == .uint8 && hidden?.contains(255) != true ? 255 : nil),
+            nodata: tagged ?? (stored.sample == .uint8 && maskedValues?.contains(255) != true ? 255 : nil),
             zero: .value,
             radiometry: Radiometry(scale: 1, offset: 0, origin: .assumed))
-        if let hidden {
+        if let maskedValues {
             band.chunks = info.variable == nil ? nil : info.chunks
-            band.maskNumbers = .hidden(hidden)
+            band.decoding = .numbers(.hidden(maskedValues))
             let place = info.bands.count > 1 ? " of band \(stored.number)" : ""
-            return (band, "hiding \(hidden.map { "\($0)" }.joined(separator: ","))\(place)", .request)
+            return (band, "hiding \(maskedValues.map { "\($0)" }.joined(separator: ","))\(place)", .request)
         }
-        let name = names.first { MaskMaker.named($0) != nil } ?? names[2]
-        let told = MaskMaker.of(kind) ?? MaskMaker.named(name)
-        // Fill often has no tag.
-        let values = try look().filter { $0 > -1 && $0 != tagged ?? 255 }
+        let name = names.first { MaskTool.named($0) != nil } ?? names[2]
+        let namedTool = MaskTool.of(kind) ?? MaskTool.named(name)
+        // The fill value is often undeclared, so 255 is assumed if the file has no nodata tag.
+        let values = try sampleValues().filter { $0 > -1 && $0 != tagged ?? 255 }
         let scaled = stored.scale.flatMap { $0 > 0 && $0 < 1 ? 1 / $0 : nil }
-        let certain = told?.certain.first { NameWords(name).range(of: $0.name) != nil }?.number
-        let unit = stored.sample.isInteger ? scaled ?? certain : nil
-        // There 1 is what stays.
-        let isTurned = names.prefix(2).contains {
+        let fullScale = namedTool?.fullScale.first { NameWords(name).range(of: $0.name) != nil }?.number
+        let unit = stored.sample.isInteger ? scaled ?? fullScale : nil
+        // In masks with these names, 1 marks the pixels to keep.
+        let isInverted = names.prefix(2).contains {
             NameWords($0).words.contains(where: ["clear", "valid", "usable"].contains)
         }
-        // Where 0 is no data and all else is 1, the day may be clear or overcast.
-        let isEither =
-            kind == nil && stored.nodata == 0 && unit == nil && told?.kind != .cloudscore
+        // If 0 is nodata and all other pixels are 1, the scene could be either clear or overcast.
+        let isAmbiguous =
+            kind == nil && stored.nodata == 0 && unit == nil && namedTool?.kind != .cloudscore
             && Set(values) == [1]
         let guessed: MaskKind = values.allSatisfy { $0 == 0 || $0 == 1 } ? .flags : .omnicloudmask
-        guard told != nil || !isTurned, !isEither, let maker = told ?? MaskMaker.of(guessed),
-            let numbers = maker.numbers(of: values, unit: unit)
+        guard namedTool != nil || !isInverted, !isAmbiguous, let tool = namedTool ?? MaskTool.of(guessed),
+            let numbers = tool.numbers(of: values, unit: unit)
         else {
-            throw doubt(info.file.address, values)
+            throw ambiguityError(info.file.address, values)
         }
-        // Of scores that fill a byte, 255 is the clearest.
-        if case .clear(let least) = numbers, least > 100 { band.nodata = tagged }
-        band.maskNumbers = numbers
-        return (band, maker.title, kind != nil ? .request : told != nil ? .name : .numbers)
+        // If the scores span a whole byte, 255 is the clearest rather than nodata.
+        if case .clear(let least) = numbers, least > 100 { band.nodata.value = tagged }
+        band.decoding = .numbers(numbers)
+        return (band, tool.title, kind != nil ? .request : namedTool != nil ? .name : .numbers)
     }
 
-    /// A pattern that is no absolute path is looked up beside the scene, in its folder, and in the current
+    /// Finds a scene's mask. A relative path is tried beside the scene, in its folder, and in the current
     /// one.
     private func file(of draft: SceneDraft) throws -> (SceneFiles, String) {
         let last = SourceAddress.name(of: draft.address)
@@ -203,23 +215,25 @@ struct OwnMasks {
                 + "correct `mask_file`, or remove the scene from the job")
     }
 
-    private func doubt(_ address: String, _ values: [Double]) -> SceneError {
+    private func ambiguityError(_ address: String, _ values: [Double]) -> SceneError {
         let (least, most) = (Float(values.min() ?? 0), Float(values.max() ?? 0))
         return SceneError(
-            "cannot tell what the numbers of the mask \(address.onOneLine) mean (\(least) to \(most)); set "
-                + "`mask_kind` to \(MaskKind.allCases.map(\.rawValue).joined(separator: ", ")), or "
-                + "`mask` to the numbers to hide")
+            "cannot tell what the values of the mask \(address.onOneLine) mean (\(least) to \(most)); set "
+                + "`mask_kind` to \(MaskKind.allCases.map(\.rawValue).joined(separator: ", ")), or `mask` to "
+                + "the values to mask"
+        )
     }
 
-    /// A mask of another place would hide the whole scene.
-    private func checkPlace(_ grid: Grid, of scene: Scene, _ draft: SceneDraft, _ address: String) throws {
-        guard let own = scene.bands.min(by: { $0.key < $1.key })?.value.grid else { return }
+    /// Rejects a mask of another area, which would mask the whole scene.
+    private func checkOverlap(_ grid: Grid, of scene: Scene, _ draft: SceneDraft, _ address: String) throws {
+        guard let sceneGrid = scene.bands.min(by: { $0.key < $1.key })?.value.grid else { return }
         let bounds =
-            own.crs == grid.crs
-            ? grid.bounds : try CoordinateTransform(from: grid.crs, to: own.crs).bounds(of: grid.bounds)
-        guard !bounds.intersects(own.bounds) else { return }
+            sceneGrid.crs == grid.crs
+            ? grid.bounds : try CoordinateTransform(from: grid.crs, to: sceneGrid.crs).bounds(of: grid.bounds)
+        guard !bounds.intersects(sceneGrid.bounds) else { return }
         throw SceneError(
-            "cannot mask clouds in scene \(draft.address.onOneLine): the mask \(address.onOneLine) lies "
-                + "elsewhere; correct `mask_file`")
+            "cannot mask clouds in scene \(draft.address.onOneLine): the mask \(address.onOneLine) does not "
+                + "overlap the scene; correct `mask_file`"
+        )
     }
 }

@@ -1,50 +1,53 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Requests
 
-/// Items whose assets are cubes: NetCDF, Zarr, or a raster with a band for each day.
+/// Expands STAC items whose assets are data cubes (NetCDF, Zarr, or one band per day) into dated scenes. A
+/// draft is a scene as known from names and metadata.
 struct ItemCubes {
-    let wishes: ReadingWishes
-    /// The bands that the job reads; nil: all.
+    let readOptions: ReadOptions
+    /// The bands that the job reads, or nil for all.
     let needed: Set<String>?
 
-    /// The drafts with the variables of their bands, and one for each of their dates.
+    /// Resolves the bands of the drafts to cube variables, and returns one draft per date.
     ///
-    /// - Throws: what keeps a scene from being read, unless `lost` passes over it; what ends `work`.
-    func opened(_ drafts: [SceneDraft], _ lost: inout LostScenes, by work: PlanningWork) throws
+    /// - Throws: a scene's read error, unless `skipped` records it as skipped; an error that aborts `work`.
+    func opened(_ drafts: [SceneDraft], _ skipped: inout SkippedScenes, by work: PlanningWork) throws
         -> [SceneDraft]
     {
-        let places = drafts.indices.filter { !cubes(of: drafts[$0]).isEmpty }
+        let places = drafts.indices.filter { !cubeBandNames(of: drafts[$0]).isEmpty }
         guard !places.isEmpty else { return drafts }
         let addresses = places.flatMap { drafts[$0].sources.values.map(\.address) }
-        let made = Dictionary(
+        let expanded = Dictionary(
             uniqueKeysWithValues: zip(
                 places, try work.map(places, as: .opening, reading: addresses) { try steps(of: drafts[$0]) }))
         return try drafts.indices.flatMap { place -> [SceneDraft] in
-            do { return try made[place]?.get() ?? [drafts[place]] } catch {
-                try lost.add(drafts[place], error)
+            do { return try expanded[place]?.get() ?? [drafts[place]] } catch {
+                try skipped.add(drafts[place], error)
                 return []
             }
         }
     }
 
-    private func cubes(of draft: SceneDraft) -> Set<String> {
+    private func cubeBandNames(of draft: SceneDraft) -> Set<String> {
         let all = draft.sources.filter {
             $1.variable != nil || $1.isWholeFile && draft.about.until != nil && needed != nil
         }
-        guard !all.isEmpty, draft.isFound || wishes.mayWant(draft.about.date) else { return [] }
+        guard !all.isEmpty, draft.isFound || readOptions.mayWant(draft.about.date) else { return [] }
         let read = needed.map {
-            $0.union(wishes.words ?? []).compactMap(draft.band(meant:))
-                + (wishes.readsMasks || !$0.isDisjoint(with: draft.masks.keys)
+            $0.union(readOptions.identifiers ?? []).compactMap(draft.band(for:))
+                + (readOptions.readsMasks || !$0.isDisjoint(with: draft.masks.keys)
                     ? [BandName.classification] : [])
         }
         return Set(all.keys).intersection(read ?? Array(all.keys))
     }
 
     private func steps(of whole: SceneDraft) throws -> [SceneDraft] {
-        var (draft, names) = (whole, cubes(of: whole))
+        var (draft, names) = (whole, cubeBandNames(of: whole))
         for (name, var source) in whole.sources.sorted(by: { $0.key < $1.key }) {
             guard let variable = source.variable else {
-                // Assembling the scene has the words for a raster that cannot be read.
+                // `SceneAssembler` reports an unreadable raster later.
                 if names.contains(name), (try? whole.files.info(source.address)) == nil { names.remove(name) }
                 continue
             }
@@ -56,12 +59,10 @@ struct ItemCubes {
             let named = members.first { NameWords($0.variable.name).words == wanted }
             guard let member = named ?? (variable.isEmpty && members.count == 1 ? members[0] : nil) else {
                 throw SceneError(
-                    "cannot read scene \(whole.address.onOneLine): "
-                        + "\(source.address.onOneLine) is no NetCDF or Zarr with the variable "
-                        + "\(wanted.joined(separator: "_")) "
-                        + "(it has "
+                    "cannot read scene \(whole.address.onOneLine): \(source.address.onOneLine) is not a "
+                        + "NetCDF or Zarr dataset with the variable \(wanted.joined(separator: "_")) (it has "
                         + "\(members.prefix(8).map(\.variable.name.onOneLine).joined(separator: ", "))); "
-                        + "give its address as the scene"
+                        + "give its URL as the scene"
                 )
             }
             (source.address, source.number, source.variable, source.isWholeFile) = (
@@ -69,9 +70,9 @@ struct ItemCubes {
             )
             draft.sources[name] = source
         }
-        let steps = try CubeScenes(files: whole.files, wishes: wishes).steps(
+        let steps = try CubeScenes(files: whole.files, readOptions: readOptions).steps(
             of: draft, stack: { DatedBands($1, within: whole.about.date) }, among: names)
-        guard whole.isFound, steps.count > 1, let dates = wishes.searchedDates else { return steps }
+        guard whole.isFound, steps.count > 1, let dates = readOptions.searchedDates else { return steps }
         return steps.filter { $0.about.date?.belongs(to: dates) != false }
     }
 }

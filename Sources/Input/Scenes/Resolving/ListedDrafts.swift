@@ -1,47 +1,49 @@
-import Mosaic
-import Raster
+import Basics
+import Products
+import Requests
 
-/// Scenes that were found on the disks of nodes: what lies at their paths now.
+/// Converts the results of a search on the nodes' disks into scene drafts, by reading their paths again. A
+/// draft is a scene as known from names and metadata.
 struct ListedDrafts {
     let request: MosaicRequest
-    let owners: SceneOwners
-    let ledger: SceneFiles.Ledger
-    let wishes: ReadingWishes
+    let providers: SceneProviders
+    let registry: SceneFiles.FileRegistry
+    let readOptions: ReadOptions
 
-    /// In the order in which they were found. One that a user also named is not there twice.
+    /// Returns the drafts in search order, except for scenes that the request also names directly.
     ///
-    /// - Parameter lost: takes those that are gone or damaged.
-    /// - Throws: `SceneError` for a path that is none; `RasterError` for a node that may answer later.
-    func drafts(_ lost: inout LostScenes, by work: PlanningWork) throws -> [SceneDraft] {
+    /// - Parameter skipped: collects the scenes that are missing or damaged.
+    /// - Throws: `SceneError` for an invalid path; `RasterError` for a node that may answer later.
+    func drafts(_ skipped: inout SkippedScenes, by work: PlanningWork) throws -> [SceneDraft] {
         let named = try Set(request.scenes.map(SourceAddress.virtualPath))
-        // A folder may hold scenes of several dates, of which the search took some.
+        // A folder may hold scenes of several dates, of which the search selected only some.
         let places = Set((request.found ?? []).compactMap(\.address)).subtracting(named).sorted()
         var unassigned = request
         unassigned.bands = [:]
-        var lookup = SceneLookup(request: unassigned, wishes: wishes, work: work)
-        // Helpers derive the wishes from the request, which no longer says that it assigns bands.
-        if wishes.assignsBands { lookup.work.helpers = nil }
-        let found = try lookup.find(places.map { try owners.lookup(of: $0, ledger) })
+        var lookup = SceneLookup(request: unassigned, readOptions: readOptions, work: work)
+        // Other nodes derive the read options from the request, whose `bands` was just cleared.
+        if readOptions.assignsBands { lookup.work.helpers = nil }
+        let found = try lookup.find(places.map { try providers.lookup(of: $0, registry) })
         let known = Dictionary(
             uniqueKeysWithValues: zip(
                 places, found.map { $0.map { Dictionary(grouping: $0.drafts, by: \.about.id) } }))
         var drafts: [SceneDraft] = []
         for scene in request.found ?? [] {
-            guard let address = scene.address, let there = known[address] else { continue }
+            guard let address = scene.address, let result = known[address] else { continue }
             do {
-                guard let own = try there.get()[scene.id] else {
+                guard let sceneDrafts = try result.get()[scene.id] else {
                     throw SceneError(
                         "cannot read scene \(scene.id.onOneLine): it is no longer at \(address.onOneLine)")
                 }
-                for var draft in own {
+                for var draft in sceneDrafts {
                     draft.isFound = true
-                    if request.mask != .none { draft.dropFlagsElsewhere() }
+                    if request.mask != .none { draft.dropRemoteFlags() }
                     drafts.append(draft)
                 }
-            } catch let error as RasterError where error.failure?.passes == true {
+            } catch let error as RasterError where error.failure?.isTransient == true {
                 throw error
             } catch {
-                lost.add(scene.id, error)
+                skipped.add(scene.id, error)
             }
         }
         return drafts

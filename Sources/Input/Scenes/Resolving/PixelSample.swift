@@ -1,22 +1,23 @@
-import Mosaic
-import Raster
+import Formats
+import Products
+import Requests
 
-/// A look at the samples of a scene's bands, where names and metadata do not settle what its numbers mean.
+/// Samples the pixels of a scene to infer its reflectance scale, when names and metadata leave it uncertain.
 struct PixelSample {
-    /// Pixels a side.
+    /// The side length of a sample in pixels.
     private static let side = 256
 
-    private(set) var bands: [String: BandNumbers] = [:]
-    /// Of the bands that are stored as this one is; none where nobody had to look, or no band has data.
-    private(set) var together: [String: SceneNumbers] = [:]
+    private(set) var bands: [String: SampledValues] = [:]
+    /// For each band, the joint statistics of all bands with the same storage. There is no entry if sampling
+    /// was unnecessary or found no data.
+    private(set) var distributions: [String: ReflectanceDistribution] = [:]
 
-    /// Bands of one scene may be stored differently; those that share this are judged together.
+    /// The bands of a scene may differ in type and scale. Bands that agree in both are evaluated together.
     private struct Storage: Hashable {
         var isInteger: Bool
         var scale: Double?
     }
 
-    /// No look.
     init() {}
 
     /// - Parameter sources: the bands that the job reads.
@@ -27,12 +28,16 @@ struct PixelSample {
             let stored = try draft.files.info(source.address).bands
             return stored.indices.contains(source.number - 1) ? (source, stored[source.number - 1]) : nil
         }
-        guard all.values.contains(where: { !$0.band.isUsual($0.source.evidence, draft.about.sensor) }) else {
+        guard
+            all.values.contains(where: { !$0.band.isInOriginalFormat($0.source.evidence, draft.about.sensor) }
+            )
+        else {
             return
         }
         bands = try all.mapValues { source, stored in
-            let sample = try draft.files.open(source.address).look(band: source.number, side: Self.side)
-            return BandNumbers(sample, nodata: stored.nodata, isInteger: stored.sample.isInteger)
+            let sample = try draft.files.open(source.address).sparseSample(
+                band: source.number, side: Self.side)
+            return SampledValues(sample, nodata: stored.nodata, isInteger: stored.sample.isInteger)
         }
         let groups = Dictionary(grouping: all.keys) { name in
             all[name].map { source, band in
@@ -40,41 +45,42 @@ struct PixelSample {
             }
         }
         for names in groups.values {
-            let numbers = SceneNumbers(bands.filter { names.contains($0.key) })
-            for name in names { together[name] = numbers }
+            let numbers = ReflectanceDistribution(bands.filter { names.contains($0.key) })
+            for name in names { distributions[name] = numbers }
         }
     }
 
-    /// Gives a scene's bands the radiometry that their numbers have, where names or metadata say what cannot
-    /// be.
+    /// Corrects the radiometry of bands for which names or metadata imply impossible reflectances.
     ///
     /// - Throws: `RasterError` when the numbers are reflectance in no usual unit.
-    func correct(_ made: inout Scene, called address: String) throws {
+    func correct(_ scene: inout Scene, called address: String) throws {
         var changes: [String: [String]] = [:]
-        for (name, band) in made.bands.sorted(by: { $0.key < $1.key }) {
-            guard let numbers = together[name], band.radiometry.origin != .scaleOption else { continue }
-            let isOther =
-                band.grid.metres ?? 30 < Product.landsat8.finest * 5 || made.reading?.evidence == .request
-                || CodeDoubt.sensor(namedIn: [SourceAddress.name(of: band.file.address), made.id]) != nil
+        for (name, band) in scene.bands.sorted(by: { $0.key < $1.key }) {
+            guard let numbers = distributions[name], band.radiometry.origin != .scaleOption else { continue }
+            let cannotBeLandsat =
+                band.grid.metres ?? 30 < Product.landsat8.finest * 5 || scene.reading?.evidence == .request
+                || BandCodeCheck.sensor(namedIn: [SourceAddress.name(of: band.file.address), scene.id]) != nil
             guard
-                let right = try numbers.correction(
-                    of: band.radiometry, made.sensor, mayBeLandsat: made.sensor == .landsat || !isOther,
+                let corrected = try numbers.correction(
+                    of: band.radiometry, scene.sensor,
+                    mayBeLandsat: scene.sensor == .landsat || !cannotBeLandsat,
                     in: address)
             else { continue }
-            made.bands[name]?.radiometry = right
-            changes["\(right.words), not \(band.radiometry.words)", default: []].append(name)
+            scene.bands[name]?.radiometry = corrected
+            changes["\(corrected.unitDescription), not \(band.radiometry.unitDescription)", default: []]
+                .append(name)
         }
         for (what, names) in changes.sorted(by: { $0.key < $1.key }) {
-            made.note(
-                "the numbers of \(names.joined(separator: ", ")) are read as \(what), which would give "
-                    + "values that no land has")
+            scene.note(
+                "the values of \(names.joined(separator: ", ")) are read as \(what), because they would "
+                    + "otherwise be implausible for land")
         }
     }
 }
 
 extension RasterInfo.Band {
-    /// Whether the band is stored as its maker stores it, and known to be, so that its samples need not tell.
-    fileprivate func isUsual(_ evidence: RadiometryEvidence, _ sensor: Scene.Sensor) -> Bool {
+    /// Returns whether the band is known to be stored in its producer's format, so that it needs no sampling.
+    fileprivate func isInOriginalFormat(_ evidence: RadiometryEvidence, _ sensor: Scene.Sensor) -> Bool {
         let stated = evidence.item.scale ?? scale
         switch (sensor, sample) {
         case (.plain, .uint8): return true

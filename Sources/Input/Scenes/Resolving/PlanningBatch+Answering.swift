@@ -1,47 +1,58 @@
-import Mosaic
-public import Raster
+public import Files
+import Formats
+import Products
+import Requests
 
+/// Runs a batch of planning work that another node has sent: finding scenes, or reading their headers.
 extension PlanningBatch {
     /// Does the work with this node's own disk and credentials. Returns nil if it lacks the files.
     ///
-    /// - Throws: what ends `planning`, and the error of a source that cannot be reached.
-    public func answer(within fence: SceneFence, signer: (any FileSigner)?, by planning: PlanningWork) throws
+    /// - Throws: an error that aborts `planning`, or the error of a source that cannot be reached.
+    public func answer(
+        within allowedFolders: SceneFence, signer: (any FileSigner)?, by planning: PlanningWork
+    ) throws
         -> Answer?
     {
-        // A node without scene roots shares no files, and so provides none.
-        guard probe.map({ DiskStamp(of: $0.paths, within: fence) == $0 }) ?? fence.isSet else { return nil }
-        defer { Cube.endLooks() }
-        let ledger = SceneFiles.Ledger(
-            found: try FoundFiles(of: request, signedBy: signer), within: fence, cache: planning.cache,
+        // The `probe` is a hash of file metadata that shows whether this node sees the same disk as the node
+        // that stores the files. That node gets no probe, but must have set `allowedFolders`.
+        guard probe.map({ DiskStamp(of: $0.paths, within: allowedFolders) == $0 }) ?? allowedFolders.isSet
+        else { return nil }
+        defer { Cube.clearSampleCache() }
+        let registry = SceneFiles.FileRegistry(
+            found: try FoundFiles(of: request, signedBy: signer), within: allowedFolders,
+            cache: planning.cache,
             recordsPaths: probe != nil)
-        let (files, watch) = (SceneFiles(on: nil, ledger), ReadWatch())
+        let (files, watch) = (SceneFiles(on: nil, registry), ReadWatch())
+        // Registers the signed URLs, so that the files can be read by their unsigned addresses.
         for path in signed { _ = files.address(of: path) }
-        var answer = try watch.watching { try self.answer(files, ledger, planning) }
-        // A read that failed may have been taken for a missing file, by any of the items.
+        var answer = try watch.watching { try self.answer(files, registry, planning) }
+        // Any item may have mistaken a failed read for a missing file, so all items count as failed.
         if !watch.faults.isEmpty { answer = answer.map { Answer(counts: $0.counts.map { _ in nil }) } }
-        answer?.signed = Array(Set(ledger.sources.places.signed.values).subtracting(signed))
-        answer?.stamp = probe == nil ? nil : DiskStamp(of: ledger.recordedPaths, within: fence)
-        answer?.isBlind = watch.isBlind
+        answer?.signed = Array(Set(registry.sources.places.signed.values).subtracting(signed))
+        answer?.stamp = probe == nil ? nil : DiskStamp(of: registry.recordedPaths, within: allowedFolders)
+        answer?.isBlind = watch.mayMissFailures
         return answer
     }
 
-    private func answer(_ files: SceneFiles, _ ledger: SceneFiles.Ledger, _ planning: PlanningWork) throws
+    private func answer(_ files: SceneFiles, _ registry: SceneFiles.FileRegistry, _ planning: PlanningWork)
+        throws
         -> Answer?
     {
         switch work {
         case .find(let places):
-            let lookup = SceneLookup(request: request, wishes: try ReadingWishes(request), work: planning)
+            let lookup = SceneLookup(request: request, readOptions: try ReadOptions(request), work: planning)
             let found = try lookup.find(places.map { ($0, files) }).map { try? $0.get() }
             var answer = Answer(
                 counts: found.map { $0?.drafts.count },
                 drafts: CompactList(found.flatMap { $0?.drafts ?? [] }))
-            for (index, own) in found.enumerated() where own?.strays.isEmpty == false {
-                answer.strays[index] = own?.strays
+            for (index, result) in found.enumerated() where result?.strays.isEmpty == false {
+                answer.strays[index] = result?.strays
             }
             return answer
         case .describe(let list, let rules):
             guard let drafts = list.elements() else { return nil }
-            let describer = try SceneDescriber(request.calling(rules.models), rules, SceneOwners(), ledger)
+            let resolved = request.resolved(ownBands: rules.ownBands, models: rules.models)
+            let describer = try SceneDescriber(resolved, rules, SceneProviders(), registry)
             let scenes = try describer.scenes(of: drafts.map { $0.reading(files) }, by: planning).map {
                 try? $0.get()
             }

@@ -1,6 +1,6 @@
-import Mosaic
+import Requests
 
-/// The other nodes of a cluster, as planning uses them. Calls block, and come from several threads.
+/// Lets the planner send work to the other nodes of a cluster. Calls block, and come from several threads.
 public protocol PlanningPeers: Sendable {
     /// The ids of the live nodes that may help.
     var nodes: [String] { get }
@@ -11,38 +11,41 @@ public protocol PlanningPeers: Sendable {
         -> PlanningBatch
         .Answer?
 
-    /// Returns the stamp of paths on a node's disk, or on this node's for nil.
+    /// Returns the stamp (a hash of inodes, sizes and times) of paths on a node's disk, or on this node's for
+    /// nil.
     func stamp(of paths: [String], on node: String?) -> DiskStamp?
 }
 
-/// Some scenes that one node finds or describes for the node that plans (Reading.md, Planning in a cluster).
+/// A list of items, either paths to search for scenes or scenes to open, that one node processes for the node
+/// that plans a job (Reading.md, Planning in a cluster).
 public struct PlanningBatch: Codable, Sendable {
     /// Items that failed in any way are left out. The planning node repeats them, and so has the same errors
     /// and warnings as without help.
     public struct Answer: Codable, Sendable {
-        /// For each item, how many of `drafts` or `scenes` are its own.
+        /// The number of `drafts` or `scenes` that belong to each item, or nil if the item failed.
         var counts: [Int?] = []
         var drafts: CompactList<SceneDraft>?
-        var strays: [Int: [NoScene]] = [:]
+        /// The paths that hold no scene, by the index of their item.
+        var strays: [Int: [NotAScene]] = [:]
         var scenes: CompactList<Scene>?
         /// The signed URLs that the items named.
         var signed: [String] = []
-        /// Covers all local paths that were looked at. The provider of the files sends none.
+        /// The stamp of all local paths that were looked at. The node that stores the files sends none.
         var stamp: DiskStamp?
-        /// See `ReadWatch.isBlind`.
+        /// Whether files were read whose failure GDAL does not report.
         var isBlind = false
     }
 
     enum Work: Codable, Sendable {
-        case find([ScenePlace])
+        case find([SceneSearchPath])
         case describe(CompactList<SceneDraft>, DescriptionRules)
     }
 
     var request: MosaicRequest
     let work: Work
     var signed: [String] = []
-    /// One of the files as its provider sees it, so that a node without that disk can decline at once. It is
-    /// nil if the batch goes to the provider.
+    /// The stamp of one file on the node that stores it, so that a node without that disk can decline at
+    /// once. It is nil if the batch goes to the storing node.
     public internal(set) var probe: DiskStamp?
 
     init(_ work: Work, of whole: MosaicRequest) {
@@ -52,7 +55,7 @@ public struct PlanningBatch: Codable, Sendable {
 }
 
 extension PlanningBatch.Answer {
-    /// Divides one of its lists among the items. Returns nil if the answer is damaged.
+    /// Splits `drafts` or `scenes` into one list per item, by `counts`. Returns nil if the answer is damaged.
     func divide<Element>(_ list: CompactList<Element>?) -> [[Element]?]? {
         guard var rest = (list ?? CompactList([])).elements()?[...] else { return nil }
         return counts.map { count in

@@ -1,10 +1,11 @@
-import Raster
+import Basics
+import Files
 import Synchronization
 import Threads
 
-/// How far the planning of a job is.
+/// Reports the progress of planning a job, as a count of scenes or files.
 public struct PlanningProgress: Codable, Hashable, Sendable, CustomStringConvertible {
-    /// What is counted, in the order in which it happens.
+    /// The steps of planning, in order.
     public enum Step: Codable, Sendable { case finding, opening, checking }
 
     public let step: Step
@@ -20,56 +21,56 @@ public struct PlanningProgress: Codable, Hashable, Sendable, CustomStringConvert
     }
 }
 
-/// How scenes are planned: side by side, and with whose knowledge.
+/// Runs planning steps in parallel, and reports their progress.
 public struct PlanningWork: Sendable {
     let threads: Int
     public let progress: @Sendable (PlanningProgress) throws -> Void
-    /// Is nil if this process plans alone.
+    /// The nodes that can help, or nil if this process plans alone.
     public var helpers: (any PlanningPeers)?
     public var cache: DescriptionCache?
-    /// Is told the files that the scenes consist of, such as the assets of items, before they are opened.
+    /// This callback receives the scenes' files, such as the assets of items, before they are opened.
     public var willRead: (@Sendable ([String]) -> Void)?
 
     /// - Parameters:
-    ///   - threads: for scenes on disks. Those at servers get as many as their host takes requests.
-    ///   - progress: called from any thread; what it throws ends the planning.
+    ///   - threads: the thread count for local scenes. Remote scenes use their host's connection limit.
+    ///   - progress: a callback from any thread. An error that it throws aborts planning.
     public init(threads: Int = 1, progress: @escaping @Sendable (PlanningProgress) throws -> Void = { _ in })
     {
         (self.threads, self.progress) = (threads, progress)
     }
 
-    /// What `body` makes of each item, in their order.
+    /// Applies `body` to the items in parallel, and returns the results in their order.
     ///
-    /// - Parameter addresses: of the files that it reads.
+    /// - Parameter addresses: the files that `body` reads.
     /// - Throws: what `progress` throws; the error of a source that cannot be reached, where reads are
     ///   watched.
-    func map<Item: Sendable, Answer: Sendable>(
+    func map<Item: Sendable, Value: Sendable>(
         _ items: [Item], as step: PlanningProgress.Step, reading addresses: some Sequence<String>,
-        _ body: @escaping @Sendable (Item) throws -> Answer
-    ) throws -> [Result<Answer, any Error>] {
-        let state = Mutex<(done: Int, stop: (any Error)?)>((0, nil))
+        _ body: @escaping @Sendable (Item) throws -> Value
+    ) throws -> [Result<Value, any Error>] {
+        let state = Mutex<(done: Int, abortError: (any Error)?)>((0, nil))
         let count = max(threads, ServerReads.shared.connections(for: addresses) ?? 1)
         let watch = ReadWatch.current
-        let answers = items.mapSideBySide(threads: count) { item -> (Result<Answer, any Error>, ReadWatch) in
-            let own = ReadWatch(began: watch?.began ?? .now)
-            if let stop = state.withLock({ $0.stop }) { return (.failure(stop), own) }
-            let answer = Result { try watch == nil ? body(item) : own.watching { try body(item) } }
-            // No plan can come of this attempt, and each further file would wait for the same source.
-            let passing = own.faults.filter { $0.error.failure?.passes == true }
+        let results = items.parallelMap(threads: count) { item -> (Result<Value, any Error>, ReadWatch) in
+            let itemWatch = ReadWatch(began: watch?.began ?? .now)
+            if let abortError = state.withLock({ $0.abortError }) { return (.failure(abortError), itemWatch) }
+            let result = Result { try watch == nil ? body(item) : itemWatch.watching { try body(item) } }
+            // A transient failure ends this attempt: further files would wait for the same source.
+            let transient = itemWatch.faults.filter { $0.error.failure?.isTransient == true }
             state.withLock { state in
-                if let fault = passing.first(where: \.isThrown) ?? passing.first {
-                    state.stop = state.stop ?? fault.error
+                if let fault = transient.first(where: \.isThrown) ?? transient.first {
+                    state.abortError = state.abortError ?? fault.error
                     return
                 }
                 state.done += 1
                 do {
                     try progress(PlanningProgress(step: step, done: state.done, total: items.count))
-                } catch { state.stop = error }
+                } catch { state.abortError = error }
             }
-            return (answer, own)
+            return (result, itemWatch)
         }
-        for (_, own) in answers { watch?.add(own) }
-        if let stop = state.withLock({ $0.stop }) { throw stop }
-        return answers.map(\.0)
+        for (_, itemWatch) in results { watch?.add(itemWatch) }
+        if let abortError = state.withLock({ $0.abortError }) { throw abortError }
+        return results.map(\.0)
     }
 }

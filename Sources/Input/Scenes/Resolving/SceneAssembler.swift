@@ -1,23 +1,25 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Products
+import Requests
 
-/// Opens the files of a draft and makes the scene of it: grids, sample types, radiometry, and the checks
-/// between bands.
+/// Builds a `Scene` from a draft, which has only names and metadata, by opening its files. It determines
+/// grids, sample types and radiometry, and checks that the bands fit together.
 struct SceneAssembler {
     let request: MosaicRequest
     /// Names of the bands that the job reads; nil for all that are there.
     var needed: Set<String>?
-    var masks: OwnMasks?
+    var masks: CustomMasks?
     var options = BandOptions()
-    /// What the other scenes of the job have.
+    /// The needed bands that any scene of the job has.
     var known: Set<String> = []
 
-    /// The same for one of the drafts that a scene is joined of.
+    /// Returns an assembler for one part of a scene whose bands come from several products or grids.
     func restricted(to part: SceneDraft, isFirst: Bool) -> SceneAssembler {
-        var own = self
-        own.needed = needed.map(part.bands)
-        if !isFirst { own.masks = nil }
-        return own
+        var assembler = self
+        assembler.needed = needed.map(part.bands)
+        if !isFirst { assembler.masks = nil }
+        return assembler
     }
 
     /// Addresses of the files that the job reads of a scene.
@@ -29,45 +31,43 @@ struct SceneAssembler {
 
     /// - Throws: `SceneError` or `RasterError` when a band is missing or unreadable, or bands do not fit.
     func assemble(_ draft: SceneDraft) throws -> (scene: Scene, bands: [BandDescriber]) {
-        try CodedExpressions.check(request.formulas, on: draft)
+        try AmbiguousBandCodes.check(request.formulas, on: draft)
         var scene = draft.about.scene
         scene.warnings = draft.warnings
         let sources = sources(of: draft)
-        let (all, masks) = (try wanted(draft, sources), needed == nil ? [:] : draft.masks)
+        let (all, masks) = (try bandNamesToRead(draft, sources), needed == nil ? [:] : draft.masks)
         let names = all.subtracting(masks.keys).sorted()
         if names.contains("nir"), draft.sources["nir"] == nil, draft.about.sensor == .sentinel2 {
             scene.warnings.append(
                 draft.has("nir08")
                     ? "it has no B08; using B8A (nir08, 20 m) as nir"
-                    : "it has no B8A, which is adjusted to Landsat; using B08 as nir")
+                    : "it has no B8A, the band that is harmonised with Landsat; using B08 as nir")
         }
         var bands = try names.map {
             BandDescriber($0, sources[$0]!, try info($0, sources[$0]!, draft), of: draft, options)
         }
-        var look = PixelSample()
+        var sample = PixelSample()
         do {
-            look = try PixelSample(
-                at: Dictionary(uniqueKeysWithValues: bands.filter(\.isJudged).map { ($0.name, $0.source) }),
+            sample = try PixelSample(
+                at: Dictionary(
+                    uniqueKeysWithValues: bands.filter(\.needsInference).map { ($0.name, $0.source) }),
                 of: draft)
         } catch let error as RasterError {
-            // Whether holes end the job is for its tasks to say.
+            // The tasks decide whether missing data fails the job.
             scene.warnings.append(
-                "its samples cannot be checked, so names and metadata decide what they mean: \(error)")
+                "its pixel values cannot be checked, so they are interpreted from names and metadata "
+                    + "only: \(error)")
         }
-        for (place, name) in names.enumerated() {
-            scene.bands[name] =
-                try bands[place].isJudged
-                ? reflectance(&bands[place], look) : bands[place].stated(offset: request.offset)
-        }
+        for (place, name) in names.enumerated() { scene.bands[name] = try bands[place].band(sampled: sample) }
         let lines = bands.compactMap { scene.bands[$0.name].flatMap($0.line) } + draft.notes
         scene.reading?.bands = lines.isEmpty ? nil : lines
         scene.warnings += bands.flatMap(\.warnings)
-        if request.offset == nil { try look.correct(&scene, called: draft.address) }
+        if request.offset == nil { try sample.correct(&scene, called: draft.address) }
         for (name, source) in masks where all.contains(name) {
-            scene.bands[name] = try stored(name, source, draft)
+            scene.bands[name] = try rawMaskBand(name, source, draft)
         }
-        try mask(&scene, draft)
-        try check(scene, draft)
+        try attachMask(&scene, draft)
+        try checkGrids(scene, draft)
         if draft.lostOffsets, request.offset == nil {
             scene.warnings.append(
                 "its XML lists no offsets, although products of its baseline have them; assuming -1000")
@@ -75,13 +75,15 @@ struct SceneAssembler {
         return (scene, bands)
     }
 
-    /// The bands that bear witness of a scene's offset, read by the job or not; none where it is settled.
+    /// Returns the bands by which a scene's offset is checked, or none if the offset is certain.
     ///
-    /// One on a disk that cannot be opened is no reason to stop: the scene gets a warning.
-    func witnesses(of scene: inout Scene, _ draft: SceneDraft) -> [String: RadiometryGuard.ReferenceBand] {
+    /// A local band that cannot be opened only adds a warning to the scene.
+    func referenceBands(of scene: inout Scene, _ draft: SceneDraft) -> [String: RadiometryGuard.ReferenceBand]
+    {
         guard
             scene.bands.values.contains(where: {
-                RadiometryGuard.isQuestionable($0) || scene.sensor == .sentinel2 && RadiometryGuard.isOpen($0)
+                RadiometryGuard.isQuestionable($0)
+                    || scene.sensor == .sentinel2 && RadiometryGuard.hasUnknownOffset($0)
             })
         else { return [:] }
         let infrared =
@@ -91,26 +93,28 @@ struct SceneAssembler {
         var found: [String: RadiometryGuard.ReferenceBand] = [:]
         for name in OffsetEvidence.visible.keys.sorted() + [infrared].compactMap({ $0 }) {
             if let band = scene.bands[name] {
-                found[name] = .init(file: band.file, number: band.number, nodata: band.nodata, isNear: true)
+                found[name] = .init(
+                    file: band.file, number: band.number, nodata: band.nodata.value, isCheap: true)
             } else if let source = draft.sources[name], source.isLocal {
                 do {
                     let info = try draft.files.info(source.address)
                     found[name] = .init(
                         file: info.file, number: source.number, nodata: info.bands[source.number - 1].nodata,
-                        isNear: true)
+                        isCheap: true)
                 } catch {
                     scene.warnings.append("checking the radiometry without \(name): \(error)")
                 }
             } else if let source = draft.sources[name] {
                 let file = SourceFile(address: source.address)
-                found[name] = .init(file: file, number: source.number, nodata: nil, isNear: false)
+                found[name] = .init(file: file, number: source.number, nodata: nil, isCheap: false)
             }
         }
         return found
     }
 
-    /// A mask as a band.
-    private func stored(_ name: String, _ source: SceneDraft.Source, _ draft: SceneDraft) throws -> Band {
+    /// Returns a mask as a band of raw values, for formulas that read it.
+    private func rawMaskBand(_ name: String, _ source: SceneDraft.Source, _ draft: SceneDraft) throws -> Band
+    {
         let info = try info(name, source, draft)
         let stored = info.bands[source.number - 1]
         var band = Band(
@@ -124,7 +128,7 @@ struct SceneAssembler {
     }
 
     /// Gives a scene the request's mask, or its own.
-    private func mask(_ scene: inout Scene, _ draft: SceneDraft) throws {
+    private func attachMask(_ scene: inout Scene, _ draft: SceneDraft) throws {
         if let masks { return try masks.apply(to: &scene, draft) }
         guard request.mask != .none else { return }
         guard !draft.lostClassification else {
@@ -134,9 +138,9 @@ struct SceneAssembler {
         }
         guard let source = draft.sources[BandName.classification], needed != nil || source.isLocal else {
             let profile = draft.about.profile
-            if profile.isDescribed, let mask = profile.masks.first {
+            if profile.isProfileDefined, let mask = profile.masks.first {
                 scene.warnings.append("it has no mask (\(mask.title)), so its clouds are not masked")
-            } else if !profile.isDescribed,
+            } else if !profile.isProfileDefined,
                 scene.bands.values.contains(where: { $0.radiometry.keepsSign != true })
                     || profile != .plain && BandName.common.contains(where: draft.has)
             {
@@ -146,7 +150,7 @@ struct SceneAssembler {
         }
         let info = try info(BandName.classification, source, draft)
         let stored = info.bands[source.number - 1]
-        // Stacks of bands have one sample type for all.
+        // A mask in a multi-band file has the sample type of the other bands, which may be floating-point.
         guard stored.sample.isInteger || info.bands.count > 1 || info.variable != nil || source.mask != nil
         else {
             throw SceneError(
@@ -167,28 +171,30 @@ struct SceneAssembler {
         }
     }
 
-    /// A scene's bands, also under the words that the job has for them: codes, and `nir` where another band
-    /// stands for it.
+    /// Returns a scene's bands, also keyed by the job's names for them: band codes, and `nir` if another band
+    /// replaces it.
     private func sources(of draft: SceneDraft) -> [String: SceneDraft.Source] {
         var sources = draft.sources
         for word in needed ?? (draft.about.sensor == .sentinel2 ? [] : ["nir"]) {
-            if let name = draft.band(meant: word) { sources[word] = draft.sources[name] }
+            if let name = draft.band(for: word) { sources[word] = draft.sources[name] }
         }
         return sources
     }
 
-    private func wanted(_ draft: SceneDraft, _ sources: [String: SceneDraft.Source]) throws -> Set<String> {
-        let there = Set(sources.keys).subtracting([BandFileName.classification])
+    private func bandNamesToRead(_ draft: SceneDraft, _ sources: [String: SceneDraft.Source]) throws -> Set<
+        String
+    > {
+        let available = Set(sources.keys).subtracting([BandFileName.classification])
         let isAlone = SourceAddress.name(of: draft.address).hasPrefix(draft.about.id)
         let shown = (isAlone ? "" : "\(draft.about.id.onOneLine) in ") + draft.address.onOneLine
-        guard !there.isEmpty else {
+        guard !available.isEmpty else {
             throw SceneError("cannot use scene \(shown): it has no spectral band; remove it from the job")
         }
         guard let needed else {
-            let local = there.filter { sources[$0]!.isLocal }
-            return local.isEmpty ? there : local
+            let local = available.filter { sources[$0]!.isLocal }
+            return local.isEmpty ? available : local
         }
-        let missing = needed.subtracting(there).subtracting(draft.masks.keys).sorted()
+        let missing = needed.subtracting(available).subtracting(draft.masks.keys).sorted()
         guard missing.isEmpty else {
             throw try MissingBands(
                 draft: draft, shown: shown, missing: missing, isOneOfSeveral: !isAlone,
@@ -216,7 +222,7 @@ struct SceneAssembler {
         return info
     }
 
-    private func check(_ scene: Scene, _ draft: SceneDraft) throws {
+    private func checkGrids(_ scene: Scene, _ draft: SceneDraft) throws {
         let grids = scene.bands.mapValues(\.grid)
         if let difference = SceneGeometry.mismatch(grids) {
             throw SceneError(

@@ -1,34 +1,35 @@
-import Mosaic
-import Raster
+import Plans
+import Products
+import Requests
 import Threads
 
-/// Opens the files of drafts and makes scenes of them, on all threads and with the help of other nodes.
+/// Turns scene drafts, which have only names and metadata, into scenes by opening their rasters, in parallel
+/// and with the help of other nodes.
 struct SceneDescriber: Sendable {
-    /// The memory that planning takes from here to its end.
+    /// Estimates of the memory that the rest of planning needs.
     private static let (bytesPerScene, bytesPerFile) = (4000, 5000)
 
     let assembler: SceneAssembler
     private let rules: DescriptionRules
-    private let ledger: SceneFiles.Ledger
+    private let registry: SceneFiles.FileRegistry
 
     init(
-        _ request: MosaicRequest, _ rules: DescriptionRules, _ owners: SceneOwners,
-        _ ledger: SceneFiles.Ledger
+        _ request: MosaicRequest, _ rules: DescriptionRules, _ providers: SceneProviders,
+        _ registry: SceneFiles.FileRegistry
     ) throws {
         let options = BandOptions(
             facts: BandFacts(scale: request.scale, nodata: request.nodata, valid: request.valid),
-            uses: try BandUses(request.reading(own: rules.ownBands)),
-            readsSeveral: rules.needed?.count ?? 0 > 1)
+            offset: request.offset, uses: try BandUses(request), readsSeveral: rules.needed?.count ?? 0 > 1)
         assembler = SceneAssembler(
             request: request, needed: rules.needed,
-            masks: rules.appliesOwnMasks ? try OwnMasks(of: request, owners, ledger) : nil,
+            masks: rules.appliesOwnMasks ? try CustomMasks(of: request, providers, registry) : nil,
             options: options, known: rules.known)
-        (self.rules, self.ledger) = (rules, ledger)
+        (self.rules, self.registry) = (rules, registry)
     }
 
-    /// Returns the scene of each draft, with the offsets that its pixels have.
+    /// Returns the scene of each draft, with its reflectance offset checked against its pixels.
     ///
-    /// - Throws: what ends `work`.
+    /// - Throws: an error that aborts `work`.
     func scenes(of drafts: [SceneDraft], by work: PlanningWork) throws -> [Result<Scene, any Error>] {
         let files = Set(drafts.lazy.flatMap(assembler.files)).count
         try MemoryAccount.reserve(
@@ -46,7 +47,7 @@ struct SceneDescriber: Sendable {
                     : Set(drafts.flatMap { [$0.address] + $0.parts.map(\.address) }).flatMap {
                         found[$0] ?? []
                     }
-                batch.signed = ledger.signedPaths(of: drafts.lazy.flatMap(\.addresses))
+                batch.signed = registry.signedPaths(of: drafts.lazy.flatMap(\.addresses))
                 return batch
             },
             values: { answer, drafts in
@@ -60,15 +61,25 @@ struct SceneDescriber: Sendable {
         scene: Scene, bands: [BandDescriber]
     ) {
         var (scene, bands) = try assembler.assemble(draft)
-        scene.warnings += draft.announcements(of: scene)
-        let witnesses = rules.checksRadiometry ? assembler.witnesses(of: &scene, draft) : [:]
-        let excluded = SampleGaps(values: assembler.request.nodata ?? [], valid: assembler.request.valid)
-        scene = RadiometryGuard(witnesses: witnesses, sources: ledger, excluded: excluded).settled(scene)
+        scene.warnings += draft.remoteBandWarnings(of: scene)
+        let references = rules.checksRadiometry ? assembler.referenceBands(of: &scene, draft) : [:]
+        let excluded = NodataSet(values: assembler.request.nodata ?? [], valid: assembler.request.valid)
+        var check = RadiometryGuard(referenceBands: references, sources: registry, excluded: excluded)
+        let request = assembler.request
+        let readsPart =
+            request.area != nil || request.clip != nil || request.fields != nil || request.like != nil
+        check.startsWithSpotCheck =
+            readsPart
+            && draft.sources.values.allSatisfy {
+                $0.evidence.deniesAppliedOffset != true && $0.evidence.baseline ?? 4 >= 4
+            }
+        scene = check.corrected(scene)
         scene.warnings += assembler.radiometryWarnings(scene)
         return (scene, bands)
     }
 
-    /// Returns nil for a draft with files on several disks, and for one whose file is open here already.
+    /// Returns the reader and one address of a draft that another node could open. Returns nil if its files
+    /// are on several disks, or this node has read the file's header already.
     private func location(of draft: SceneDraft) -> (files: SceneFiles, address: String)? {
         guard let address = draft.sources.first?.value.address, !draft.files.hasDescribed(address),
             draft.parts.allSatisfy({ $0.files.isOnDisk(of: draft.files) }),
