@@ -1,13 +1,13 @@
-import Mosaic
-import Raster
+import Basics
+import Requests
 
-/// Which of several processings of one acquisition to keep (Compositing.md, Duplicates).
+/// Removes duplicate scenes, such as several processings of one acquisition (Compositing.md, Duplicates). A
+/// draft is a scene as known from names and metadata.
 enum SceneDuplicates {
-    /// Keeps, of each tile, datatake and data strip, the highest level's processing of the highest baseline,
-    /// the later one of two with the same. Pieces of a datatake in different data strips complete each other
-    /// and all stay; where a strip is unknown, all of the highest baseline of the datatake stay, for they may
-    /// be such pieces. The order is kept.
-    static func dropped(_ drafts: [SceneDraft]) -> [SceneDraft] {
+    /// Keeps one draft per tile, datatake and data strip, preferring the highest level, then the highest
+    /// baseline, then the latest processing. Different strips complement each other, so all are kept. If a
+    /// strip is unknown, all drafts of the highest baseline are kept for that reason. The order is preserved.
+    static func withoutSuperseded(_ drafts: [SceneDraft]) -> [SceneDraft] {
         var best: [[String]: Int] = [:]
         var highest: [[String]: Double] = [:]
         for (index, draft) in drafts.enumerated() {
@@ -18,8 +18,10 @@ enum SceneDuplicates {
             if let other = best[key + [strip]], !isBetter(draft, than: drafts[other]) { continue }
             best[key + [strip]] = index
         }
-        let hasUnknownStrip = Set(drafts.filter { $0.about.strip == nil }.compactMap(key))
-        var (kept, gone, named) = ([SceneDraft](), [SceneDraft](), Set<[String]>())
+        // A catalogue search has already compared footprints, and kept only complementary pieces.
+        let hasUnknownStrip = Set(drafts.filter { $0.about.strip == nil }.compactMap(key)).intersection(
+            drafts.filter { !$0.isFound }.compactMap(key))
+        var (kept, duplicates, named) = ([SceneDraft](), [SceneDraft](), Set<[String]>())
         for (index, draft) in drafts.enumerated() {
             guard let key = key(draft) else {
                 if named.insert([draft.address, draft.about.id] + draft.sources.keys.sorted()).inserted {
@@ -30,24 +32,24 @@ enum SceneDuplicates {
             let isReplaced =
                 draft.about.strip.map { best[key + [$0]] != index } ?? false
                 || hasUnknownStrip.contains(key) && rank(draft) < highest[key]!
-            if isReplaced { gone.append(draft) } else { kept.append(draft) }
+            if isReplaced { duplicates.append(draft) } else { kept.append(draft) }
         }
-        return note(gone, kept)
+        return addingWarnings(duplicates, kept)
     }
 
-    /// Of scenes of one datatake whose data strips are unknown, copies of one have the same name, grids and
-    /// file sizes: the first stays, and says so. Halves of a granule may share the name, and both stay.
+    /// Drops copies among scenes with unknown data strips, with a warning. Copies have the same datatake,
+    /// name, grids and file sizes. The halves of a granule may share a name, and both are kept.
     static func withoutCopies(_ scenes: [(draft: SceneDraft, scene: Scene)]) -> [Scene] {
         var kept: [(draft: SceneDraft, scene: Scene)] = []
-        // Places in `kept` of the scenes without a strip, by tile and datatake.
+        // Indices into `kept` of the scenes without a strip, by tile and datatake.
         var places: [[String]: [Int]] = [:]
         for (draft, scene) in scenes {
             let key = draft.about.strip == nil ? key(draft) : nil
-            let twin = key.flatMap { places[$0] }?.first {
+            let original = key.flatMap { places[$0] }?.first {
                 name(draft) == name(kept[$0].draft) && isSame(scene, kept[$0].scene)
             }
-            if let twin {
-                kept[twin].scene.warnings.append(
+            if let original {
+                kept[original].scene.warnings.append(
                     "ignoring \(draft.address.onOneLine), a copy of the same product")
             } else {
                 if let key { places[key, default: []].append(kept.count) }
@@ -57,7 +59,7 @@ enum SceneDuplicates {
         return kept.map(\.scene)
     }
 
-    /// Names scenes of one place that only their names put on one date; nil without any.
+    /// Returns a warning if scenes on the same grid got the same date from their names.
     static func warning(about scenes: [Scene]) -> String? {
         var seen: [Grid: [Double: String]] = [:]
         let pairs = scenes.compactMap { scene -> String? in
@@ -65,18 +67,18 @@ enum SceneDuplicates {
                 let grid = scene.bands.min(by: { $0.key < $1.key })?.value.grid
             else { return nil }
             return seen[grid, default: [:]].updateValue(scene.id, forKey: time).map {
-                "\($0.onOneLine) and \(scene.id.onOneLine) have the same bands and place, "
+                "\($0.onOneLine) and \(scene.id.onOneLine) have the same bands and location, "
                     + "and their names give the same date, \(Timestamp.day(time))"
             }
         }
         return pairs.first.map {
-            $0 + (pairs.count > 1 ? " (likewise \(pairs.count - 1) more)" : "")
-                + "; all of them count. Remove or rename files, or give the pattern of their names with "
+            $0 + (pairs.count > 1 ? " (and \(pairs.count - 1) more like these)" : "")
+                + "; all of them are used. Remove or rename files, or give the pattern of their names with "
                 + "`product`"
         }
     }
 
-    /// Without what file managers and browsers add to the name of a second copy.
+    /// Returns the id without the suffix that file managers and browsers add to duplicates.
     private static func name(_ draft: SceneDraft) -> String {
         draft.about.id.replacing(compiled(/(?: - Copy| copy)?(?: ?\([0-9]+\))?$/), with: "")
     }
@@ -92,8 +94,8 @@ enum SceneDuplicates {
         return [tile, datatake]
     }
 
-    /// Surface reflectance goes before that at the top of the atmosphere, then the higher baseline, then what
-    /// is corrected for slopes.
+    /// Ranks duplicates: surface reflectance before top-of-atmosphere, then the higher baseline, then
+    /// slope-corrected data.
     private static func rank(_ draft: SceneDraft) -> Double {
         (draft.about.level == "L1C" ? 0 : 100) + (draft.about.baseline ?? 0)
             - (draft.about.isUncorrected ? 0.001 : 0)
@@ -103,21 +105,22 @@ enum SceneDuplicates {
         rank(a) != rank(b) ? rank(a) > rank(b) : a.about.generated ?? 0 > b.about.generated ?? 0
     }
 
-    /// Tells the scenes that stay which ones they stand for: of their own strip, else of their datatake.
-    private static func note(_ dropped: [SceneDraft], _ kept: [SceneDraft]) -> [SceneDraft] {
+    /// Adds a warning about each dropped draft to the kept one of the same strip, or else the same datatake.
+    private static func addingWarnings(_ dropped: [SceneDraft], _ kept: [SceneDraft]) -> [SceneDraft] {
         var noted = kept
         let places = Dictionary(grouping: kept.indices) { key(kept[$0]) }
-        for gone in dropped {
-            let same = places[key(gone)] ?? []
-            guard !same.contains(where: { kept[$0] == gone }) else { continue }
-            guard let index = same.first(where: { kept[$0].about.strip == gone.about.strip }) ?? same.first
+        for duplicate in dropped {
+            let same = places[key(duplicate)] ?? []
+            guard !same.contains(where: { kept[$0] == duplicate }) else { continue }
+            guard
+                let index = same.first(where: { kept[$0].about.strip == duplicate.about.strip }) ?? same.first
             else {
                 continue
             }
-            let isLower = gone.about.level != kept[index].about.level
-            let isOlder = gone.about.baseline ?? 0 < kept[index].about.baseline ?? 0
+            let isLower = duplicate.about.level != kept[index].about.level
+            let isOlder = duplicate.about.baseline ?? 0 < kept[index].about.baseline ?? 0
             noted[index].warnings.append(
-                "ignoring \(gone.about.id.onOneLine), which has the same tile and datatake, "
+                "ignoring \(duplicate.about.id.onOneLine), which has the same tile and datatake, "
                     + (isLower ? "a lower level" : isOlder ? "an older baseline" : "different processing"))
         }
         return noted

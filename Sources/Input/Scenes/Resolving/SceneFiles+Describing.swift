@@ -1,9 +1,8 @@
-import Raster
-
+/// Prefetches raster headers during planning.
 extension SceneFiles {
-    /// Describes rasters side by side; `info` then gives what came of it.
+    /// Reads the headers in parallel, and caches each result or error for `info`.
     ///
-    /// - Throws: what ends `work`.
+    /// - Throws: an error that aborts `work`.
     static func describe(_ rasters: [(files: SceneFiles, address: String)], by work: PlanningWork) throws {
         var seen: Set<String> = []
         let waiting = rasters.filter { files, address in

@@ -1,25 +1,27 @@
 import Foundation
-import Mosaic
+import Products
+import Requests
 import Threads
 
-/// Finds the scenes at many places, on all threads and with the help of other nodes.
+/// Finds the scenes at many paths or URLs, in parallel and with the help of other nodes. A draft is a scene
+/// as known from names and metadata.
 struct SceneLookup: Sendable {
-    typealias Item = (place: ScenePlace, files: SceneFiles)
+    typealias Item = (place: SceneSearchPath, files: SceneFiles)
 
     private static let bytesPerScene = 5000
 
     let request: MosaicRequest
-    let wishes: ReadingWishes
+    let readOptions: ReadOptions
     var work: PlanningWork
 
-    /// Returns what is at each place. The drafts read through the files of their place.
+    /// Returns the scenes at each path. Each draft uses the `SceneFiles` of its item.
     ///
-    /// - Throws: what ends `work`.
+    /// - Throws: an error that aborts `work`.
     func find(_ items: [Item]) throws -> [Result<SceneFinder.Found, any Error>] {
         try MemoryAccount.reserve(Self.bytesPerScene * items.count, for: "finding \(items.count) scenes")
         let step = SharedStep<Item, SceneFinder.Found>(
             step: .finding, items: items, location: { ($0.files, $0.place.path) },
-            local: { try SceneLookup(request: request, wishes: wishes, work: $1).findHere($0) },
+            local: { try SceneLookup(request: request, readOptions: readOptions, work: $1).findHere($0) },
             batch: { PlanningBatch(.find($0.map(\.place)), of: request) },
             values: { answer, items in
                 answer.divide(answer.drafts)?.enumerated().map { index, drafts in
@@ -38,12 +40,14 @@ struct SceneLookup: Sendable {
     }
 
     private func findHere(_ items: [Item]) throws -> [Result<SceneFinder.Found, any Error>] {
-        // Few places leave threads and nodes idle, so they share the entries of one large folder at a time.
-        let (areFew, turn) = (items.count < BatchQueue.minItems, NSLock())
+        // A few paths would leave threads and nodes idle, so they share one folder's contents at a time.
+        let (areFew, folderLock) = (items.count < BatchQueue.minItems, NSLock())
         return try work.map(items, as: .finding, reading: items.lazy.map(\.place.path)) { place, files in
-            var finder = SceneFinder(bands: request.bands, files: files, wishes: wishes)
+            var finder = SceneFinder(bands: request.bands, files: files, readOptions: readOptions)
             if areFew {
-                finder.findMany = { entries in try turn.withLock { try find(entries.map { ($0, files) }) } }
+                finder.findMany = { entries in
+                    try folderLock.withLock { try find(entries.map { ($0, files) }) }
+                }
             }
             return try finder.drafts(at: place)
         }

@@ -1,15 +1,19 @@
-public import Mosaic
-public import Raster
+import Basics
+public import Files
+public import Formats
+public import Plans
+import Products
+public import Requests
 public import Vectors
 
-/// On whose disks the files lie that a request names by path. A node that plans a job for others needs it:
-/// the same path is another file, or none, on another machine.
-public struct SceneOwners: Codable, Equatable, Sendable {
-    /// The disks by the addresses in the request; one that is missing here is read as it stands.
+/// Records which node provides each file that a request names by path. The planning node needs this, because
+/// the same path may be a different file, or missing, on another machine.
+public struct SceneProviders: Codable, Equatable, Sendable {
+    /// The provider's disk for each address in the request. Other addresses are read directly.
     public var nodes: [String: PeerDisk]
-    /// What may be read on this machine's own disk.
+    /// The folders that may be read on this machine.
     public var fence = SceneFence()
-    /// How many fields are read: a node's memory is that of all its jobs.
+    /// The limit on the polygons for zonal statistics that are read, because all jobs share a node's memory.
     public var fieldLimit = FieldLimit.none
 
     public init(_ nodes: [String: PeerDisk] = [:]) { self.nodes = nodes }
@@ -18,12 +22,11 @@ public struct SceneOwners: Codable, Equatable, Sendable {
     /// layers, mask), with the file or folder that must be there. Addresses that already say the node
     /// (`/vsipeer/…`) are not among them.
     ///
-    /// - Throws: `SceneError` for an address that is none, and for a relative path, which no two nodes
-    ///   understand alike.
+    /// - Throws: `SceneError` for an invalid address, or for a relative path, which differs between nodes.
     public static func paths(of request: MosaicRequest) throws -> [(address: String, file: String)] {
         let listed = Set((request.found ?? []).compactMap(\.address)).subtracting(request.scenes).sorted()
-        // A relative one lies with the scenes.
-        let maskPath = request.maskPath.flatMap(PeerAddress.file)
+        // A relative mask path is resolved beside the scenes.
+        let maskPath = request.maskPath.flatMap { Location(fileOf: $0).localFile }
         let mask = maskPath.flatMap { file in request.maskFile.map { (address: $0, file: file) } }
         return try
             (request.scenes + [request.clipPath, request.fieldsPath].compactMap { $0 } + request.rasterPaths
@@ -34,43 +37,43 @@ public struct SceneOwners: Codable, Equatable, Sendable {
                     guard part.isSentinel2 || part.isCube else { throw unshared(path) }
                     path = part.file
                 }
-                guard PeerAddress.isOnDisk(path), PeerAddress.split(path) == nil else { return nil }
-                guard let file = PeerAddress.file(path) else {
+                guard Location(fileOf: path).isOnDisk, Location(path).peer == nil else { return nil }
+                guard let file = Location(fileOf: path).localFile else {
                     throw SceneError(
                         "cannot read \(address.quoted) in a cluster: each node would look for this "
-                            + "relative path in another folder; give the absolute path")
+                            + "relative path in a different folder; give the absolute path")
                 }
                 return (address, file)
             } + [mask].compactMap { $0 }
     }
 
-    /// Where an address of the request leads: a path on a disk, or on a server as it was written.
+    /// Resolves an address of the request to a path, and to the disk of its provider if it has one.
     ///
-    /// - Throws: `SceneError` for an address that is none.
+    /// - Throws: `SceneError` for an invalid address.
     func place(of address: String) throws -> (path: String, disk: PeerDisk?) {
         let path = try SourceAddress.virtualPath(address)
-        if let peer = PeerAddress.split(path) { return (peer.plain, PeerDisk(node: peer.node)) }
+        if let peer = Location(path).peer { return (peer.path, PeerDisk(node: peer.node)) }
         return (path, nodes[address])
     }
 
-    /// Returns the place of an address, and a reader for its files.
-    func lookup(of address: String, _ ledger: SceneFiles.Ledger) throws -> SceneLookup.Item {
+    /// Returns the search path for an address, and a reader for its files.
+    func lookup(of address: String, _ registry: SceneFiles.FileRegistry) throws -> SceneLookup.Item {
         let (path, disk) = try place(of: address)
-        return (ScenePlace(path: path, address: address), SceneFiles(on: disk, ledger))
+        return (SceneSearchPath(path: path, address: address), SceneFiles(on: disk, registry))
     }
 
-    /// The way to the request's clip; nil without one.
+    /// Returns access to the request's clip file, or nil without one.
     ///
-    /// - Throws: `SceneError` for an address that is none.
+    /// - Throws: `SceneError` for an invalid address.
     public func clip(of request: MosaicRequest) throws -> SourceAccess? { try request.clip.map(access) }
 
-    /// The way to the request's fields; nil without any.
+    /// Returns access to the request's file of fields, or nil without one.
     ///
-    /// - Throws: `SceneError` for an address that is none.
+    /// - Throws: `SceneError` for an invalid address.
     public func fields(of request: MosaicRequest) throws -> SourceAccess? { try request.fields.map(access) }
 
     private func access(to address: String) throws -> SourceAccess {
-        // GeoJSON itself.
+        // The address is inline GeoJSON.
         if address.hasPrefix("{") { return SourceAccess(address) }
         guard let disk = nodes[address] else {
             return try fence.access(to: SourceAddress.virtualPath(address))
@@ -78,7 +81,7 @@ public struct SceneOwners: Codable, Equatable, Sendable {
         return try fence.admit(SourceAccess(try place(of: address).path, by: .peer(disk)))
     }
 
-    /// The libraries that read HDF want a file on their own machine's disk.
+    /// Returns the error for formats such as HDF, whose libraries can read only local files.
     static func unshared(_ raster: String) -> SceneError {
         SceneError(
             "cannot use \(raster.onOneLine) in a cluster: other nodes cannot read its format; "
@@ -87,19 +90,19 @@ public struct SceneOwners: Codable, Equatable, Sendable {
 }
 
 extension MosaicPlan {
-    /// The owner of each file on a disk, by its address: what other nodes need to know.
+    /// Returns the provider of each file on a disk by address, so that other nodes can fetch it.
     ///
     /// - Parameters:
-    ///   - own: the planning node's id.
+    ///   - planningNode: the planning node's id.
     ///   - places: where planning found the files.
     /// - Throws: `SceneError` for a file that only its own machine can read.
-    public func owners(own: String, _ places: SourceLocations) throws -> [String: String] {
-        var owners: [String: String] = [:]
+    public func providers(planningNode: String, _ places: SourceLocations) throws -> [String: String] {
+        var byAddress: [String: String] = [:]
         for address in scenes.flatMap({ $0.allBands.flatMap(\.files).map(\.address) }) + sideFiles
-        where PeerAddress.isOnDisk(address) {
-            guard SubdatasetName(address)?.isCube != false else { throw SceneOwners.unshared(address) }
-            owners[address] = places.disks[address]?.node ?? own
+        where Location(fileOf: address).isOnDisk {
+            guard SubdatasetName(address)?.isCube != false else { throw SceneProviders.unshared(address) }
+            byAddress[address] = places.disks[address]?.node ?? planningNode
         }
-        return owners
+        return byAddress
     }
 }

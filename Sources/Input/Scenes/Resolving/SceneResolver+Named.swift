@@ -1,74 +1,82 @@
+import Basics
+import Files
 import Foundation
-import Mosaic
-import Raster
+import Products
+import Requests
 
-// What lies at the addresses that a request names, and which of it is no scene.
+// Finds the scenes at the paths and URLs that a request lists, and sets aside those that hold no scene. A
+// draft is a scene as known from names and metadata.
 
 extension SceneResolver {
-    /// What names and metadata tell of the request's scenes, and the addresses that hold none.
+    /// Returns the drafts of the request's scenes, and the addresses that hold no scene.
     ///
-    /// - Throws: `SceneError` when none holds one.
-    func drafts(_ wishes: ReadingWishes) throws -> (drafts: [SceneDraft], strays: [NoScene]) {
+    /// - Throws: `SceneError` if no scene is found.
+    func drafts(_ readOptions: ReadOptions) throws -> (drafts: [SceneDraft], strays: [NotAScene]) {
         var drafts: [SceneDraft] = []
-        var strays: [NoScene] = []
+        var strays: [NotAScene] = []
         // A pattern such as `scenes/*` catches the masks beside them.
-        let others = request.scenes.filter { !wishes.isMask($0) && $0 != request.maskFile }
+        let others = request.scenes.filter { !readOptions.isMask($0) && $0 != request.maskFile }
         let addresses = others.isEmpty ? request.scenes : others
-        let places = try addresses.map { try owners.lookup(of: $0, ledger) }
-        for find in try SceneLookup(request: request, wishes: wishes, work: work).find(places) {
+        let places = try addresses.map { try providers.lookup(of: $0, registry) }
+        for find in try SceneLookup(request: request, readOptions: readOptions, work: work).find(places) {
             do {
                 let found = try find.get()
                 drafts += found.drafts
                 strays += found.strays
-            } catch let stray as NoScene {
+            } catch let stray as NotAScene {
                 strays.append(stray)
             }
         }
         drafts = SceneDraft.joined(drafts)
-        drafts += try CarriedItems.drafts(of: request, SceneFiles(on: nil, ledger), wishes)
-        drafts += try results(among: &strays, besides: drafts)
-        return try sorted(drafts, strays, wishes)
+        drafts += try InlineItems.drafts(of: request, SceneFiles(on: nil, registry), readOptions)
+        drafts += try earlierOutputs(among: &strays, besides: drafts)
+        return try separatingStrays(drafts, strays, readOptions)
     }
 
-    /// The rasters of earlier mosaics that have what the job reads and no other scene has.
-    private func results(among strays: inout [NoScene], besides drafts: [SceneDraft]) throws -> [SceneDraft] {
+    /// Returns the outputs of earlier jobs that have needed bands which no other scene has.
+    private func earlierOutputs(among strays: inout [NotAScene], besides drafts: [SceneDraft]) throws
+        -> [SceneDraft]
+    {
         guard strays.contains(where: { !$0.results.isEmpty }) else { return [] }
-        let there = Set(
+        let available = Set(
             drafts.flatMap(\.sources.keys)
                 + (request.found ?? []).flatMap { $0.bandNames ?? Array($0.bands.keys) })
-        let lacked = try request.reading(own: request.namedWords()).neededBands().filter { word in
-            !there.contains(word) && there.isDisjoint(with: BandWords.usualBands(of: word))
+        let missing = try request.reading(storedBands: request.bandIdentifiers()).neededBands().filter {
+            word in
+            !available.contains(word) && available.isDisjoint(with: FormulaNames.defaultBands(of: word))
         }
         let all = SceneDraft.joined(strays.flatMap(\.results))
-        let useful = all.filter { !$0.bands(among: lacked).isEmpty }
-        let taken = there.isEmpty && (useful.isEmpty || needed == nil) ? all : useful
+        let useful = all.filter { !$0.bands(among: missing).isEmpty }
+        let taken = available.isEmpty && (useful.isEmpty || needed == nil) ? all : useful
         let addresses = Set(taken.map(\.address))
         strays.removeAll { addresses.contains($0.address) }
         return taken
     }
 
-    /// Moves what is no scene of this job from the drafts to the strays.
-    private func sorted(_ drafts: [SceneDraft], _ strays: [NoScene], _ wishes: ReadingWishes) throws -> (
-        drafts: [SceneDraft], strays: [NoScene]
-    ) {
+    /// Moves drafts that are not scenes of this job to the list of skipped paths.
+    private func separatingStrays(_ drafts: [SceneDraft], _ strays: [NotAScene], _ readOptions: ReadOptions)
+        throws -> (
+            drafts: [SceneDraft], strays: [NotAScene]
+        )
+    {
         var (drafts, strays) = (drafts, strays)
-        let isStrict =
-            wishes.product?.isBuiltIn == false
+        let requiresNameMatch =
+            readOptions.product?.isBuiltIn == false
             && drafts.contains { !$0.isUnnamed && $0.about.dateOrigin != .item }
-        // Beside scenes of reflectance, a finished index is a result and no scene.
+        // Next to reflectance scenes, a raster of a built-in index is taken for an earlier result.
         let hasReflectance = drafts.contains { $0.sources.keys.contains(where: BandName.common.contains) }
         let isResult = { (draft: SceneDraft) in
             draft.about.profile == .plain
-                && draft.sources.keys.allSatisfy(SpectralIndex.builtInNames.contains)
+                && draft.sources.keys.allSatisfy(OutputLayer.builtInNames.contains)
         }
         let isStray = { (draft: SceneDraft) in
             // An item without bands is one that the filter rejects.
             draft.hasBands
-                ? hasReflectance && isResult(draft) || isStrict && draft.isUnnamed
+                ? hasReflectance && isResult(draft) || requiresNameMatch && draft.isUnnamed
                 : draft.whole != nil || draft.sources.isEmpty && draft.about.properties == nil
         }
         strays += drafts.filter(isStray).map {
-            NoScene(
+            NotAScene(
                 $0.address,
                 "cannot use \($0.address.onOneLine): it is a mask; give the scene that it belongs to")
         }
@@ -77,7 +85,7 @@ extension SceneResolver {
             throw SceneError(stray.description)
         }
         if request.mask != .none, request.maskFile == nil {
-            for index in drafts.indices { drafts[index].dropFlagsElsewhere() }
+            for index in drafts.indices { drafts[index].dropRemoteFlags() }
         }
         return (drafts, strays)
     }
@@ -85,12 +93,12 @@ extension SceneResolver {
     /// One folder or file under two names, or with two signatures, would count twice in means and counts.
     ///
     /// - Throws: `SceneError` that names both.
-    func refuseTwins() throws {
+    func rejectDuplicatePaths() throws {
         var known: [String: String] = [:]
         for address in request.scenes {
-            let place = try owners.place(of: address)
+            let place = try providers.place(of: address)
             let file = SourceFile(address: place.path).address
-            let isHere = place.disk == nil && !file.hasPrefix("/vsi") && SubdatasetName(file) == nil
+            let isHere = place.disk == nil && !Location(file).isVirtual && SubdatasetName(file) == nil
             let real =
                 isHere
                 ? PathNames.realPath(file) ?? file : "\(place.disk?.node ?? "") \(file)"

@@ -1,64 +1,71 @@
-import Mosaic
-import Raster
+import Basics
+import Products
+import Requests
 
-/// Leaves out the scenes that a request names and does not want: those of other dates, and cloudy ones.
+/// Filters a request's scenes by date, cloud cover and STAC properties.
 struct SceneSelector {
     private let dates: DateRange?
     private let maxCloud: Double?
 
     init(_ request: MosaicRequest) { (dates, maxCloud) = (request.datetime, request.maxCloud) }
 
-    /// What of a scene speaks against it: its date, its clouds, or that nobody knows them; nil when it stays.
-    private func fault(of scene: Acquisition) -> String? {
+    /// Returns why a scene is excluded by its date or cloud cover, or nil if it is kept.
+    private func exclusion(of scene: Acquisition) -> (reason: String, isUnknown: Bool)? {
         if let dates {
-            guard let date = scene.date else { return "unknown date" }
-            if !date.belongs(to: dates) { return Timestamp.day(date.start) }
+            guard let date = scene.date else { return ("unknown date", true) }
+            if !date.belongs(to: dates) { return (Timestamp.day(date.start), false) }
         }
         guard let maxCloud else { return nil }
-        guard let cloud = scene.cloudCover else { return "unknown cloud cover" }
-        return cloud > maxCloud ? "\(Self.shown(cloud)) % clouds" : nil
+        guard let cloud = scene.cloudCover else { return ("unknown cloud cover", true) }
+        return cloud > maxCloud ? ("\(Self.shown(cloud)) % clouds", false) : nil
     }
 
-    /// The scenes that stay, and a sentence about the others; nil when there are none.
+    /// Returns the scenes to keep, and a warning about those that were excluded because their date or cloud
+    /// cover is unknown. The user asked for the other exclusions, so they cause no warning.
     ///
-    /// - Parameter others: scenes of the job that nobody has to choose from.
-    /// - Throws: `SceneError` when none stays.
+    /// - Parameter others: the number of further scenes in the job, which are not filtered here.
+    /// - Throws: `SceneError` if the job has no scene left.
     func choose(_ drafts: [SceneDraft], besides others: Int) throws -> (kept: [SceneDraft], note: String?) {
         guard dates != nil || maxCloud != nil else { return (drafts, nil) }
-        var left: [String] = []
+        var (excluded, unknown) = ([String](), [String]())
         let kept = drafts.filter { draft in
-            guard let fault = fault(of: draft.about) else { return true }
-            left.append("\(draft.about.id.onOneLine) (\(fault))")
+            guard let (reason, isUnknown) = exclusion(of: draft.about) else { return true }
+            let name = "\(draft.about.id.onOneLine) (\(reason))"
+            excluded.append(name)
+            if isUnknown { unknown.append(name) }
             return false
         }
-        guard !left.isEmpty else { return (kept, nil) }
-        let names =
-            left.prefix(5).joined(separator: ", ") + (left.count > 5 ? " and \(left.count - 5) more" : "")
-        guard !kept.isEmpty || others > 0 else {
-            throw SceneError(
-                "no scene is left for \(wishes): \(names); choose other limits, or name other scenes"
-                    + BandWords.pointer)
+        func list(_ names: [String]) -> String {
+            names.prefix(5).joined(separator: ", ") + (names.count > 5 ? " and \(names.count - 5) more" : "")
         }
-        return (kept, "left out \(left.count) of \(drafts.count) scenes for \(wishes): \(names)")
+        guard excluded.isEmpty || !kept.isEmpty || others > 0 else {
+            throw SceneError(
+                "no scene is left for \(limitsText): \(list(excluded)); choose other limits, or name other "
+                    + "scenes" + FormulaNames.inspectHint)
+        }
+        guard !unknown.isEmpty else { return (kept, nil) }
+        return (
+            kept, "left out \(unknown.count) of \(drafts.count) scenes for \(limitsText): \(list(unknown))"
+        )
     }
 
-    /// The scenes that meet a filter, and what its user should know. One without an item has `id`, `datetime`
-    /// and `eo:cloud_cover`.
+    /// Returns the scenes that match a filter, and any warning. A scene without an item has the properties
+    /// `id`, `datetime` and `eo:cloud_cover`.
     ///
-    /// - Parameter others: scenes of the job that have met it already.
+    /// - Parameter others: the number of further scenes in the job that have already matched.
     /// - Throws: `SceneError` when none stays.
-    static func meeting(_ filter: ItemFilter?, _ drafts: [SceneDraft], besides others: Int) throws -> (
+    static func applyFilter(_ filter: ItemFilter?, _ drafts: [SceneDraft], besides others: Int) throws -> (
         kept: [SceneDraft], note: String?
     ) {
         guard let filter, !drafts.isEmpty else { return (drafts, nil) }
         var rejected: [[String: ItemFilter.Value]] = []
         let kept = drafts.filter { draft in
-            var own: [String: ItemFilter.Value] = ["id": .text(draft.about.id)]
-            own["datetime"] = draft.about.acquired.map { .text(Timestamp.text($0)) }
-            own["eo:cloud_cover"] = draft.about.cloudCover.map { .number($0) }
-            own = draft.about.properties ?? own
-            if filter.holds(for: own) == true { return true }
-            rejected.append(own)
+            var properties: [String: ItemFilter.Value] = ["id": .text(draft.about.id)]
+            properties["datetime"] = draft.about.acquired.map { .text(Timestamp.text($0)) }
+            properties["eo:cloud_cover"] = draft.about.cloudCover.map { .number($0) }
+            properties = draft.about.properties ?? properties
+            if filter.holds(for: properties) == true { return true }
+            rejected.append(properties)
             return false
         }
         guard kept.count + others > 0 else {
@@ -70,40 +77,43 @@ struct SceneSelector {
         return (kept, filter.warning(about: rejected))
     }
 
-    /// The same scenes, where those of a pass that crosses midnight in UTC have the day on which it began.
+    /// Dates all scenes of a pass that crosses midnight (UTC) to the day on which it began.
     static func datedByPass(_ drafts: [SceneDraft]) -> [SceneDraft] {
-        let reach = 2 * Overpass.longest
-        let near = drafts.indices.filter { place in
-            drafts[place].about.acquired.map { abs($0.remainder(dividingBy: 86_400)) < reach } ?? false
+        let margin = 2 * Overpass.maxDuration
+        let nearMidnight = drafts.indices.filter { place in
+            drafts[place].about.acquired.map { abs($0.remainder(dividingBy: 86_400)) < margin } ?? false
         }
-        let numbers = Overpasses(near.map { drafts[$0].about.scene }).numbers
-        let passes = Dictionary(grouping: near.indices) { numbers[$0] }
+        let numbers = Overpasses(nearMidnight.map { drafts[$0].about.scene }).numbers
+        let passes = Dictionary(grouping: nearMidnight.indices) { numbers[$0] }
         var dated = drafts
-        for members in passes.values.map({ $0.map { near[$0] } }) {
+        for members in passes.values.map({ $0.map { nearMidnight[$0] } }) {
             guard let first = members.compactMap({ drafts[$0].about.acquired }).min() else { continue }
             let day = Timestamp.day(first)
             for place in members where drafts[place].about.acquired.map(Timestamp.day) != day {
                 dated[place].about.acquired = first
-                dated[place].warnings.append("its pass began before midnight (UTC); it counts for that day")
+                dated[place].warnings.append(
+                    "its pass began before midnight (UTC); the scene is dated to the day the pass began"
+                )
             }
         }
         return dated
     }
 
-    /// The scenes that can change a result: those of the request's months, and of the periods that its
-    /// expressions name. No file of another one is opened.
+    /// Returns the scenes that can affect the result: those in the request's months and in the periods that
+    /// its expressions name. The files of other scenes are never opened.
     ///
     /// - Throws: `SceneError` when there is none, or a scene has no date.
-    static func needed(_ drafts: [SceneDraft], by request: MosaicRequest) throws -> [SceneDraft] {
+    static func inRequestedPeriods(_ drafts: [SceneDraft], by request: MosaicRequest) throws -> [SceneDraft] {
         let timeline = try request.timeline()
         guard timeline.isSelective else { return drafts }
-        let wishes = request.months.map { ["`months=\($0)`"] } ?? []
-        let wanted = (wishes + timeline.brackets.map { "[\($0.text)]" }).joined(separator: ", ")
+        let monthOption = request.months.map { ["`months=\($0)`"] } ?? []
+        let wanted = (monthOption + timeline.brackets.map { "[\($0.text)]" }).joined(separator: ", ")
         let times = try drafts.map { draft in
             guard let acquired = draft.about.acquired else {
                 throw SceneError(
                     "cannot choose scenes for \(wanted): scene \(draft.about.id.onOneLine) has no "
-                        + "acquisition date; remove it, or put its STAC item beside it" + BandWords.pointer)
+                        + "acquisition date; remove it, or put its STAC item beside it"
+                        + FormulaNames.inspectHint)
             }
             return acquired
         }
@@ -114,8 +124,8 @@ struct SceneSelector {
                 + "\(DateRange(from: first, to: last).sentence); choose other dates, or name other scenes")
     }
 
-    /// `datetime=2024-07`, as a request has it.
-    private var wishes: String {
+    /// The limits in request syntax, such as `datetime=2024-07`.
+    private var limitsText: String {
         let limits = [
             dates.map { "`datetime=\($0.text)`" }, maxCloud.map { "`max_cloud=\(Self.shown($0))`" },
         ]

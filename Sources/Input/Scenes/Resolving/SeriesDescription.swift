@@ -1,11 +1,14 @@
-public import Mosaic
-import Raster
+public import Basics
+import Formats
+import Products
+public import Requests
 
-/// What a series is, as `arbutus inspect` shows it. It comes from the same readers as a plan.
+/// Summarises the bands, dates and grids of a set of scenes for `arbutus inspect`. It is made by the same
+/// readers as a plan.
 public struct SeriesDescription: Encodable, Sendable {
     /// One band of one product.
     public struct Band: Encodable, Sendable {
-        /// What formulas may call it, as they write it; the usual name first.
+        /// The band's names in formulas, with the usual name first.
         public let names: [String]
         /// How many scenes have it.
         public let scenes: Int
@@ -13,44 +16,44 @@ public struct SeriesDescription: Encodable, Sendable {
         public var facts: BandDescription?
         /// The lowest and the highest value of a sample; nil where it has none.
         public var sample: ValueRange?
-        /// Why it cannot be read.
+        /// The error message if the band cannot be read.
         public var problem: String?
     }
 
-    /// When its scenes are.
+    /// The temporal coverage of the scenes.
     public struct Dates: Encodable, Sendable {
-        /// As RFC 3339 writes them: the beginning of the first and of the last.
+        /// The start of the first scene, in RFC 3339 format like `last`.
         public let first: String
         public let last: String
         public let count: Int
-        /// The end of the last, where it is a period.
+        /// The end of the last scene, if it covers a period.
         public let until: String?
-        /// The median of the days between them.
+        /// The median interval between dates, in days.
         public let days: Double?
         public let origins: [FactOrigin]
     }
 
     public var scenes = 0
-    public var products: [SceneReading] = []
+    public var products: [SceneRecognition] = []
     public var bands: [Band] = []
     public var dates: Dates?
     /// The scenes without a date.
     public var undated: [String] = []
-    /// Those of the bands that were sampled.
+    /// The pixel grids of the sampled bands.
     public var grids: [Grid] = []
-    /// What the properties that differ between its items have.
+    /// A summary of the values of each STAC property that differs between the items.
     public var properties: [String: String] = [:]
     public var warnings: [String] = []
-    /// An output that its scenes can give.
+    /// A suggested output that can be computed from the scenes.
     public var index: String?
-    /// The addresses whose scenes cannot.
+    /// The paths or URLs whose scenes lack the bands for `index`.
     public var lacking: [String] = []
-    /// A command that makes it.
+    /// A command that computes `index`.
     public var command: String?
-    /// All this for people.
+    /// The description as human-readable text.
     public var text = ""
 
-    /// Takes down the properties that differ between some items.
+    /// Records the properties that differ between the items.
     public mutating func compare(_ items: [[String: ItemFilter.Value]]) {
         for name in Set(items.flatMap(\.keys)) where Set(items.map { $0[name] }).count > 1 {
             // Dates and grids have their own lines.
@@ -61,44 +64,44 @@ public struct SeriesDescription: Encodable, Sendable {
 }
 
 extension SceneResolver {
-    /// Bands whose pixels are sampled, at most.
+    /// The maximum number of bands whose pixels are sampled.
     private static let maxSampled = 40
 
-    /// Describes the request's scenes with all their bands. Of each band, up to three scenes are opened.
+    /// Describes the request's scenes with all their bands. Up to three scenes are opened per band.
     ///
     /// - Throws: `SceneError` or `RasterError` when there is no scene.
     public func description() throws -> SeriesDescription {
-        var wishes = try ReadingWishes(request)
-        (wishes.words, wishes.keepsProperties) = (nil, true)
-        var (lost, named) = (LostScenes(), try drafts(wishes))
-        let cubes = ItemCubes(wishes: wishes, needed: nil)
-        let listed = try FoundDrafts.drafts(of: request, SceneFiles(on: nil, ledger), wishes)
-        // Only the first of a catalogue's scenes is sampled. Each band says why it cannot be read.
-        let first = (try? cubes.opened(Array(listed.prefix(1)), &lost, by: work)) ?? []
+        var readOptions = try ReadOptions(request)
+        (readOptions.identifiers, readOptions.keepsProperties) = (nil, true)
+        var (skipped, named) = (SkippedScenes(), try drafts(readOptions))
+        let cubes = ItemCubes(readOptions: readOptions, needed: nil)
+        let listed = try FoundDrafts.drafts(of: request, SceneFiles(on: nil, registry), readOptions)
+        // Only the first search result is sampled. Each band reports its own read error.
+        let first = (try? cubes.opened(Array(listed.prefix(1)), &skipped, by: work)) ?? []
         let found = first + listed.dropFirst(first.isEmpty ? 0 : 1)
-        named.drafts = (try? cubes.opened(named.drafts, &lost, by: work)) ?? named.drafts
-        let met = try SceneSelector.meeting(wishes.filter, named.drafts, besides: found.count)
-        let drafts = SceneDuplicates.dropped(
-            try SceneSelector(request).choose(met.kept, besides: found.count).kept + found)
+        named.drafts = (try? cubes.opened(named.drafts, &skipped, by: work)) ?? named.drafts
+        let filtered = try SceneSelector.applyFilter(readOptions.filter, named.drafts, besides: found.count)
+        let drafts = SceneDuplicates.withoutSuperseded(
+            try SceneSelector(request).choose(filtered.kept, besides: found.count).kept + found)
         var series = SeriesDescription(
             scenes: drafts.count, dates: SeriesDescription.Dates(drafts.compactMap(\.about.date)))
         series.undated = drafts.filter { $0.about.acquired == nil }.map(\.about.id)
         series.compare(drafts.compactMap(\.about.properties))
-        series.warnings = [NoScene.warning(about: named.strays), met.note].compactMap(\.self)
+        series.warnings = [NotAScene.warning(about: named.strays), filtered.note].compactMap(\.self)
 
         let bands = Self.bands(of: drafts)
         let addresses = drafts.prefix(3).flatMap { $0.sources.values.map(\.address) }
-        let made = try work.map(Array(bands.indices), as: .checking, reading: addresses) {
+        let results = try work.map(Array(bands.indices), as: .checking, reading: addresses) {
             try describe(bands[$0].name, in: bands[$0].drafts, samples: $0 < Self.maxSampled)
         }
-        for (own, result) in zip(bands, made) {
+        for (group, result) in zip(bands, results) {
             let (band, scenes) = try result.get()
             series.bands.append(band)
             for var reading in scenes.compactMap(\.reading) {
                 (reading.bands, reading.dates) = (nil, nil)
                 series.products.add(reading)
             }
-            for grid in scenes.compactMap({ $0.bands[own.name]?.grid }) { series.grids.add(grid) }
+            for grid in scenes.compactMap({ $0.bands[group.name]?.grid }) { series.grids.add(grid) }
             for warning in scenes.flatMap(\.warnings) { series.warnings.add(warning) }
         }
         let readable = zip(bands, series.bands).filter { $1.problem == nil }
@@ -109,9 +112,9 @@ extension SceneResolver {
             4 * band.scenes + (band.sample == nil ? 0 : 2) + (band.facts?.isClasses == nil ? 1 : 0)
         }
         series.index = hasIndex ? "ndvi" : readable.max { rank($0.1) < rank($1.1) }?.0.name
-        let giving = drafts.filter { hasIndex || $0.has(series.index ?? "") }
+        let usableDrafts = drafts.filter { hasIndex || $0.has(series.index ?? "") }
         let places = Set(
-            giving.flatMap { [$0.address] + $0.sources.values.map(\.address) }.flatMap {
+            usableDrafts.flatMap { [$0.address] + $0.sources.values.map(\.address) }.flatMap {
                 sequence(first: $0) { $0.count > 1 ? SourceAddress.folder(of: $0) : nil }
             })
         series.lacking = try request.scenes.filter {
@@ -123,9 +126,9 @@ extension SceneResolver {
     /// Each band of each product with its scenes: those of the profile in its order, then the others.
     private static func bands(of drafts: [SceneDraft]) -> [(name: String, drafts: [SceneDraft])] {
         Dictionary(grouping: drafts, by: \.about.profile).sorted { $0.key.name < $1.key.name }.flatMap {
-            product, own in
+            product, productDrafts in
             var scenes: [String: [SceneDraft]] = [:]
-            for draft in own {
+            for draft in productDrafts {
                 for name in draft.sources.keys where name != BandName.classification {
                     scenes[name, default: []].append(draft)
                 }
@@ -141,9 +144,9 @@ extension SceneResolver {
     private func describe(_ name: String, in drafts: [SceneDraft], samples: Bool) throws -> (
         SeriesDescription.Band, [Scene]
     ) {
-        var names = [BandWords.written(name)]
+        var names = [FormulaNames.quotedIfNeeded(name)]
         for other in drafts[0].about.profile[name]?.names ?? [] {
-            names.add(BandWords.written(other.identifier))
+            names.add(FormulaNames.quotedIfNeeded(other.identifier))
         }
         var (band, scenes) = (SeriesDescription.Band(names: names, scenes: drafts.count), [Scene]())
         let isCheap = samples && drafts[0].sources[name]?.isLocal == true
@@ -152,29 +155,33 @@ extension SceneResolver {
             // The unit of reflectance is judged by the bands of a scene together.
             let others = BandName.common.contains(name) ? draft.bands(among: ["red", "nir"]) : []
             let describer = try SceneDescriber(
-                request, .init(needed: others.union([name]), checksRadiometry: true), owners, ledger)
+                request, .init(needed: others.union([name]), checksRadiometry: true), providers, registry)
 
             do {
                 let (scene, all) = try describer.scene(of: draft, by: describer.assembler)
-                guard var own = all.first(where: { $0.name == name }), let planned = scene.bands[name] else {
+                guard var bandDescriber = all.first(where: { $0.name == name }),
+                    let planned = scene.bands[name]
+                else {
                     continue
                 }
-                if own.isJudged { own.settle(planned) }
-                (band.type, band.facts) = (band.type ?? planned.sample, band.facts ?? own.description)
+                if bandDescriber.needsInference { bandDescriber.recordInferred(planned) }
+                (band.type, band.facts) = (
+                    band.type ?? planned.sample, band.facts ?? bandDescriber.description
+                )
                 scenes.append(scene)
                 guard samples else { continue }
-                let look = try draft.files.open(own.source.address).look(
+                let pixels = try draft.files.open(bandDescriber.source.address).sparseSample(
                     band: planned.number, side: 256, rest: .nan)
                 let values =
-                    look.values.compactMap(planned.reflectance).filter(\.isFinite)
+                    pixels.values.compactMap(planned.reflectance).filter(\.isFinite)
                     + (band.sample.map { [$0.low, $0.high] } ?? [])
                 if let low = values.min(), let high = values.max() {
                     band.sample = ValueRange(low: low, high: high)
                 }
             } catch {
                 band.problem = band.problem ?? "\(error)"
-                let said = draft.sources[name]?.evidence.item.withoutIdleScale ?? BandFacts()
-                band.facts = band.facts ?? BandDescription(merging: [.item: said], of: .float32)
+                let itemFacts = draft.sources[name]?.evidence.item.withoutIdentityScale ?? BandFacts()
+                band.facts = band.facts ?? BandDescription(merging: [.item: itemFacts], of: .float32)
             }
         }
         return (band, scenes)
@@ -185,15 +192,11 @@ extension SeriesDescription.Dates {
     fileprivate init?(_ dates: [SceneDate]) {
         let times = Set(dates.map(\.start)).sorted()
         guard let first = times.first, let last = times.last else { return nil }
-        // The tiles of a pass lie seconds apart.
+        // The tiles of one pass are seconds apart, so such short intervals are ignored.
         let steps = zip(times, times.dropFirst()).map { ($1 - $0) / 86_400 }.filter { $0 > 0.005 }.sorted()
         self.init(
             first: Timestamp.text(first), last: Timestamp.text(last), count: steps.count + 1,
             until: dates.compactMap(\.end).max().map(Timestamp.text), days: steps.quantile(0.5),
             origins: FactOrigin.allCases.filter(Set(dates.map(\.origin)).contains))
     }
-}
-
-extension Array where Element: Equatable {
-    mutating func add(_ new: Element) { if !contains(new) { append(new) } }
 }

@@ -1,9 +1,10 @@
+import Basics
+import Files
 import Foundation
-import Raster
 import Threads
 
-/// One step of planning, whose items other nodes may do in batches. The results are those of `local`, in the
-/// order of the items, whoever made them.
+/// Distributes the items of one step of planning a job, such as the scenes to open, over the cluster in
+/// batches. The results and their order are the same as if `local` had processed all items on this node.
 struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
     typealias Results = [Result<Value, any Error>]
 
@@ -11,6 +12,7 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
     let items: [Item]
     /// Returns the reader and one address of an item, or nil if only this node should do it.
     let location: @Sendable (Item) -> (files: SceneFiles, address: String)?
+    /// Processes items on this node.
     let local: @Sendable ([Item], PlanningWork) throws -> Results
     let batch: @Sendable ([Item]) -> PlanningBatch
     /// Returns the value of each item, or nil for those that this node has to repeat.
@@ -20,80 +22,81 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
         var queue: BatchQueue
         var results: [Result<Value, any Error>?]
         var done = 0
-        /// How far a helper is inside the only batch, which may be a folder of thousands of scenes.
-        var inner: PlanningProgress?
+        /// Another node's progress within the step's only batch, which may be a folder of thousands of
+        /// scenes.
+        var helperProgress: PlanningProgress?
         var isOver = false
 
-        mutating func store(_ made: [Result<Value, any Error>?], at places: [Int]) {
-            for (place, result) in zip(places, made) where result != nil {
+        mutating func store(_ outcomes: [Result<Value, any Error>?], at places: [Int]) {
+            for (place, result) in zip(places, outcomes) where result != nil {
                 results[place] = result
                 done += 1
             }
         }
     }
 
-    /// - Throws: what `local` throws, and what ends `work`.
+    /// - Throws: what `local` throws, and an error that aborts `work`.
     func run(by work: PlanningWork) throws -> Results {
         guard let helpers = work.helpers else { return try local(items, work) }
-        var provided: [String?: [Int]] = [:]
+        var itemsByProvider: [String?: [Int]] = [:]
         for (place, item) in items.enumerated() {
-            // A disk without a source was named in the request, and its node has not said that it shares the
-            // path.
+            // Skip a node's disk that the request names directly, as that node has not confirmed that it
+            // shares the path.
             guard let files = location(item)?.files, files.disk == nil || files.disk?.source != nil else {
                 continue
             }
-            provided[files.disk?.node, default: []].append(place)
+            itemsByProvider[files.disk?.node, default: []].append(place)
         }
-        let queue = BatchQueue(provided, nodes: helpers.nodes)
+        let queue = BatchQueue(itemsByProvider, nodes: helpers.nodes)
         guard !queue.batches.isEmpty else { return try local(items, work) }
         let state = Monitor(State(queue: queue, results: items.map { _ in nil }))
         defer { state.change { $0.isOver = true } }
         // A second request keeps a helper busy while its answer to the first is on the way.
         for node in queue.helpers + (queue.batches.count > 2 * queue.helpers.count ? queue.helpers : []) {
-            let thread = Thread { [watch = ReadWatch.current] in feed(node, helpers, state, watch) }
+            let thread = Thread { [watch = ReadWatch.current] in sendBatches(node, helpers, state, watch) }
             thread.stackSize = 4 << 20
             thread.start()
         }
-        try doOwnPart(state, work)
+        try runLocalBatches(state, work)
         return state.withLock { $0.results.compactMap(\.self) }
     }
 
-    private func doOwnPart(_ state: Monitor<State>, _ work: PlanningWork) throws {
+    private func runLocalBatches(_ state: Monitor<State>, _ work: PlanningWork) throws {
         let report = { @Sendable (more: Int) in
             try work.progress(
                 state.withLock {
-                    $0.inner
+                    $0.helperProgress
                         ?? PlanningProgress(
                             step: step, done: min(items.count, $0.done + more), total: items.count)
                 })
         }
-        let alone = PlanningWork(threads: work.threads) { try report($0.step == step ? $0.done : 0) }
+        let localWork = PlanningWork(threads: work.threads) { try report($0.step == step ? $0.done : 0) }
         func perform(_ places: [Int]) throws {
-            let made = try local(places.map { items[$0] }, alone)
-            state.withLock { $0.store(made, at: places) }
+            let outcomes = try local(places.map { items[$0] }, localWork)
+            state.withLock { $0.store(outcomes, at: places) }
         }
-        var patience = Duration.seconds(1)
+        var helperTimeout = Duration.seconds(1)
         while !state.withLock({ $0.queue.isFinished }) {
             try report(0)
-            let places = state.wait(atMost: .milliseconds(250)) { [patience] state -> [Int]? in
-                if let next = state.queue.takeOwn(lateIfBefore: .now - patience) {
+            let places = state.wait(atMost: .milliseconds(250)) { [helperTimeout] state -> [Int]? in
+                if let next = state.queue.takeLocal(lateIfBefore: .now - helperTimeout) {
                     return state.queue.batches[next].items
                 }
                 return state.queue.isFinished ? [] : nil
             }
             if let places {
-                patience = max(patience, try ContinuousClock().measure { try perform(places) } * 3)
+                helperTimeout = max(helperTimeout, try ContinuousClock().measure { try perform(places) } * 3)
             }
         }
         try perform(
             state.change { state in
-                (state.isOver, state.inner) = (true, nil)
+                (state.isOver, state.helperProgress) = (true, nil)
                 return items.indices.filter { state.results[$0] == nil }
             })
     }
 
     /// Gives a helper one batch after the other, until the step is over.
-    private func feed(
+    private func sendBatches(
         _ node: String, _ helpers: any PlanningPeers, _ state: Monitor<State>, _ watch: ReadWatch?
     ) {
         func next() -> Int? {
@@ -103,22 +106,22 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
         }
         while let number = next() {
             let queued = state.withLock { $0.queue.batches[number] }
-            let made = ask(node, for: queued, helpers, watch) { progress in
+            let outcomes = runRemotely(node, for: queued, helpers, watch) { progress in
                 state.withLock { state in
-                    if state.queue.batches.count == 1, !state.isOver { state.inner = progress }
+                    if state.queue.batches.count == 1, !state.isOver { state.helperProgress = progress }
                     return !state.isOver
                 }
             }
             state.change { state in
-                guard let made else { return state.queue.fail(number, on: node) }
+                guard let outcomes else { return state.queue.fail(number, on: node) }
                 if state.queue.finish(number), !state.isOver {
-                    state.store(made.map { $0.map(Result.success) }, at: queued.items)
+                    state.store(outcomes.map { $0.map(Result.success) }, at: queued.items)
                 }
             }
         }
     }
 
-    private func ask(
+    private func runRemotely(
         _ node: String, for queued: BatchQueue.Batch, _ helpers: any PlanningPeers, _ watch: ReadWatch?,
         shouldContinue: (PlanningProgress?) -> Bool
     ) -> [Value?]? {
@@ -127,7 +130,7 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
         var batch = batch(items)
         if node != queued.provider {
             batch.probe = helpers.stamp(
-                of: PeerAddress.file(first.address).map { [$0] } ?? [], on: queued.provider)
+                of: Location(fileOf: first.address).localFile.map { [$0] } ?? [], on: queued.provider)
             guard batch.probe != nil else { return nil }
         }
         guard let answer = helpers.run(batch, on: node, shouldContinue: shouldContinue),
@@ -140,7 +143,7 @@ struct SharedStep<Item: Sendable, Value: Sendable>: Sendable {
             }
         }
         for path in answer.signed { _ = first.files.address(of: path) }
-        if answer.isBlind { watch?.noteBlindness() }
+        if answer.isBlind { watch?.noteUnmonitoredRead() }
         return values(answer, items)
     }
 }
