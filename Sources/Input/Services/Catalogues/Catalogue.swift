@@ -1,35 +1,40 @@
+import Basics
+import Catalogues
 import Foundation
 import HTTP
-import Mosaic
+import Products
+import Requests
 import Scenes
 
-/// Asks one service's STAC API. Its credentials go to its own host alone.
+/// Sends requests to the STAC API of one service. Credentials are sent only to that service's hosts.
 struct Catalogue: Sendable {
     let service: SceneService
     let http: HTTPClient
-    /// What opens the API, now.
+    /// Returns the current credentials for the API.
     var credentials: @Sendable () async throws -> ServiceKey = { ServiceKey() }
     /// Whether a host is in a private network.
     var isPrivate: @Sendable (String) async -> Bool = { await PublicAddress.isPrivate($0) }
 
-    /// What a search gave.
-    struct Findings: Sendable {
+    struct SearchResults: Sendable {
         var scenes: [FoundScene] = []
+        /// A message for each unusable item.
         var leftOut: [String] = []
-        /// As `ItemPage.Contents` has them.
+        /// The properties of the items that the filter rejected.
         var rejected: [[String: ItemFilter.Value]] = []
         var properties: [[String: ItemFilter.Value]] = []
-        /// Items that the service counted and did not give.
+        /// The number of items that the service reported but did not return.
         var shortfall = 0
     }
 
-    /// All scenes of some searches.
+    /// Runs the searches, and returns their scenes without duplicates.
     ///
-    /// - Parameter maxPages: of each search.
-    /// - Throws: `ServiceError`, `SceneError` for an answer that is none, `CancellationError`.
-    func scenes(_ searches: [ItemSearch], reader: ItemReader, maxPages: Int = .max) async throws -> Findings {
+    /// - Parameter maxPages: the page limit of each search.
+    /// - Throws: `ServiceError`, `SceneError` for an invalid response, `CancellationError`.
+    func scenes(_ searches: [ItemSearch], reader: ItemReader, maxPages: Int = .max) async throws
+        -> SearchResults
+    {
         try await withThrowingTaskGroup(of: (Int, ItemPage.Contents).self) { group in
-            var findings = Findings()
+            var results = SearchResults()
             var count = 0
             for search in searches {
                 var paging = try ItemPaging(search, at: service.url, reader: reader)
@@ -39,95 +44,83 @@ struct Catalogue: Sendable {
                     group.addTask { [count] in (count, page.read()) }
                     count += 1
                 }
-                findings.shortfall += paging.shortfall
+                results.shortfall += paging.shortfall
             }
             var pages = [ItemPage.Contents](repeating: ItemPage.Contents(), count: count)
             for try await (number, page) in group { pages[number] = page }
             // Searches on both sides of 180° may find the same scene.
             var known: Set<[String]> = []
             for page in pages {
-                findings.scenes += page.scenes.filter { known.insert([$0.collection, $0.id]).inserted }
-                findings.leftOut += page.leftOut
-                findings.rejected += page.rejected
-                findings.properties += page.properties
+                results.scenes += page.scenes.filter { known.insert([$0.collection, $0.id]).inserted }
+                results.leftOut += page.leftOut
+                results.rejected += page.rejected
+                results.properties += page.properties
             }
-            return await withoutPrivateFiles(findings)
+            return await withoutPrivateFiles(results)
         }
     }
 
-    /// One page; nil when it has to be asked for in another way.
-    private func page(
-        _ request: PageRequest, _ paging: inout ItemPaging
-    ) async throws -> ItemPage? {
-        let question = self.question(request)
-        // A page that is too large fails each time: smaller ones are tried before patience is. Who counts
-        // requests wants patience at once.
-        var hasty = http
-        hasty.repeats = { $0 == 429 || $0 == 503 }
-        for attempts in [4, http.attempts] {
-            hasty.attempts = min(attempts, http.attempts)
+    /// Fetches one page. Returns nil if `paging` has chosen another request to try.
+    private func page(_ request: PageRequest, _ paging: inout ItemPaging) async throws -> ItemPage? {
+        let httpRequest = self.httpRequest(request)
+        // An oversized page fails every time, so smaller pages are tried before long retries. Rate-limited
+        // requests are retried from the start.
+        var limitedClient = http
+        limitedClient.shouldRetry = { $0 == 429 || $0 == 503 }
+        for attempts in [4, http.policy.maxAttempts] {
+            limitedClient.policy.maxAttempts = min(attempts, http.policy.maxAttempts)
             do {
-                let answer = try await send(question, hasty)
-                if answer.status == 200 { return try paging.take(answer.body) }
-                if paging.refused(answer.status, answer.words) { return nil }
-                guard hasty.repeats(answer.status) else { break }
-                if attempts == http.attempts { throw refusal(answer) }
-            } catch let error as HTTPError where [.tooSlow, .broken, .tooLong].contains(error.kind) {
-                if paging.refused(nil) { return nil }
+                let response = try await send(httpRequest, limitedClient)
+                if response.status == 200 { return try paging.take(response.body) }
+                if paging.handleRejection(response.status, response.bodyExcerpt) { return nil }
+                guard limitedClient.shouldRetry(response.status) else { break }
+                if attempts == http.policy.maxAttempts { throw refusal(response) }
+            } catch let error as HTTPError where [.timedOut, .broken, .tooLong].contains(error.kind) {
+                if paging.handleRejection(nil) { return nil }
                 break
             } catch let error as HTTPError {
-                guard error.mayPass else { throw ServiceError(error, from: service.name) }
+                guard error.isTransient else { throw ServiceError(error, from: service.name) }
                 break
             }
         }
-        return try paging.take(try await patiently(question).body)
+        let response = try await self.response(to: httpRequest)
+        guard response.status == 200 else { throw refusal(response) }
+        return try paging.take(response.body)
     }
 
-    private func question(_ request: PageRequest) -> HTTPRequest {
-        var question = request.body.map { HTTPRequest(request.url, json: $0) } ?? HTTPRequest(request.url)
-        question.fields.merge(request.fields) { $1 }
-        question.isRepeatable = true
-        return question
+    private func httpRequest(_ request: PageRequest) -> HTTPRequest {
+        var httpRequest = request.body.map { HTTPRequest(request.url, json: $0) } ?? HTTPRequest(request.url)
+        httpRequest.fields.merge(request.fields) { $1 }
+        httpRequest.isIdempotent = true
+        return httpRequest
     }
 
-    /// The answer to a question that has to succeed.
-    private func patiently(_ question: HTTPRequest) async throws -> HTTPAnswer {
-        let answer: HTTPAnswer
-        do { answer = try await send(question, http) } catch let error as HTTPError {
+    /// Sends a request with the full retry policy, and reports a network failure as a `ServiceError`.
+    func response(to request: HTTPRequest) async throws -> BufferedResponse {
+        do { return try await send(request, http) } catch let error as HTTPError {
             throw ServiceError(error, from: service.name)
         }
-        guard answer.status == 200 else { throw refusal(answer) }
-        return answer
     }
 
-    /// The names of the service's collections.
     func collections() async throws -> [String] {
         var paging = try CollectionPaging(at: service.url, of: service.name)
         while let request = paging.request {
-            let answer: HTTPAnswer
-            do { answer = try await send(question(request), http) } catch let error as HTTPError {
-                throw ServiceError(error, from: service.name)
-            }
-            if answer.status == 200 {
-                try paging.take(answer.body)
-            } else if [401, 403, 429].contains(answer.status) || !paging.refused() {
-                throw refusal(answer)
+            let response = try await self.response(to: httpRequest(request))
+            if response.status == 200 {
+                try paging.take(response.body)
+            } else if [401, 403, 429].contains(response.status) || !paging.handleRejection() {
+                throw refusal(response)
             }
         }
         return paging.names
     }
 
-    /// Whether a collection is there that the list does not have: some servers list a part of them.
+    /// Returns whether an unlisted collection exists. Some servers list only part of their collections.
     func has(_ collection: String) async throws -> Bool {
-        do {
-            let answer = try await send(HTTPRequest(address(of: ["collections", collection])), http)
-            return answer.status == 200 && CollectionNames.isNamed(collection, answer.body)
-        } catch let error as HTTPError {
-            throw ServiceError(error, from: service.name)
-        }
+        let response = try await self.response(to: HTTPRequest(address(of: ["collections", collection])))
+        return response.status == 200 && CollectionNames.isNamed(collection, response.body)
     }
 
-    /// The address of an item.
     func address(ofItem id: String, in collection: String) -> String {
         address(of: ["collections", collection, "items", id])
     }
@@ -140,60 +133,59 @@ struct Catalogue: Sendable {
         return service.url + "/" + path.joined(separator: "/")
     }
 
-    /// Sends a request with what opens the service, and follows redirects, elsewhere without that and without
-    /// what the service wanted to be told.
-    func send(_ request: HTTPRequest, _ http: HTTPClient) async throws -> HTTPAnswer {
+    /// Sends a request with the service's credentials, and follows redirects. Other hosts receive neither the
+    /// credentials nor the headers that the service asked for.
+    func send(_ request: HTTPRequest, _ http: HTTPClient) async throws -> BufferedResponse {
         var request = request
-        let (own, key) = (request.fields, try await credentials())
+        let (headers, key) = (request.fields, try await credentials())
         for _ in 0..<4 {
             let address = URL(string: request.url)
-            if isOwn(address) {
-                request.fields = own.merging(key.fields) { $1 }
-                request.url = key.opening(request.url)
+            if isServiceHost(address) {
+                request.fields = headers.merging(key.fields) { $1 }
+                request.url = key.authorising(request.url)
             } else {
-                request.fields = own.filter { ["Content-Type", "Accept"].contains($0.key) }
+                request.fields = headers.filter { ["Content-Type", "Accept"].contains($0.key) }
             }
-            request.isForPublicServers = await isForeign(address)
-            let answer = try await http.send(request)
-            guard let next = answer.head.redirect else { return answer }
+            request.isForPublicServers = await mustBePublic(address)
+            let response = try await http.send(request)
+            guard let next = response.head.redirect else { return response }
             request.url = next
         }
         throw HTTPError(.other, "it redirects too often")
     }
 
-    /// Whether an address is of the servers that were set up as this service's: its API, and what issues its
-    /// tokens.
-    func isOwn(_ address: URL?) -> Bool {
+    /// Returns whether a URL belongs to the service's configured API server or token server.
+    func isServiceHost(_ address: URL?) -> Bool {
         let tokens = service.access == .containerTokens ? service.files : nil
         return [service.url, tokens].compactMap(\.self).contains {
             Self.isSameServer(address, URL(string: $0))
         }
     }
 
-    /// Whether credentials for one address may go to the other.
+    /// Returns whether two URLs have the same server, so that credentials for one may be sent to the other.
     static func isSameServer(_ a: URL?, _ b: URL?) -> Bool {
         guard let a = HTTPOrigin(a?.absoluteString ?? "") else { return false }
         return HTTPOrigin(b?.absoluteString ?? "")?.trusts(a) ?? false
     }
 
-    /// What a status other than 200 means.
-    func refusal(_ answer: HTTPAnswer) -> ServiceError {
-        let said = answer.words
-        let shown = said.contains("<") || said.isEmpty ? "" : " (\(RequestError.quoted(said)))"
+    /// Returns the error for a status other than 200.
+    func refusal(_ response: BufferedResponse) -> ServiceError {
+        let excerpt = response.bodyExcerpt
+        let shown = excerpt.contains("<") || excerpt.isEmpty ? "" : " (\(RequestError.quoted(excerpt)))"
         let remedy =
-            switch answer.status {
+            switch response.status {
             case 401, 403: service.keyRemedy
-            case 404: "check that \(service.url) is the address of a STAC API"
+            case 404: "check that \(service.url) is the URL of a STAC API"
             case 429, 500...: "try again later"
             default: "check the collection and the dates"
             }
         return ServiceError(
-            "\(service.name) rejected the search with status \(answer.status)\(shown); \(remedy)",
-            mayPass: answer.status == 429 || answer.status >= 500)
+            "\(service.name) rejected the search with status \(response.status)\(shown); \(remedy)",
+            isTransient: response.status == 429 || response.status >= 500)
     }
 }
 
-extension HTTPAnswer {
-    /// The beginning of what a server says of a refusal.
-    fileprivate var words: String { String(decoding: body.prefix(200), as: UTF8.self) }
+extension BufferedResponse {
+    /// The start of the response body, for error messages.
+    fileprivate var bodyExcerpt: String { String(decoding: body.prefix(200), as: UTF8.self) }
 }

@@ -1,43 +1,44 @@
+import Basics
 import Foundation
 import HTTP
-import Mosaic
+import Requests
 
-/// A catalogue of scenes with a STAC API, and the way to its files.
+/// Configures a provider of satellite scenes: the URL of its STAC API, and how its files are authorised.
 public struct SceneService: Hashable, Sendable {
-    /// How files are opened that its items name.
+    /// The authorisation that the asset files need.
     public enum Access: String, Hashable, Sendable {
-        /// As they stand.
+        /// The files need no signature.
         case open
-        /// With a token for each container of Azure's blob storage, which the service gives to everybody.
+        /// Each Azure Blob Storage container needs a token, which the service issues to anyone.
         case containerTokens
-        /// With keys for object storage.
+        /// The files need S3 access keys.
         case storageKeys
-        /// With addresses that the service signs for each item.
+        /// The service issues signed URLs for each item.
         case signedItems
     }
 
-    /// What users call it.
+    /// The name by which users select the service.
     public var name: String
     /// The landing page of its STAC API.
     public var url: String
-    /// Those of Sentinel-2 at the surface, the preferred one first.
+    /// The default collections, with Sentinel-2 surface reflectance, in order of preference.
     public var collections: [String] = []
     public var access = Access.open
-    /// Where tokens come from, or where the object storage is; nil: the files need none.
+    /// The URL of the token endpoint or of the object storage, or nil if neither is needed.
     public var files: String?
     /// A file with a token for its API, and for files on the same server.
     public var tokenFile: String?
-    /// How it takes the token.
+    /// How the token is sent.
     public var tokenForm = TokenForm.bearer
-    /// Other servers of its files that take the token.
+    /// Additional file hosts that may receive the token.
     public var tokenHosts: [String] = []
-    /// Requests that its file server answers at a time; nil: not known to be few.
+    /// The file server's limit on concurrent requests, if one is known.
     public var connections: Int?
 
     /// A service with an open API and open files.
     public init(name: String, url: String) { (self.name, self.url) = (name, url) }
 
-    /// What everybody may use without a line of configuration.
+    /// The services that are available without configuration.
     public static let builtIn: [SceneService] = [
         service(
             "earth-search", "https://earth-search.aws.element84.com/v1",
@@ -63,26 +64,26 @@ public struct SceneService: Hashable, Sendable {
         return service
     }
 
-    /// Its address without what opens it, in small letters.
+    /// The URL without credentials, in lower case.
     fileprivate var plainURL: String {
         var address = url
         _ = ServiceKey(takenFrom: &address)
         return address.lowercased()
     }
 
-    /// Whether its own servers are told a key: a token, or what is in its address.
+    /// Whether the service has credentials, either in a token file or in its URL.
     var hasKey: Bool {
         var address = url
         return tokenFile != nil || !ServiceKey(takenFrom: &address).isEmpty
     }
 
-    /// What to do when it refuses its key, or wants one.
+    /// The advice to give when the service rejects or demands credentials.
     var keyRemedy: String {
         if access == .signedItems { return "check EDS_CLIENT_ID and EDS_SECRET" }
-        if let tokenFile { return "check the token in \(tokenFile), and token_as below sources.\(name)" }
+        if let tokenFile { return "check the token in \(tokenFile), and token_as under sources.\(name)" }
         return hasKey
-            ? "check the key in its address"
-            : "if it needs a key, name the file with it in the settings (token_file and token_as below "
+            ? "check the key in its URL"
+            : "if it needs a key, name the key's file in the settings (token_file and token_as under "
                 + "sources)"
     }
 
@@ -94,8 +95,7 @@ public struct SceneService: Hashable, Sendable {
         }
     }
 
-    /// The keys of the assets with some bands in the service's own collections; empty where they are not
-    /// known.
+    /// Returns the asset keys of bands in the default collections, or nothing if the keys are unknown.
     func assets(of bands: Set<String>?) -> [String] {
         guard let bands else { return [] }
         let codes: [String: String] = [
@@ -115,7 +115,7 @@ public struct SceneService: Hashable, Sendable {
 public struct ServiceList: Hashable, Sendable {
     public private(set) var services: [SceneService]
 
-    /// - Parameter services: one a name.
+    /// - Parameter services: services with unique names.
     public init(_ services: [SceneService] = SceneService.builtIn) { self.services = services }
 
     /// A service by its name, or by the address of its API.
@@ -126,7 +126,7 @@ public struct ServiceList: Hashable, Sendable {
             return named
         }
         if text.contains("://") {
-            // What opens the service is for its server, and not for messages.
+            // Credentials in the URL must not appear in messages.
             let whole = String(text.drop { $0 == " " })
             var address = whole
             let key = ServiceKey(takenFrom: &address)
@@ -138,11 +138,11 @@ public struct ServiceList: Hashable, Sendable {
             }
             return SceneService(name: address, url: whole)
         }
-        let near = NearNames.of(text, among: services.map(\.name))
+        let near = NameSuggestions.of(text, among: services.map(\.name))
         throw RequestError(
             "unknown service \(RequestError.quoted(text)); "
                 + (near.isEmpty ? "use one of" : "did you mean \(near[0])? Use one of")
-                + " \(services.map(\.name).joined(separator: ", ")), or the address of any STAC API"
+                + " \(services.map(\.name).joined(separator: ", ")), or the URL of any STAC API"
         )
     }
 }

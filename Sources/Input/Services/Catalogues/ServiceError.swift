@@ -1,20 +1,20 @@
 import HTTP
 
-/// A service that does not give what it is asked for, as a sentence: which one, why, what to do.
+/// Reports a failed request to a catalogue service. The message names the service, the cause and the remedy.
 public struct ServiceError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
     /// Whether the same request may succeed later.
-    public let mayPass: Bool
+    public let isTransient: Bool
 
-    /// An error with its sentence.
-    public init(_ description: String, mayPass: Bool = false) {
-        (self.description, self.mayPass) = (description, mayPass)
+    /// Creates an error with its complete message.
+    public init(_ description: String, isTransient: Bool = false) {
+        (self.description, self.isTransient) = (description, isTransient)
     }
 
-    /// No answer came.
+    /// Wraps a network failure in which no response arrived.
     init(_ error: HTTPError, from name: String) {
         self.init(
             "cannot reach \(name): \(error.reason); \(error.remedy ?? "check its address")",
-            mayPass: error.mayPass)
+            isTransient: error.isTransient)
     }
 }

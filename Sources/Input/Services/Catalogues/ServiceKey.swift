@@ -1,13 +1,12 @@
 import Foundation
-import Mosaic
 
-/// How a service takes its token.
+/// Specifies how an API token is sent to a service in HTTP requests.
 public enum TokenForm: Hashable, Sendable {
-    /// `Authorization: Bearer TOKEN`
+    /// The token is sent as `Authorization: Bearer TOKEN`.
     case bearer
     /// A header field of this name.
     case field(String)
-    /// A parameter of this name in each address.
+    /// A query parameter of this name in each URL.
     case parameter(String)
 
     /// Reads `bearer`, `X-Api-Key` or `?api_key`; nil for anything else.
@@ -20,26 +19,24 @@ public enum TokenForm: Hashable, Sendable {
     }
 }
 
-/// What opens a service: sent to its own servers with each request, and to nobody else.
+/// Holds the credentials of a service. They accompany each request to its servers, and go to no others.
 struct ServiceKey: Hashable, Sendable {
     /// Header fields.
     var fields: [String: String] = [:]
-    /// Parameters of the address, as they are written there.
+    /// Percent-encoded query parameters.
     var parameters: [String: String] = [:]
 
-    /// It takes nothing.
     init() {}
 
-    /// A token in the form that the service wants.
     init(_ token: String, as form: TokenForm) {
         switch form {
         case .bearer: fields = ["Authorization": "Bearer \(token)"]
         case .field(let name): fields = [name: token]
-        case .parameter(let name): parameters = [name: Self.written(token)]
+        case .parameter(let name): parameters = [name: Self.percentEncoded(token)]
         }
     }
 
-    /// Takes from an address what opens it: user and password, and its parameters.
+    /// Removes the user, password and query parameters from a URL, and keeps them as credentials.
     init(takenFrom address: inout String) {
         guard var parts = URLComponents(string: address) else { return }
         if let user = parts.user {
@@ -51,10 +48,9 @@ struct ServiceKey: Hashable, Sendable {
         address = parts.string ?? address
     }
 
-    /// Nothing at all.
     var isEmpty: Bool { fields.isEmpty && parameters.isEmpty }
 
-    /// Both; what `other` has counts.
+    /// Combines two sets of credentials. The values of `other` take precedence.
     func merging(_ other: ServiceKey) -> ServiceKey {
         var key = self
         key.fields.merge(other.fields) { $1 }
@@ -62,16 +58,18 @@ struct ServiceKey: Hashable, Sendable {
         return key
     }
 
-    /// The address with the parameters, each once.
-    func opening(_ address: String) -> String {
+    /// Adds the query parameters to a URL, replacing any of the same name.
+    func authorising(_ address: String) -> String {
         guard !parameters.isEmpty, var parts = URLComponents(string: address) else { return address }
         let others = (parts.percentEncodedQueryItems ?? []).filter { parameters[$0.name] == nil }
-        let own = parameters.sorted { $0.key < $1.key }.map { URLQueryItem(name: $0.key, value: $0.value) }
-        parts.percentEncodedQueryItems = others + own
+        let keyItems = parameters.sorted { $0.key < $1.key }.map {
+            URLQueryItem(name: $0.key, value: $0.value)
+        }
+        parts.percentEncodedQueryItems = others + keyItems
         return parts.string ?? address
     }
 
-    private static func written(_ text: String) -> String {
+    private static func percentEncoded(_ text: String) -> String {
         let plain = CharacterSet(
             charactersIn: "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~")
         return text.addingPercentEncoding(withAllowedCharacters: plain) ?? text

@@ -1,12 +1,13 @@
+import Basics
 import Foundation
 import HTTP
-import Mosaic
 import Scenes
 
-// What opens a service: its own variables and files, never those of another.
+// Loads the credentials of a service from its environment variables and token file. A service never receives
+// the credentials of another.
 
 extension SceneSearch {
-    /// A service's catalogue with what opens it.
+    /// Returns a client for a service's catalogue, with its credentials.
     ///
     /// - Throws: `CredentialsMissing` that names the variables; `RequestError` for a file that is not there.
     func catalogue(_ service: SceneService) throws -> Catalogue {
@@ -14,6 +15,7 @@ extension SceneSearch {
         let given = ServiceKey(takenFrom: &service.url)
         while service.url.hasSuffix("/") { service.url.removeLast() }
         if service.url.hasSuffix("/search") { service.url.removeLast("/search".count) }
+        // EarthDaily signs the URLs of each item, and its API needs an OAuth2 token.
         if service.access == .signedItems {
             let token = try EarthDailyToken(environment, http)
             if let api = environment["EDS_API_URL"], SceneService.builtIn.contains(service) {
@@ -27,7 +29,7 @@ extension SceneSearch {
         return Catalogue(service: service, http: http) { key }
     }
 
-    /// The token in a service's file, or the subscription of Planetary Computer's own programs.
+    /// Returns the token from the service's token file, or the subscription key of Planetary Computer's SDK.
     private func token(of service: SceneService) throws -> ServiceKey {
         guard let file = service.tokenFile else {
             let isKnown = service.access == .containerTokens && SceneService.builtIn.contains(service)
@@ -42,13 +44,13 @@ extension SceneSearch {
         return ServiceKey(token, as: service.tokenForm)
     }
 
-    /// What signs a service's files.
+    /// Returns the signer for a service's file URLs.
     ///
-    /// - Throws: as `catalogue`.
+    /// - Throws: the same errors as `catalogue`.
     func signer(of service: SceneService) throws -> any SceneSigner {
         switch service.access {
         case .open: return service.hasKey ? KeyedFiles(catalogue: try catalogue(service)) : OpenFiles()
-        case .signedItems: return SignedItems(try catalogue(service))
+        case .signedItems: return SignedItems(catalogue: try catalogue(service))
         case .containerTokens:
             guard let files = service.files else { return OpenFiles() }
             return ContainerTokens(try catalogue(service), at: files)
@@ -56,21 +58,23 @@ extension SceneSearch {
             let prefix = String(service.name.uppercased().map { $0.isLetter || $0.isNumber ? $0 : "_" })
             let names = ["\(prefix)_ACCESS_KEY_ID", "\(prefix)_SECRET_ACCESS_KEY"]
             let keys = try environment.required(names, for: "the files of \(service.name) need")
-            var signer = StorageKeys(key: keys[0], secret: keys[1], endpoint: service.files ?? "")
-            signer.remedy = "check \(names[0]) and \(names[1])"
-            signer.pays = environment["AWS_REQUEST_PAYER"]?.lowercased() == "requester"
-            // Amazon's own stores take signatures of their region alone.
+            var signer = S3Signer(key: keys[0], secret: keys[1])
+            if environment["AWS_REQUEST_PAYER"]?.lowercased() == "requester" {
+                signer.fields["x-amz-request-payer"] = "requester"
+            }
+            // Amazon S3 accepts only signatures for the bucket's region.
             let host = service.files?.firstMatch(of: /s3[.-]([a-z0-9-]+)\.amazonaws\.com/)
             if let region = environment["\(prefix)_REGION"] ?? host.map({ String($0.1) }) {
                 signer.region = region
             }
-            return signer
+            return StorageKeys(
+                signer: signer, endpoint: service.files ?? "", remedy: "check \(names[0]) and \(names[1])")
         }
     }
 }
 
 extension [String: String] {
-    /// The values of some variables.
+    /// Returns the values of environment variables that must be set.
     ///
     /// - Throws: `CredentialsMissing` that names them, and this machine.
     func required(_ names: [String], for purpose: String) throws -> [String] {

@@ -1,9 +1,8 @@
 import Foundation
 import HTTP
-import Mosaic
 
-/// EarthDaily's OAuth2 token for client credentials (RFC 6749, section 4.4), from the variables that its own
-/// programs read.
+/// Fetches and caches EarthDaily's OAuth2 token (client credentials grant, RFC 6749, section 4.4). It reads
+/// the same environment variables as EarthDaily's tools.
 struct EarthDailyToken: Sendable {
     private let address: String
     private let login: String
@@ -19,7 +18,7 @@ struct EarthDailyToken: Sendable {
         self.http = http
     }
 
-    private struct Answer: Decodable {
+    private struct TokenResponse: Decodable {
         let token: String
         let seconds: Double?
 
@@ -29,20 +28,22 @@ struct EarthDailyToken: Sendable {
         }
     }
 
-    /// A token that is good for some minutes at least.
+    /// Returns a token that is valid for at least a few minutes.
     ///
     /// - Throws: `ServiceError`.
-    func text() async throws -> String { try await tokens.value(of: "token") { try await ask() }.value }
+    func text() async throws -> String {
+        try await tokens.value(of: "token") { try await fetchToken() }.value
+    }
 
-    private func ask() async throws -> (value: String, ends: Date) {
+    private func fetchToken() async throws -> (value: String, ends: Date) {
         var request = HTTPRequest(address)
         request.method = "POST"
-        request.isRepeatable = true
+        request.isIdempotent = true
         request.fields = [
             "Authorization": "Basic \(login)", "Content-Type": "application/x-www-form-urlencoded",
         ]
         request.body = Data("grant_type=client_credentials".utf8)
-        let answer: HTTPAnswer
+        let answer: BufferedResponse
         do { answer = try await http.send(request) } catch let error as HTTPError {
             throw ServiceError(error, from: "EDS_AUTH_URL for a token")
         }
@@ -51,13 +52,11 @@ struct EarthDailyToken: Sendable {
             throw ServiceError(
                 "earthdaily did not issue a token (status \(answer.status)); "
                     + (isLogin ? "check EDS_CLIENT_ID and EDS_SECRET" : "try again later"),
-                mayPass: HTTPClient.isBusy(answer.status))
+                isTransient: HTTPClient.isBusy(answer.status))
         }
-        do {
-            let token = try JSONDecoder().decode(Answer.self, from: answer.body)
-            return (token.token, Date() + (token.seconds ?? 3600))
-        } catch {
-            throw ServiceError("EDS_AUTH_URL did not return a token; check its address")
+        guard let token = try? JSONDecoder().decode(TokenResponse.self, from: answer.body) else {
+            throw ServiceError("EDS_AUTH_URL did not return a token; check that URL")
         }
+        return (token.token, Date() + (token.seconds ?? 3600))
     }
 }

@@ -1,8 +1,7 @@
-import Mosaic
 public import Scenes
 
-/// Signs files with this machine's services and credentials. What a service gives for many files, such as a
-/// token, is asked for once.
+/// Signs the URLs of scene files with this machine's credentials. It keeps one signer per service, so that a
+/// token that covers many files is fetched only once.
 public actor FileSignatures {
     private let search: SceneSearch
     private var signers: [SceneService: any SceneSigner] = [:]
@@ -11,15 +10,13 @@ public actor FileSignatures {
     public init(_ search: SceneSearch) { self.search = search }
 
     /// Whether the files of a service need no signature.
-    public nonisolated func isOpen(_ stac: String) -> Bool {
-        guard let service = try? search.services.service(stac) else {
-            return false
-        }
+    public nonisolated func isOpen(_ serviceName: String) -> Bool {
+        guard let service = try? search.services.service(serviceName) else { return false }
         return service.access == .open && !service.hasKey
             || service.access == .containerTokens && service.files == nil
     }
 
-    /// - Parameter isRefused: the server did not take the last address.
+    /// - Parameter isRefused: whether the server rejected the previous signed URL.
     /// - Throws: `CredentialsMissing`, `ServiceError`, `RequestError` for an unknown service.
     public func sign(_ file: FoundFile, isRefused: Bool) async throws -> SignedAddress {
         let service = try search.services.service(file.stac)
@@ -29,7 +26,7 @@ public actor FileSignatures {
     }
 
     /// - Throws: `CredentialsMissing` when files of the service could not be signed.
-    public nonisolated func check(_ stac: String) throws {
-        _ = try search.signer(of: search.services.service(stac))
+    public nonisolated func check(_ serviceName: String) throws {
+        _ = try search.signer(of: search.services.service(serviceName))
     }
 }

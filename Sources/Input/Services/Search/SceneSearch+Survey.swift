@@ -1,14 +1,16 @@
-public import Mosaic
+import Catalogues
+public import Requests
 import Scenes
 
+/// Fetches a sample of a catalogue's items, so that a collection can be inspected without a full search.
 extension SceneSearch {
-    /// Items of a survey, at most.
+    /// The maximum number of items in a sample.
     public static let maxSurveyed = 100
 
-    /// The request with the first page of what its search finds, in any place and at any time where it names
-    /// none; and all properties of those items.
+    /// Returns the request with the first page of its search results, and all properties of those items. The
+    /// area and the dates are unrestricted unless the request sets them.
     ///
-    /// - Throws: `RequestError` when there is none, `ServiceError` when the service fails.
+    /// - Throws: `RequestError` when no scene is found, `ServiceError` when the service fails.
     public func survey(_ request: MosaicRequest, by query: SceneQuery) async throws -> (
         request: MosaicRequest, properties: [[String: ItemFilter.Value]]
     ) {
@@ -23,6 +25,6 @@ extension SceneSearch {
         var found = request
         found.found = filter.choose(findings.scenes)
         guard found.found?.isEmpty == true else { return (found, findings.properties) }
-        throw try await absence(filter, catalogue, reader, findings, request, cloudier: [])
+        throw try await emptySearchError(filter, catalogue, reader, findings, request, cloudier: [])
     }
 }

@@ -1,12 +1,12 @@
+import Basics
+public import Catalogues
 import Foundation
 import HTTP
-import Mosaic
-public import Scenes
 
-// What people look at before they start a job.
+// Provides the status of services and the thumbnails of scenes, which users see before they start a job.
 
 extension SceneSearch {
-    /// The services, and what each lacks here.
+    /// The status of each service, including any credentials that this machine lacks.
     public var states: [SceneServiceState] {
         services.services.map { service in
             var state = SceneServiceState(name: service.name)
@@ -23,13 +23,12 @@ extension SceneSearch {
         }
     }
 
-    /// Bytes of a quick look, at most.
-    private static let largestPicture = 8 << 20
-    /// Seconds for a quick look, item and redirects included.
+    private static let maxImageBytes = 8 << 20
+    /// The time limit for fetching a thumbnail, including its item and redirects.
     private static let timeout = Duration.seconds(25)
 
-    /// The picture that the service's item names. The item may name anything: what comes has to begin like a
-    /// picture.
+    /// Downloads the thumbnail of a scene. Its item may link to anything, so the response must start with the
+    /// signature of an image format.
     ///
     /// - Throws: `CredentialsMissing`, `RequestError` for an unknown service, `ServiceError`.
     public func quickLook(of scene: SceneName) async throws -> QuickLook {
@@ -43,32 +42,33 @@ extension SceneSearch {
             throw RequestError("\(RequestError.quoted(name)) is not a valid name of an item or a collection")
         }
         let catalogue = try catalogue(service)
-        return try await Deadline.within(Self.timeout, orThrow: Self.late(service.name)) {
-            try await Self.picture(of: scene, from: catalogue)
+        return try await Deadline.within(Self.timeout, orThrow: Self.timeoutError(service.name)) {
+            try await Self.thumbnail(of: scene, from: catalogue)
         }
     }
 
-    private static func late(_ name: String) -> ServiceError {
-        ServiceError("\(name) did not return a quick look in time; try again later", mayPass: true)
+    private static func timeoutError(_ name: String) -> ServiceError {
+        ServiceError("\(name) did not return a quick look in time; try again later", isTransient: true)
     }
 
-    static func picture(of scene: SceneName, from catalogue: Catalogue) async throws -> QuickLook {
+    static func thumbnail(of scene: SceneName, from catalogue: Catalogue) async throws -> QuickLook {
         let name = catalogue.service.name
         var http = catalogue.http
-        (http.attempts, http.bodyLimit) = (min(2, http.attempts), largestPicture)
-        var question = HTTPRequest(catalogue.address(ofItem: scene.id, in: scene.collection))
-        if catalogue.service.access == .signedItems { question.fields["X-Signed-Asset-Urls"] = "True" }
-        let lack = ServiceError("\(name) has no quick look of \(RequestError.quoted(scene.id))")
+        (http.policy.maxAttempts, http.bodyLimit) = (min(2, http.policy.maxAttempts), maxImageBytes)
+        var itemRequest = HTTPRequest(catalogue.address(ofItem: scene.id, in: scene.collection))
+        if catalogue.service.access == .signedItems { itemRequest.fields["X-Signed-Asset-Urls"] = "True" }
+        let notFound = ServiceError("\(name) has no quick look of \(RequestError.quoted(scene.id))")
         do {
-            let item = try await catalogue.send(question, http)
-            guard item.status != 404 else { throw lack }
+            let item = try await catalogue.send(itemRequest, http)
+            guard item.status != 404 else { throw notFound }
             guard item.status == 200 else { throw catalogue.refusal(item) }
-            guard let address = try ItemPicture.address(in: item.body, from: name) else { throw lack }
+            guard let address = try ItemThumbnail.address(in: item.body, from: name) else { throw notFound }
             let answer = try await catalogue.send(HTTPRequest(address), http)
-            guard answer.status == 200, let picture = QuickLook(answer.body) else { throw lack }
-            return picture
+            guard answer.status == 200, let image = QuickLook(answer.body) else { throw notFound }
+            return image
         } catch let error as HTTPError {
-            throw ServiceError("\(name) did not return a quick look: \(error.reason)", mayPass: error.mayPass)
+            throw ServiceError(
+                "\(name) did not return a quick look: \(error.reason)", isTransient: error.isTransient)
         }
     }
 }

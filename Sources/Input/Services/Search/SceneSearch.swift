@@ -1,20 +1,22 @@
+import Basics
+import Catalogues
 import Foundation
 public import HTTP
-public import Mosaic
+public import Requests
 import Scenes
 
-/// Finds the scenes that a request asks for, with this machine's services and credentials.
+/// Searches STAC catalogues for the scenes of a request, with this machine's services and credentials.
 public struct SceneSearch: Sendable {
     let services: ServiceList
     let environment: [String: String]
     let http: HTTPClient
     private let fixedTime: Double?
-    /// Seconds since 1970.
+    /// The current time in seconds since 1970.
     var now: Double { fixedTime ?? Date().timeIntervalSince1970 }
 
     /// - Parameters:
     ///   - environment: where credentials are looked for.
-    ///   - now: a time that does not pass, in seconds since 1970; nil: the clock's.
+    ///   - now: a fixed time in seconds since 1970, or nil to use the system clock.
     public init(
         _ services: ServiceList, environment: [String: String], http: HTTPClient = HTTPClient(),
         now: Double? = nil
@@ -22,20 +24,20 @@ public struct SceneSearch: Sendable {
         (self.services, self.environment, self.http, fixedTime) = (services, environment, http, now)
     }
 
-    /// A request with the scenes that were found, and what its user should know of them.
+    /// A request with the scenes that were found, and notes for the user.
     public struct Outcome: Sendable {
         public var request: MosaicRequest
         public var notes: [String]
     }
 
-    /// What a search without dates looks through: a year has all seasons.
+    /// A search without dates covers one year, so that it includes all seasons.
     private static let year = 365.0 * 86_400
-    /// Acquisitions of a tile that make a mosaic without gaps, where nobody said how many.
-    private static let enough = 12
+    /// This many acquisitions per tile are enough for a mosaic without gaps.
+    private static let defaultLimit = 12
 
-    /// Looks for a request's scenes with its first service, unless that was done.
+    /// Searches the request's first service, unless the request already has search results.
     ///
-    /// - Parameter isAlone: no other service fills what it lacks, so its holes are named.
+    /// - Parameter isAlone: whether this is the only service, in which case missing passes are reported.
     /// - Throws: `RequestError` when the request has to change, `ServiceError` when the service fails.
     func findInOne(
         _ request: MosaicRequest, in area: Area, bands: Set<String>?, isAlone: Bool = true
@@ -46,7 +48,7 @@ public struct SceneSearch: Sendable {
         let service = try services.service(query.stac)
         let catalogue = try catalogue(service)
         if SceneService.builtIn.contains(service), query.collections.isEmpty, bands != nil {
-            try request.checkWords(among: ItemReader.usualNames)
+            try request.checkIdentifiers(among: ItemReader.usualNames)
         }
         let reader = try reader(for: request, bands, of: service)
         var filter = SceneFilter()
@@ -55,17 +57,17 @@ public struct SceneSearch: Sendable {
         if request.select == .leastCloud { filter.order = .leastCloud }
         var notes: [String] = []
         if filter.dates == nil, let span = try request.timeline().span {
-            notes.append("no dates given; searching the periods of the formulas, \(span.sentence)")
+            notes.append("no dates given; searching the periods that the formulas use, \(span.sentence)")
             filter.dates = span
         }
         if service.access == .signedItems, query.collections.isEmpty {
             if let mosaics = try await mosaics(filter, catalogue, reader) {
-                return settled(request, mosaics, filter, notes: [mosaics.sentence(of: service.name)])
+                return makeOutcome(request, mosaics, filter, notes: [mosaics.sentence(of: service.name)])
             }
             notes.append(
-                "\(service.name) has no mosaic of its own there; using single scenes, the clearest first")
+                "\(service.name) has no ready-made mosaic there; using single scenes, the clearest first")
             filter.order = .leastCloud
-            if filter.dates == nil, filter.limit == nil { filter.limit = Self.enough }
+            if filter.dates == nil, filter.limit == nil { filter.limit = Self.defaultLimit }
         }
         if filter.dates == nil {
             let dates = DateRange(
@@ -78,32 +80,33 @@ public struct SceneSearch: Sendable {
         let assets =
             query.collections.isEmpty && bands?.isSubset(of: BandName.common) != false
             ? service.assets(of: reader.bands) : []
-        var (findings, cloudier) = try await findings(filter, assets, catalogue, reader)
+        var (results, cloudier) = try await searchWithFallbacks(filter, assets, catalogue, reader)
         if query.datetime == nil, filter.collections != service.collections, cloudier.isEmpty,
-            findings.leftOut.isEmpty, findings.rejected.isEmpty, filter.choose(findings.scenes).isEmpty,
-            let all = try await timeless(filter, catalogue, reader)
+            results.leftOut.isEmpty, results.rejected.isEmpty, filter.choose(results.scenes).isEmpty,
+            let undated = try await singleDateScenes(filter, catalogue, reader)
         {
-            (findings, filter.dates, notes) = (
-                all, nil, ["no dates given; using the only date that each place has"]
-            )
+            (results, filter.dates) = (undated, nil)
+            notes = ["no dates given; using the only date that is available for each location"]
         }
         let condition = try request.filter.map(ItemFilter.init)
-        let chosen = Chosen(filter.choose(findings.scenes), filter)
+        let chosen = ChosenScenes(filter.choose(results.scenes), filter)
         guard !chosen.scenes.isEmpty else {
-            throw try await absence(filter, catalogue, reader, findings, request, cloudier: cloudier)
+            throw try await emptySearchError(filter, catalogue, reader, results, request, cloudier: cloudier)
         }
         notes.append(chosen.sentence(of: service.name))
-        notes += findings.notes(about: service.name)
-        let namesHoles = isAlone && query.datetime != nil && condition == nil
-        let hole =
-            namesHoles
-            ? await holes(filter, findings.scenes, catalogue, reader)
-            : condition?.warning(about: findings.rejected)
-        if let hole { notes.append(hole) }
-        if !reader.pays, let note = chosen.costs { notes.append("\(service.name): \(note)") }
-        var outcome = settled(request, chosen, filter, notes: notes)
-        // So plans and outputs say it, too.
-        if let hole { outcome.request.found?[0].warnings = [hole] }
+        notes += results.notes(about: service.name)
+        let reportsGaps = isAlone && query.datetime != nil && condition == nil
+        let gapNote =
+            reportsGaps
+            ? await missingPassesNote(filter, results.scenes, catalogue, reader)
+            : condition?.warning(about: results.rejected)
+        if let gapNote { notes.append(gapNote) }
+        if !reader.acceptsRequesterPays, let note = chosen.requesterPaysNote {
+            notes.append("\(service.name): \(note)")
+        }
+        var outcome = makeOutcome(request, chosen, filter, notes: notes)
+        // Attaching the warning to a scene carries it into plans and outputs.
+        if let gapNote { outcome.request.found?[0].warnings = [gapNote] }
         return outcome
     }
 
@@ -112,67 +115,67 @@ public struct SceneSearch: Sendable {
     {
         var reader = try ItemReader(required: bands, for: request)
         reader.prefersS3 = service.access == .storageKeys
-        reader.pays = environment["AWS_REQUEST_PAYER"]?.lowercased() == "requester"
+        reader.acceptsRequesterPays = environment["AWS_REQUEST_PAYER"]?.lowercased() == "requester"
         return reader
     }
 
-    /// All scenes of a collection that has one date for each place, as heights have; nil where it has none.
+    /// Returns all scenes of a collection with one date per location, such as a DEM, or nil if it is empty.
     ///
-    /// - Throws: `RequestError` with the dates of one that has several.
-    private func timeless(_ filter: SceneFilter, _ catalogue: Catalogue, _ reader: ItemReader) async throws
-        -> Catalogue.Findings?
+    /// - Throws: `RequestError` with the available dates if a location has several.
+    private func singleDateScenes(_ filter: SceneFilter, _ catalogue: Catalogue, _ reader: ItemReader)
+        async throws -> Catalogue.SearchResults?
     {
-        var (filter, findings) = (filter, Catalogue.Findings())
+        var (filter, results) = (filter, Catalogue.SearchResults())
         (filter.dates, filter.limit) = (nil, nil)
-        // The first page shows a series, which may have thousands.
+        // The first page is enough to detect a time series, which may have thousands of items.
         for pages in [1, Int.max] {
-            findings = try await catalogue.scenes(
+            results = try await catalogue.scenes(
                 ItemSearch.all(filter, collections: filter.collections), reader: reader, maxPages: pages)
-            let chosen = Chosen(filter.choose(findings.scenes), filter)
+            let chosen = ChosenScenes(filter.choose(results.scenes), filter)
             guard let period = chosen.period else {
-                return findings.leftOut.isEmpty && findings.rejected.isEmpty ? nil : findings
+                return results.leftOut.isEmpty && results.rejected.isEmpty ? nil : results
             }
             let places = Dictionary(grouping: chosen.scenes, by: \.place).values
             guard places.allSatisfy({ Set($0.map { $0.acquired.map(Timestamp.day) }).count == 1 }) else {
                 throw RequestError(
-                    "\(catalogue.service.name) has no scene of the last 12 months there, "
-                        + "but some from \(period.sentence); "
+                    "\(catalogue.service.name) has no scene of the last 12 months in this area, "
+                        + "but has some from \(period.sentence); "
                         + "choose dates, such as `datetime=\(Timestamp.day(period.end ?? 0).prefix(4))`")
             }
         }
-        return findings
+        return results
     }
 
-    /// What a search gives by the conditions that the server knows, or else by those that are looked at here;
-    /// beside it the scenes that only the cloud limit keeps out.
-    private func findings(
+    /// Searches with server-side conditions, and falls back to filtering locally. Also returns the scenes
+    /// that only the cloud limit excludes.
+    private func searchWithFallbacks(
         _ filter: SceneFilter, _ assets: [String], _ catalogue: Catalogue, _ reader: ItemReader
-    ) async throws -> (findings: Catalogue.Findings, cloudier: [FoundScene]) {
-        func search(_ filter: SceneFilter, maxPages: Int = .max) async throws -> Catalogue.Findings {
+    ) async throws -> (results: Catalogue.SearchResults, cloudier: [FoundScene]) {
+        func search(_ filter: SceneFilter, maxPages: Int = .max) async throws -> Catalogue.SearchResults {
             let searches = ItemSearch.all(filter, collections: filter.collections, assets: assets)
             return try await catalogue.scenes(searches, reader: reader, maxPages: maxPages)
         }
-        var findings = try await search(filter)
-        guard filter.choose(findings.scenes).isEmpty, findings.leftOut.isEmpty else { return (findings, []) }
+        var results = try await search(filter)
+        guard filter.choose(results.scenes).isEmpty, results.leftOut.isEmpty else { return (results, []) }
         var wider = filter
         wider.maxCloud = nil
         if filter.maxCloud != nil {
-            // The server may count clouds under another name than it is asked for, or not at all.
-            findings = try await search(wider)
+            // The server may store the cloud cover under another name, or not at all.
+            results = try await search(wider)
         }
-        let cloudier = wider.choose(findings.scenes)
-        guard cloudier.isEmpty, findings.leftOut.isEmpty, !SceneService.builtIn.contains(catalogue.service)
-        else { return (findings, cloudier) }
-        // Some servers look at the moment of an item alone, and composites have none.
+        let cloudier = wider.choose(results.scenes)
+        guard cloudier.isEmpty, results.leftOut.isEmpty, !SceneService.builtIn.contains(catalogue.service)
+        else { return (results, cloudier) }
+        // Some servers compare only an item's `datetime`, which composites lack.
         wider.dates = nil
         let composites = try await search(wider, maxPages: 1).scenes.filter { $0.period != nil }
         wider.dates = filter.dates
-        findings.scenes += composites
-        return (findings, wider.choose(composites))
+        results.scenes += composites
+        return (results, wider.choose(composites))
     }
 
-    /// Scenes, and how they were chosen.
-    private struct Chosen {
+    /// The selected scenes and their collections.
+    private struct ChosenScenes {
         let scenes: [FoundScene]
         let collections: [String]
 
@@ -182,22 +185,22 @@ public struct SceneSearch: Sendable {
             collections = filter.collections.filter(used.contains)
         }
 
-        /// From the first to the last of them.
+        /// The period from the first to the last acquisition.
         var period: DateRange? {
             let times = scenes.compactMap(\.acquired)
             return times.min().flatMap { first in times.max().map { DateRange(from: first, to: $0) } }
         }
 
-        /// What scenes ask of their reader whose files are sold; nil when none is.
-        var costs: String? {
-            let count = scenes.count { scene in scene.bands.values.contains { $0.isSold == true } }
+        /// A note about scenes in requester-pays buckets, or nil if there are none.
+        var requesterPaysNote: String? {
+            let count = scenes.count { scene in scene.bands.values.contains { $0.isRequesterPays == true } }
             guard count > 0 else { return nil }
             return "the files of \(count == scenes.count ? "these scenes" : "\(count) of these scenes") are "
-                + "in a bucket whose reader pays for the transfer; to read them with your AWS keys, set "
-                + "AWS_REQUEST_PAYER=requester"
+                + "in a requester-pays bucket, so you pay for the transfer; to read them with your AWS "
+                + "keys, set AWS_REQUEST_PAYER=requester"
         }
 
-        /// `earth-search: 14 acquisitions (sentinel-2-c1-l2a), 2024-07-02 to 2024-07-29`
+        /// Returns a line like `earth-search: 14 acquisitions (sentinel-2-c1-l2a), 2024-07-02 to 2024-07-29`.
         func sentence(of name: String) -> String {
             let count = SceneFilter.acquisitions(in: scenes)
             let days = period.map { ", \($0.sentence)" } ?? ""
@@ -206,9 +209,9 @@ public struct SceneSearch: Sendable {
         }
     }
 
-    /// The request as it can be run, now and later.
-    private func settled(
-        _ request: MosaicRequest, _ chosen: Chosen, _ filter: SceneFilter, notes: [String]
+    /// Records the scenes, collections and dates in the request, so that it can be repeated later.
+    private func makeOutcome(
+        _ request: MosaicRequest, _ chosen: ChosenScenes, _ filter: SceneFilter, notes: [String]
     ) -> Outcome {
         var request = request
         request.found = chosen.scenes
@@ -219,49 +222,50 @@ public struct SceneSearch: Sendable {
 
     // MARK: Collections
 
-    /// Those that are searched when the request names none.
+    /// Returns the collections to search when the request names none.
     ///
     /// - Throws: `RequestError` that lists them when the choice is the user's.
     func collections(of catalogue: Catalogue) async throws -> [String] {
         guard catalogue.service.collections.isEmpty else { return catalogue.service.collections }
         let known = try await catalogue.collections()
-        let usual = SceneService.builtIn[0].collections.filter(known.contains)
-        guard usual.isEmpty else { return usual }
+        let standardCollections = SceneService.builtIn[0].collections.filter(known.contains)
+        guard standardCollections.isEmpty else { return standardCollections }
         if known.count == 1 { return known }
         throw RequestError(
             "\(catalogue.service.name) has several collections; choose one: \(CollectionNames.shown(known))")
     }
 
-    /// EarthDaily's mosaics of the area: the newest, or those of the dates that were asked for. Nobody counts
-    /// their clouds. nil when there are none.
+    /// Returns EarthDaily's mosaics of the area for the requested dates, or else the newest, or nil if there
+    /// are none. Mosaics have no cloud cover to filter by.
     private func mosaics(
         _ filter: SceneFilter, _ catalogue: Catalogue, _ reader: ItemReader
-    ) async throws -> Chosen? {
+    ) async throws -> ChosenScenes? {
         let known = try await catalogue.collections().filter { $0.hasPrefix("ai-ready-mosaics") }
         var filter = filter
         filter.maxCloud = nil
         filter.order = .newest
         if filter.dates == nil { filter.limit = 1 }
-        // The plain name is the shortest; previews and samples follow.
+        // The main collection has the shortest name, so it is tried before previews and samples.
         for name in known.sorted(by: { ($0.count, $0) < ($1.count, $1) }) {
             filter.collections = [name]
             let searches = ItemSearch.all(filter, collections: [name])
-            let findings = try await catalogue.scenes(searches, reader: reader)
-            let chosen = filter.choose(findings.scenes)
-            if !chosen.isEmpty { return Chosen(chosen, filter) }
+            let results = try await catalogue.scenes(searches, reader: reader)
+            let chosen = filter.choose(results.scenes)
+            if !chosen.isEmpty { return ChosenScenes(chosen, filter) }
         }
         return nil
     }
 
     // MARK: Nothing found
 
-    /// Why there is nothing: the collection, the bands, the clouds or the dates.
-    func absence(
-        _ filter: SceneFilter, _ catalogue: Catalogue, _ reader: ItemReader, _ findings: Catalogue.Findings,
+    /// Explains an empty result by the collection, the bands, the clouds or the dates.
+    func emptySearchError(
+        _ filter: SceneFilter, _ catalogue: Catalogue, _ reader: ItemReader,
+        _ results: Catalogue.SearchResults,
         _ request: MosaicRequest, cloudier: [FoundScene]
     ) async throws -> RequestError {
         let (name, leftOut, rejected) = (
-            catalogue.service.name, cloudier.isEmpty ? findings.leftOut : [], findings.rejected
+            catalogue.service.name, cloudier.isEmpty ? results.leftOut : [], results.rejected
         )
         if let condition = try request.filter.map(ItemFilter.init), !rejected.isEmpty, leftOut.isEmpty,
             cloudier.isEmpty
@@ -277,7 +281,7 @@ public struct SceneSearch: Sendable {
                     + (leftOut.count > 1 ? ", and similarly for \(leftOut.count - 1) more" : "")
                     + "; name its bands in `indices` or `expressions`, describe them with `product`, "
                     + "or choose another collection"
-                    + BandWords.pointer)
+                    + FormulaNames.inspectHint)
         }
         var known: [String] = []
         do {
@@ -285,27 +289,28 @@ public struct SceneSearch: Sendable {
             for name in filter.collections where !known.isEmpty && !known.contains(name) {
                 if try await catalogue.has(name) { known.append(name) }
             }
-        } catch let error as ServiceError where !error.mayPass {
-            // The search was answered: not every API has a list.
+        } catch let error as ServiceError where !error.isTransient {
+            // The search itself succeeded, and not every API lists its collections.
             known = []
         }
-        // Of those that nobody named, one is enough.
-        let isUsual = filter.collections == catalogue.service.collections
-        let wanted = isUsual && filter.collections.contains(where: known.contains) ? [] : filter.collections
-        if let complaint = CollectionNames.complaint(about: wanted, among: known, at: name) {
-            return complaint
+        // Only one of the default collections has to exist.
+        let usesDefaults = filter.collections == catalogue.service.collections
+        let wanted =
+            usesDefaults && filter.collections.contains(where: known.contains) ? [] : filter.collections
+        if let error = CollectionNames.unknownCollectionError(about: wanted, among: known, at: name) {
+            return error
         }
         let subject = "\(name) has no scene of \(filter.collections.joined(separator: " or "))"
-        var absence = SceneAbsence(filter, subject: subject)
-        absence.cloudier = cloudier
+        var report = EmptySearchReport(filter, subject: subject)
+        report.cloudier = cloudier
         var wider = filter
-        for days in SceneAbsence.reach where absence.others.isEmpty {
-            for dates in SceneAbsence.periods(around: filter.dates, within: days, now: now) {
+        for days in EmptySearchReport.marginDays where report.onOtherDates.isEmpty {
+            for dates in EmptySearchReport.periods(around: filter.dates, within: days, now: now) {
                 wider.dates = dates
-                absence.others += try await scenes(wider, catalogue, reader)
+                report.onOtherDates += try await scenes(wider, catalogue, reader)
             }
         }
-        return RequestError(absence.sentence)
+        return RequestError(report.sentence)
     }
 
     private func scenes(
@@ -316,8 +321,8 @@ public struct SceneSearch: Sendable {
     }
 }
 
-extension Catalogue.Findings {
-    /// What was left out, and what never came.
+extension Catalogue.SearchResults {
+    /// Returns notes about items that were ignored, or that the service did not return.
     fileprivate func notes(about name: String) -> [String] {
         var notes: [String] = []
         if let first = leftOut.first {

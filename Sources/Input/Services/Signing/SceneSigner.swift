@@ -2,19 +2,19 @@ import Foundation
 import HTTP
 import Scenes
 
-/// Signs the files of one service.
+/// Adds a service's authorisation to the URLs of its files, so that they can be downloaded.
 protocol SceneSigner: Sendable {
-    /// - Parameter isRefused: the server did not take the last address.
+    /// - Parameter isRefused: whether the server rejected the previous signed URL.
     /// - Throws: `ServiceError` when the service gives no signature.
     func sign(_ file: FoundFile, isRefused: Bool) async throws -> SignedAddress
 }
 
-/// Files that everybody may read.
+/// Leaves the URLs of public files unchanged.
 struct OpenFiles: SceneSigner {
     func sign(_ file: FoundFile, isRefused: Bool) -> SignedAddress { SignedAddress(url: file.href) }
 }
 
-/// Files on the service's own servers, which want the key that its API wants; others are open.
+/// Adds the API's credentials to files on the service's servers. Other files are treated as public.
 struct KeyedFiles: SceneSigner {
     let catalogue: Catalogue
 
@@ -24,52 +24,51 @@ struct KeyedFiles: SceneSigner {
             HTTPOrigin(service.url)?.trusts(server, or: service.tokenHosts) == true
         else { return SignedAddress(url: file.href) }
         let key = try await catalogue.credentials()
-        var signed = SignedAddress(url: key.opening(file.href))
+        var signed = SignedAddress(url: key.authorising(file.href))
         if !key.fields.isEmpty {
             (signed.fields, signed.fieldHosts) = (key.fields, catalogue.service.tokenHosts)
         }
         signed.remedy = catalogue.service.keyRemedy
         return signed
     }
-
 }
 
-/// Something that a service gives for a while, such as a token: asked for once, however many want it, and
-/// again shortly before its end.
+/// Caches values that expire, such as tokens. Concurrent callers share one request, and a value is renewed
+/// shortly before it expires.
 actor Lease<Value: Sendable> {
-    /// A value, and when it is no good any more.
-    typealias Term = (value: Value, ends: Date)
+    /// A value and its expiry time.
+    typealias Expiring = (value: Value, ends: Date)
 
-    /// So much earlier than its end a value is renewed.
+    /// A value is renewed this long before it expires.
     private static var margin: TimeInterval { 300 }
-    /// A value that is refused is renewed unless it is so young: many files may be refused at once, and some
-    /// are whatever the value is.
-    private static var youth: TimeInterval { 30 }
+    /// A rejected value is not renewed before this age, because many files may be rejected at once, and some
+    /// are rejected whatever the value.
+    private static var minAgeForRenewal: TimeInterval { 30 }
 
-    private var terms: [String: (task: Task<Term, any Error>, began: Date)] = [:]
+    private var fetches: [String: (task: Task<Expiring, any Error>, began: Date)] = [:]
 
     /// - Parameters:
-    ///   - isRefused: the last value was not taken.
-    ///   - renew: asks the service.
+    ///   - isRefused: whether the server rejected the previous value.
+    ///   - renew: fetches a new value from the service.
     /// - Throws: what `renew` throws; the next caller asks again.
     func value(
         of name: String, isRefused: Bool = false, now: Date = Date(),
-        renew: @escaping @Sendable () async throws -> Term
-    ) async throws -> Term {
-        while let (task, began) = terms[name] {
+        renew: @escaping @Sendable () async throws -> Expiring
+    ) async throws -> Expiring {
+        while let (task, began) = fetches[name] {
             let result = await task.result
             // Another caller may have renewed it meanwhile.
-            guard terms[name]?.task == task else { continue }
-            let isGood = !isRefused || now.timeIntervalSince(began) < Self.youth
-            if case .success(let term) = result, isGood {
-                // Some tokens live for minutes.
-                let margin = min(Self.margin, term.ends.timeIntervalSince(began) / 3)
-                if term.ends.timeIntervalSince(now) > margin { return term }
+            guard fetches[name]?.task == task else { continue }
+            let mayReuse = !isRefused || now.timeIntervalSince(began) < Self.minAgeForRenewal
+            if case .success(let fetched) = result, mayReuse {
+                // Some tokens last only minutes, so the margin is at most a third of the lifetime.
+                let margin = min(Self.margin, fetched.ends.timeIntervalSince(began) / 3)
+                if fetched.ends.timeIntervalSince(now) > margin { return fetched }
             }
             break
         }
         let task = Task { try await renew() }
-        terms[name] = (task, now)
+        fetches[name] = (task, now)
         return try await task.value
     }
 }
