@@ -1,36 +1,39 @@
+public import Basics
 import CGDAL
 import Features
-public import Mosaic
-public import Raster
+public import Files
+public import Projection
+
+// Reads a clip, the polygons to which a mosaic is cropped, from a vector file.
 
 extension Clip {
-    /// Beyond it, polygons far from the scenes stay behind.
-    private static let usualBytes = 16 << 20
-    /// More corners than these take more than `usualBytes`, and than `VectorFile.maxBytes`.
-    private static let (usualCorners, maxCorners) = (1_700_000, 6_800_000)
+    /// If the clip's GeoJSON exceeds this size, polygons far from the scenes are dropped.
+    private static let targetBytes = 16 << 20
+    /// The vertex counts above which the GeoJSON exceeds `targetBytes` and `VectorFile.maxBytes`.
+    private static let (targetVertices, maxVertices) = (1_700_000, 6_800_000)
     private static let tooLarge = RasterError(
         "its polygons near the scenes take more than the \(VectorFile.maxBytes >> 20) MiB that a job can "
             + "carry; simplify them with ogr2ogr -simplify")
 
-    /// Reads a file as a user has it: whatever `FeatureFile` knows, in any system.
+    /// Reads a clip in any CRS and any format that `FeatureFile` supports.
     ///
-    /// GeoJSON in longitude and latitude stays as it is written. All else is written anew in that form, in
-    /// which a plan carries it.
+    /// A plan stores its clip as GeoJSON in longitude and latitude. Such input is kept verbatim, and all
+    /// other input is converted.
     ///
-    /// - Parameter area: where the scenes lie.
+    /// - Parameter area: the bounding box of the scenes.
     /// - Throws: `RasterError` when the file cannot be read, has no polygon, or one that is broken.
     public static func read(_ path: String, near area: Area) throws -> Clip {
         try read(SourceAccess(path), near: area)
     }
 
-    /// The same by the way that this process has to the file; an address that is GeoJSON itself is the text.
+    /// Reads a clip from a local or remote file, or from inline GeoJSON given in place of an address.
     ///
     /// - Throws: `RasterError` when the file cannot be read, has no polygon, or one that is broken.
     public static func read(_ access: SourceAccess, near area: Area) throws -> Clip {
         try read(VectorSource(access, for: "clip"), near: area)
     }
 
-    /// The same for a file that was uploaded.
+    /// Reads a clip from the bytes of an uploaded file.
     ///
     /// - Throws: `RasterError` when the file cannot be read, has no polygon, or one that is broken.
     public static func read(uploaded bytes: [UInt8]) throws -> Clip {
@@ -41,20 +44,20 @@ extension Clip {
         switch source.content {
         case .text(let bytes):
             guard VectorSource.isJSON(bytes), !isSequence(bytes) else {
-                return try written(layers(ofText: bytes), near: area)
+                return try converted(layers(ofText: bytes), near: area)
             }
             let text = String(decoding: bytes, as: UTF8.self)
             return try read(VectorFile(geoJSON: text), geoJSON: text, near: area)
         case .files(let files):
             let layers = try files.flatMap { try self.layers(of: $0, near: area) }
-            for file in files { try file.checkWhole() }
+            for file in files { try file.checkFullyRead() }
             let names = layers.filter { !$0.polygons.isEmpty }.map(\.name)
             guard names.count < 2 else { throw RasterError(inLayers: names, of: "polygons", for: "clip") }
-            return try written(layers, near: area)
+            return try converted(layers, near: area)
         }
     }
 
-    /// Whether JSON has a feature a line.
+    /// Returns whether the text is newline-delimited JSON, with one feature per line.
     private static func isSequence(_ text: [UInt8]) -> Bool {
         guard let end = text.firstIndex(of: 0x0A), text[end...].contains(where: { $0 > 0x20 }) else {
             return false
@@ -63,54 +66,58 @@ extension Clip {
     }
 
     private static func layers(ofText text: [UInt8]) throws -> [VectorFile.Layer] {
-        let most = FieldLimit.ofNodes.rows
+        let maxFeatures = FieldLimit.nodeLimit.rows
         let file: FeatureFile
-        do { file = try FeatureFile(text: text, limit: most) } catch {
+        do { file = try FeatureFile(text: text, limit: maxFeatures) } catch {
             throw RasterError("\(error) (`clip` takes \(FeatureFile.formats))")
         }
         return try file.layers.map { layer in
-            guard layer.features.count <= most else {
-                throw RasterError("it has more than \(most) features; convert it: ogr2ogr new.gpkg FILE")
+            guard layer.features.count <= maxFeatures else {
+                throw RasterError(
+                    "it has more than \(maxFeatures) features; convert it: ogr2ogr new.gpkg FILE")
             }
             let polygons = PolygonList()
             for feature in layer.features {
                 if case .broken(let reason) = feature.geometry { throw RasterError(reason) }
                 feature.copyPolygons(to: polygons)
             }
-            return VectorFile.Layer(name: "1", crs: try layer.crs, polygons: polygons, others: 0)
+            return VectorFile.Layer(
+                name: "1", crs: try layer.parsedCRS, polygons: polygons, nonPolygonCount: 0)
         }
     }
 
-    /// The layers of a file; of a large one, only the polygons near an area.
+    /// Reads a file's layers. From a large file, only the polygons near `area` are kept.
     private static func layers(of file: VectorFile, near area: Area) throws -> [VectorFile.Layer] {
-        // The first polygon stays, so that a layer that lies elsewhere is told from an empty one.
-        var seen: (list: PolygonList?, count: Int, corners: Int) = (nil, 1, 0)
-        var reservedCorners = 0
+        // `filtered` marks how much of the list has been checked against `area`. It starts after the first
+        // polygon, which is kept to distinguish a distant layer from an empty one.
+        var filtered: (list: PolygonList?, count: Int, vertices: Int) = (nil, 1, 0)
+        var reservedVertices = 0
         return try file.layers { polygons, crs in
-            try VectorSource.reserve(100 * max(0, polygons.corners - reservedCorners))
-            reservedCorners = max(reservedCorners, polygons.corners)
-            if seen.list !== polygons { seen = (polygons, 1, 0) }
-            guard polygons.corners > seen.corners + usualCorners else { return }
+            try VectorSource.reserve(100 * max(0, polygons.vertexCount - reservedVertices))
+            reservedVertices = max(reservedVertices, polygons.vertexCount)
+            if filtered.list !== polygons { filtered = (polygons, 1, 0) }
+            guard polygons.vertexCount > filtered.vertices + targetVertices else { return }
             let transform = try crs.flatMap {
                 $0 == .wgs84 ? nil : try CoordinateTransform(from: $0, to: .wgs84)
             }
-            polygons.keep(from: seen.count) { polygon in
+            polygons.keep(from: filtered.count) { polygon in
                 guard var outer = OGR_G_GetGeometryRef(polygon, 0).map(Ring.init) else { return false }
                 transform?.transform(x: &outer.x, y: &outer.y)
                 return outer.x.contains { !$0.isFinite } || touches([outer], area)
             }
-            seen = (polygons, polygons.count, polygons.corners)
-            guard polygons.corners <= maxCorners else { throw tooLarge }
+            filtered = (polygons, polygons.count, polygons.vertexCount)
+            guard polygons.vertexCount <= maxVertices else { throw tooLarge }
         }
     }
 
     private static func read(_ file: VectorFile, geoJSON text: String, near area: Area) throws -> Clip {
         let layers = try file.layers()
-        // GDAL leaves out a polygon with a broken corner, and may not say so.
-        let isWhole = file.complaints.isEmpty && !layers.isEmpty && layers.allSatisfy { $0.others == 0 }
-        if !isWhole, let fault = GeoJSONFault.first(in: text) { throw RasterError(fault) }
+        // GDAL may silently omit a polygon that has an invalid vertex.
+        let isComplete =
+            file.errorMessages.isEmpty && !layers.isEmpty && layers.allSatisfy { $0.nonPolygonCount == 0 }
+        if !isComplete, let fault = GeoJSONFault.first(in: text) { throw RasterError(fault) }
         guard layers.allSatisfy({ $0.crs == .wgs84 && !$0.polygons.hadOpenRings }) else {
-            return try written(layers, near: area)
+            return try converted(layers, near: area)
         }
         for layer in layers { try layer.checkDegrees() }
         let polygons = PolygonList()
@@ -119,13 +126,13 @@ extension Clip {
         return Clip(text: text, polygons: polygons)
     }
 
-    /// Writes the polygons of a file's layers anew.
-    private static func written(_ layers: [VectorFile.Layer], near area: Area) throws -> Clip {
-        let drawn = layers.filter { !$0.polygons.isEmpty }
-        guard !drawn.isEmpty else { throw VectorFile.empty }
-        let polygons = try drawn.flatMap { try $0.inDegrees() }
+    /// Converts the layers' polygons to GeoJSON in longitude and latitude.
+    private static func converted(_ layers: [VectorFile.Layer], near area: Area) throws -> Clip {
+        let nonEmpty = layers.filter { !$0.polygons.isEmpty }
+        guard !nonEmpty.isEmpty else { throw VectorFile.empty }
+        let polygons = try nonEmpty.flatMap { try $0.inDegrees() }
         guard
-            let text = Self.text(of: polygons, within: usualBytes)
+            let text = Self.text(of: polygons, within: targetBytes)
                 ?? Self.text(of: polygons.filter { Self.touches($0, area) }, within: VectorFile.maxBytes)
         else { throw tooLarge }
         let list = PolygonList()
@@ -140,16 +147,16 @@ extension Clip {
         return [-360.0, 0, 360].contains { west + $0 <= area.unwrappedEast && area.west <= east + $0 }
     }
 
-    /// A MultiPolygon, whose members may overlap; nil when it takes more bytes.
+    /// Encodes a MultiPolygon, whose members may overlap. Returns nil if it exceeds `bytes`.
     private static func text(of polygons: [[Ring]], within bytes: Int) -> String? {
         var text = "{\"type\":\"MultiPolygon\",\"coordinates\":["
         for (number, rings) in polygons.enumerated() {
             text += number == 0 ? "[" : ",["
             for (place, ring) in rings.enumerated() {
                 text += place == 0 ? "[" : ",["
-                for corner in ring.x.indices {
-                    text += corner == 0 ? "[" : ",["
-                    text += "\(ring.x[corner]),\(ring.y[corner])]"
+                for vertex in ring.x.indices {
+                    text += vertex == 0 ? "[" : ",["
+                    text += "\(ring.x[vertex]),\(ring.y[vertex])]"
                     guard text.utf8.count + 4 <= bytes else { return nil }
                 }
                 text += "]"
@@ -161,27 +168,27 @@ extension Clip {
 }
 
 extension VectorFile.Layer {
-    /// - Throws: `RasterError` when the layer, which names no other system, has coordinates that are no
-    ///   longitudes and latitudes.
+    /// - Throws: `RasterError` if the layer, which is assumed to be in WGS 84, has coordinates outside the
+    ///   range of longitudes and latitudes.
     fileprivate func checkDegrees() throws {
         for extent in polygons.map(Bounds.init(of:)) {
             guard extent.left >= -540, extent.right <= 540, extent.bottom >= -90.001, extent.top <= 90.001
             else {
                 throw RasterError(
-                    "\(extent.left),\(extent.bottom) is not a longitude and latitude, and the "
-                        + "file specifies no other coordinate system; assign one: ogr2ogr -a_srs "
-                        + "EPSG:n new.gpkg old-file")
+                    "\(extent.left),\(extent.bottom) is not a longitude and latitude, and the file specifies "
+                        + "no other CRS; assign one: ogr2ogr -a_srs EPSG:n new.gpkg old-file"
+                )
             }
         }
     }
 
     /// The polygons in longitude and latitude with closed rings, to a tenth of a millimetre.
     ///
-    /// - Throws: `RasterError` when a corner has no place there.
+    /// - Throws: `RasterError` if a vertex cannot be transformed.
     fileprivate func inDegrees() throws -> [[Ring]] {
         if crs == nil || crs == .wgs84 { try checkDegrees() }
         let system = try crs.map { try CoordinateSystem($0) }
-        // A straight edge of a map is none in degrees: over a kilometre the two lie centimetres apart.
+        // A straight projected edge is curved in degrees, by centimetres over a kilometre.
         let step = system.map { $0.isGeographic ? .infinity : 1000 / $0.metresPerUnit } ?? .infinity
         let transform = try crs.flatMap { $0 == .wgs84 ? nil : try CoordinateTransform(from: $0, to: .wgs84) }
         return try polygons.map { polygon in
@@ -195,7 +202,7 @@ extension VectorFile.Layer {
                 transform?.transform(x: &x, y: &y)
                 guard let first = x.first, !x.contains(where: { !$0.isFinite }) else {
                     throw RasterError(
-                        "a polygon of layer \(name.quoted) has a corner that is not on the Earth")
+                        "a polygon of layer \(name.quoted) has a vertex that is not on the Earth")
                 }
                 // A polygon across 180° stays in one piece.
                 return Ring(
@@ -209,13 +216,13 @@ extension VectorFile.Layer {
 }
 
 extension RasterError {
-    /// Of a file that leaves open which of its layers is meant.
+    /// Creates the error for a file in which several layers could be meant.
     init(inLayers names: [String], of shapes: String, for option: String) {
         let remedy =
             option == "fields"
             ? "choose one with `field_layer`"
             : names.contains { $0.lowercased().hasSuffix(".shp") }
-                ? "unpack it, and give `\(option)` one of them"
+                ? "unpack it, and set `\(option)` to one of them"
                 : "export one of them: ogr2ogr \(option).gpkg FILE LAYER"
         self.init(
             "it has \(shapes) in \(names.count) layers (\(names.joined(separator: ", ").onOneLine)); "

@@ -1,30 +1,32 @@
+import Basics
 import Features
-public import Mosaic
-import Raster
+import Plans
+public import Requests
 
-/// The columns of a file of fields that a table gets.
+/// Selects the attribute columns that a zonal statistics table takes from a vector file of fields, the
+/// polygons or points to measure.
 public struct FieldColumns: Sendable {
-    /// Whose values are the fields' names; nil: the first whose values are all different and no fractions,
-    /// else the ids of the features, else the rows are numbered.
+    /// The column that names the fields. The default is the first column with unique, non-fractional values,
+    /// then the feature IDs, then the row numbers.
     public var id: String?
-    /// Those that go along with the names; nil: all.
+    /// The additional columns to copy into the table, or nil for all.
     public var kept: [String]?
 
-    var choice = FeatureChoice()
+    var choice = FeatureReadOptions()
 
-    /// All that a request says of its file of fields.
+    /// Takes the selection from a request's field options.
     public init(_ request: MosaicRequest) {
         (id, kept) = (request.fieldID, request.keep ?? [])
-        (choice.layer, choice.place, choice.system) = (
+        (choice.layer, choice.coordinateColumns, choice.crs) = (
             request.fieldLayer, request.fieldPlace, request.fieldCRS
         )
         choice.prefersPoints = request.radius != nil
     }
 
-    /// Columns by their names, in any case.
+    /// Selects columns by name, ignoring case.
     public init(id: String? = nil, kept: [String]? = []) { (self.id, self.kept) = (id, kept) }
 
-    /// Those of a layer's columns that are asked for.
+    /// Returns the requested columns among a layer's columns.
     func named(among columns: [String]) -> Set<String> {
         Set(((kept ?? columns) + [id].compactMap(\.self)).compactMap { Self.column($0, of: columns) })
     }
@@ -33,9 +35,9 @@ public struct FieldColumns: Sendable {
         columns.first { $0 == text } ?? columns.first { $0.lowercased() == text.lowercased() }
     }
 
-    /// A column of a layer, or its key.
+    /// Finds an attribute column or the primary key of a layer by name.
     ///
-    /// - Parameter option: names it.
+    /// - Parameter option: the request option that named the column, for error messages.
     /// - Throws: `RasterError` when no column has that name.
     private static func find(_ text: String, in layer: FieldLayer, for option: String) throws -> FieldColumn {
         let all = layer.columns + (layer.key.map { [$0.name] } ?? [])
@@ -49,7 +51,7 @@ public struct FieldColumns: Sendable {
         return FieldColumn(name: name, values: values, kind: layer.kinds[name])
     }
 
-    /// The columns that go along with the names.
+    /// Returns the additional columns to copy into the table.
     ///
     /// - Throws: `RasterError` when one is missing.
     func kept(of layer: FieldLayer) throws -> [FieldColumn] {
@@ -58,52 +60,57 @@ public struct FieldColumns: Sendable {
         }
     }
 
-    /// The column that names a layer's rows; nil: they are numbered.
+    /// Returns the column that names a layer's rows, or nil if they are to be numbered.
     ///
     /// - Throws: `RasterError` when the column asked for is missing, or does not tell the rows apart.
     func names(of layer: FieldLayer, warnings: inout [String]) throws -> FieldColumn? {
         guard let id else { return Self.choose(in: layer, &warnings) }
-        let column = layer.asNames(try Self.find(id, in: layer, for: "field_id"))
-        if let flaw = Self.flaw(of: column.values) {
-            throw RasterError("the column \(id.quoted) \(flaw); choose another `field_id`, or leave it out")
+        let column = layer.formattedAsNames(try Self.find(id, in: layer, for: "field_id"))
+        if let namingProblem = Self.namingProblem(of: column.values) {
+            throw RasterError(
+                "the column \(id.quoted) \(namingProblem); choose another `field_id`, or leave it out")
         }
         return column
     }
 
-    /// Why values name no fields; nil where they do.
-    private static func flaw(of values: [String]) -> String? {
+    /// Returns why the values cannot identify the fields, or nil if they can.
+    private static func namingProblem(of values: [String]) -> String? {
         if let row = values.firstIndex(of: "") { return "is empty in row \(row + 1)" }
         var first: [String: Int] = [:]
         for (row, value) in values.enumerated() {
             if let earlier = first.updateValue(row, forKey: value) {
-                return "has \(value.quoted) in rows \(earlier + 1) and \(row + 1), and names each field once"
+                return
+                    """
+                    has \(value.quoted) in rows \(earlier + 1) and \(row + 1), but each field needs a \
+                    unique name
+                    """
             }
         }
         return nil
     }
 
     private static func choose(in layer: FieldLayer, _ warnings: inout [String]) -> FieldColumn? {
-        // In these, formats and programs number the rows.
+        // These columns hold automatic row numbers.
         let counters = ["fid", "ogc_fid", "objectid", "fid_"]
         let candidates = layer.columns.filter { !counters.contains($0.lowercased()) }
         let columns = candidates.lazy.filter { !layer.fractional.contains($0) }.compactMap { name in
             layer.values[name].map {
-                layer.asNames(FieldColumn(name: name, values: $0, kind: layer.kinds[name]))
+                layer.formattedAsNames(FieldColumn(name: name, values: $0, kind: layer.kinds[name]))
             }
         }
         let key = layer.key.map { FieldColumn(name: $0.name, values: $0.values) }
-        let taken =
-            columns.first { flaw(of: $0.values) == nil }
-            ?? key.flatMap { flaw(of: $0.values) == nil ? $0 : nil }
-        // People expect the column `name`.
-        if let name = column("name", of: candidates), name != taken?.name,
-            layer.values[name].map({ flaw(of: $0) != nil }) ?? true
+        let chosen =
+            columns.first { namingProblem(of: $0.values) == nil }
+            ?? key.flatMap { namingProblem(of: $0.values) == nil ? $0 : nil }
+        // Users expect a column called `name` to name the fields.
+        if let name = column("name", of: candidates), name != chosen?.name,
+            layer.values[name].map({ namingProblem(of: $0) != nil }) ?? true
         {
-            let choice = taken.map { "named by the column \($0.name.quoted)" } ?? "numbered"
+            let choice = chosen.map { "named by the column \($0.name.quoted)" } ?? "numbered"
             warnings.append(
-                "the column \(name.quoted) has empty or equal values, so the fields are \(choice); add "
-                    + "`keep=\(name.onOneLine)` to have it in the table")
+                "the column \(name.quoted) has empty or duplicate values, so the fields are \(choice); add "
+                    + "`keep=\(name.onOneLine)` to include it in the table")
         }
-        return taken
+        return chosen
     }
 }

@@ -1,6 +1,9 @@
+import Basics
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Projection
+
+// Exports fields, the polygons or points of zonal statistics, as GeoJSON.
 
 extension FieldFile {
     /// The property of `geoJSON` that has the names.
@@ -8,32 +11,31 @@ extension FieldFile {
         nameColumn ?? ["field", "row"].first { name in !kept.contains { $0.name == name } } ?? "row number"
     }
 
-    /// GeoJSON with the fields, their names, the columns that are kept, and nothing else. Who reads it finds
-    /// the same fields: corners keep all digits, and systems with an EPSG code stay what they are (GeoJSON
-    /// 2008, section 3).
+    /// Returns GeoJSON with only the geometries, names and kept columns. It reads back as the same fields,
+    /// because vertices keep all digits and a CRS with an EPSG code is preserved (GeoJSON 2008, section 3).
     ///
-    /// - Throws: `RasterError` when a corner has no place on the Earth.
+    /// - Throws: `RasterError` if a vertex cannot be transformed.
     public func geoJSON() throws -> String {
         try geoJSON(in: crs.name.hasPrefix("EPSG:") ? crs : .wgs84, kept.filter { $0.name != nameProperty })
     }
 
-    /// The fields in degrees, for a map; nil where `geoJSON` has them so.
+    /// Returns the fields in WGS 84 for a web map, or nil if `geoJSON` already uses WGS 84.
     ///
-    /// - Throws: as the other.
+    /// - Throws: `RasterError` if a vertex cannot be transformed.
     public func geoJSONInDegrees() throws -> String? {
         crs == .wgs84 || !crs.name.hasPrefix("EPSG:") ? nil : try geoJSON(in: .wgs84, [])
     }
 
-    private func geoJSON(in system: CRS, _ others: [FieldColumn]) throws -> String {
-        let transform = system == crs ? nil : try CoordinateTransform(from: crs, to: system)
+    private func geoJSON(in target: CRS, _ others: [FieldColumn]) throws -> String {
+        let transform = target == crs ? nil : try CoordinateTransform(from: crs, to: target)
         let (encoder, columns) = (JSONEncoder(), [FieldColumn(name: nameProperty, values: names)] + others)
         func quoted(_ text: String) throws -> String {
             String(decoding: try encoder.encode(text), as: UTF8.self)
         }
         let keys = try columns.map { try quoted($0.name) }
         var text = #"{"type":"FeatureCollection","#
-        if system != .wgs84 {
-            let code = system.name.dropFirst("EPSG:".count)
+        if target != .wgs84 {
+            let code = target.name.dropFirst("EPSG:".count)
             text += #""crs":{"type":"name","properties":{"name":"urn:ogc:def:crs:EPSG::\#(code)"}},"#
         }
         let kinds = try kept.compactMap { column in
@@ -63,7 +65,7 @@ extension FieldFile {
         var (x, y) = (ring.x, ring.y)
         transform?.transform(x: &x, y: &y)
         guard !x.contains(where: { !$0.isFinite }) else {
-            throw RasterError("a field has a corner that is not on the Earth")
+            throw RasterError("a field has a vertex that is not on the Earth")
         }
         return "[" + zip(x, y).map { "[\($0),\($1)]" }.joined(separator: ",") + "]"
     }

@@ -1,35 +1,39 @@
+public import Basics
 import CGDAL
 import Features
+public import Files
 import Foundation
-public import Mosaic
-public import Raster
+public import Plans
+import Projection
+public import Requests
 
-/// The fields of a file, in its own system: what tables have rows for. Used by one thread.
+/// The fields read from a vector file, in the file's CRS. A field is a polygon or point feature for which
+/// zonal statistics are computed. This type is not thread-safe.
 ///
-/// Corners keep their full precision, and edges stay straight between them, as they do for other programs
-/// that turn fields into another system.
+/// Vertices keep their full precision, and edges stay straight when they are reprojected, as in other
+/// programs.
 public struct FieldFile {
     let crs: CRS
     var shapes: [FieldShape]
-    /// What the table calls them.
+    /// The name of each field in the output table.
     public let names: [String]
-    /// The column that has the names; nil: the rows are numbered.
+    /// The column that supplied the names, or nil if the fields are numbered.
     public let nameColumn: String?
-    /// Columns that go along with the names.
+    /// The attribute columns that are copied into the table.
     public let kept: [FieldColumn]
-    /// What there is to say of them, in sentences.
+    /// Warnings about the fields for the user.
     public internal(set) var warnings: [String] = []
-    /// What was chosen in reading them.
+    /// Notes on how the file was interpreted, such as its layer and CRS.
     public internal(set) var notes: [String] = []
-    /// Edges beyond so many degrees, or kilometres × 100, bend as they do on the globe: borders of countries.
+    /// Longer edges, such as country borders, are densified for reprojection. The unit is 1° or 100 km.
     private static let longestEdge = 0.1
 
-    /// Whether a field is a point, or several.
+    /// Whether any field is a point or a multipoint.
     public var hasPoints: Bool { shapes.contains { !$0.points.x.isEmpty } }
 
-    /// Reads whatever `FeatureFile` knows, in any system.
+    /// Reads fields in any CRS and any format that `FeatureFile` supports.
     ///
-    /// - Parameter limit: a file with more is refused.
+    /// - Parameter limit: the maximum numbers of rows and vertices.
     /// - Throws: `RasterError` when the file cannot be read, or has neither a polygon nor a point.
     public static func read(
         _ access: SourceAccess, _ columns: FieldColumns = FieldColumns(), limit: FieldLimit = .none
@@ -37,85 +41,94 @@ public struct FieldFile {
         try FieldFile(VectorSource(access, for: "fields", choice: columns.choice), columns, limit)
     }
 
-    /// The same for a file that was uploaded to a node, with all its columns.
+    /// Reads fields, with all their columns, from the bytes of an uploaded file.
     ///
-    /// - Throws: as the other.
+    /// - Throws: `RasterError` when the file cannot be read, or has neither a polygon nor a point.
     public static func read(uploaded bytes: [UInt8], for request: MosaicRequest = MosaicRequest()) throws
         -> FieldFile
     {
         var columns = FieldColumns(request)
         columns.kept = nil
-        return try FieldFile(VectorSource(bytes, choice: columns.choice), columns, .ofNodes)
+        return try FieldFile(VectorSource(bytes, choice: columns.choice), columns, .nodeLimit)
     }
 
     private init(_ source: VectorSource, _ columns: FieldColumns, _ limit: FieldLimit) throws {
         var warnings: [String] = []
         let all = try FieldLayer.all(of: source, columns, limit: limit, warnings: &warnings)
-        let areas = all.filter { $0.rows.contains { !$0.polygons.isEmpty } }
+        let polygonLayers = all.filter { $0.rows.contains { !$0.polygons.isEmpty } }
         let points = all.filter { $0.rows.contains { !$0.points.x.isEmpty } }
         let takesPoints =
-            areas.isEmpty
+            polygonLayers.isEmpty
             || columns.choice.prefersPoints && !points.isEmpty
-                && !areas.contains { own in points.contains { $0.name == own.name } }
-        let layers = takesPoints ? points : areas
+                && !polygonLayers.contains { layer in points.contains { $0.name == layer.name } }
+        let layers = takesPoints ? points : polygonLayers
         guard let layer = layers.first else {
             throw RasterError(
                 all.lazy.flatMap(\.faults).first
-                    ?? "it has no polygon and no point; lines are no fields, so convert them to polygons")
+                    ?? """
+                    it has no polygon and no point; lines cannot be used as fields, so convert them to \
+                    polygons
+                    """
+            )
         }
         guard layers.count == 1 else {
             throw RasterError(
                 inLayers: layers.map(\.name), of: takesPoints ? "points" : "polygons", for: "fields")
         }
         let named = try columns.names(of: layer, warnings: &warnings)
-        guard columns.choice.place == nil || !layer.placeColumns.isEmpty else {
-            throw RasterError("it has shapes of its own, and is no table; leave out `field_place`")
+        guard columns.choice.coordinateColumns == nil || !layer.placeColumns.isEmpty else {
+            throw RasterError(
+                "it has its own geometries, so it needs no coordinate columns; leave out `field_place`")
         }
         var given = FeatureLayer()
-        given.system = columns.choice.system
+        given.crs = columns.choice.crs
         (crs, shapes, nameColumn) = (
-            try given.system == nil ? layer.crs ?? .wgs84 : given.crs, layer.rows, named?.name
+            try given.crs == nil ? layer.crs ?? .wgs84 : given.parsedCRS, layer.rows, named?.name
         )
         names = named?.values ?? (1...layer.rows.count).map(String.init)
-        kept = try columns.kept(of: layer).map { $0.name == named?.name ? layer.asNames($0) : $0 }
+        kept = try columns.kept(of: layer).map { $0.name == named?.name ? layer.formattedAsNames($0) : $0 }
         self.warnings = warnings
-        describe(layer, among: all.map(\.name), isSystemGiven: given.system != nil)
+        describe(layer, among: all.map(\.name), isCRSGiven: given.crs != nil)
         let faults = try layer.faults + (crs == .wgs84 ? checkDegrees(layer) : [])
         let empty = shapes.indices.filter { shapes[$0].isEmpty }
         guard !empty.isEmpty else { return }
         let rows = empty.map { layer.places.isEmpty ? "row \($0 + 1)" : layer.places[$0] }
+        let reasons = faults.isEmpty ? Self.abbreviatedList(rows) : faults.prefix(3).joined(separator: "; ")
         self.warnings.append(
             "\(empty.count) of \(names.count) fields \(empty.count == 1 ? "has" : "have") no "
-                + "polygon or point, and rows without numbers: \(Self.some(empty.map { names[$0] }))"
-                + " (\(faults.isEmpty ? Self.some(rows) : faults.prefix(3).joined(separator: "; ")))")
+                + "polygon or point, so the table has no statistics for: "
+                + "\(Self.abbreviatedList(empty.map { names[$0] }))"
+                + " (\(reasons))"
+        )
     }
 
-    private mutating func describe(_ layer: FieldLayer, among layers: [String], isSystemGiven: Bool) {
+    private mutating func describe(_ layer: FieldLayer, among layers: [String], isCRSGiven: Bool) {
         if layers.count > 1 {
-            let others = Self.some(layers.filter { $0 != layer.name })
-            notes.append("the layer \(layer.name.quoted) is read, not \(others) (`field_layer`)")
+            let others = Self.abbreviatedList(layers.filter { $0 != layer.name })
+            notes.append("the layer \(layer.name.quoted) is read, not \(others) (change with `field_layer`)")
         }
         if !layer.placeColumns.isEmpty {
             let titles = layer.placeColumns.map(\.quoted).joined(separator: ", ")
-            notes.append("places are read from \(titles) (`field_place`)")
+            notes.append("locations are read from \(titles) (change with `field_place`)")
         }
-        let isGuess = !isSystemGiven && (layer.crs == nil || !layer.placeColumns.isEmpty)
-        notes.append("coordinates are \(isGuess ? "taken to be " : "")in \(crs.title) (`field_crs`)")
+        let isGuess = !isCRSGiven && (layer.crs == nil || !layer.placeColumns.isEmpty)
+        notes.append(
+            "coordinates are \(isGuess ? "assumed to be " : "")in \(crs.title) (change with `field_crs`)")
         if layer.closedLines > 0 {
             warnings.append(
                 "closed lines are measured as polygons (\(layer.closedLines) of \(names.count) fields)")
         }
     }
 
-    /// Takes the place from single rows whose coordinates are no degrees, such as −9999.
+    /// Clears the geometry of rows whose coordinates are not valid degrees, such as −9999.
     ///
-    /// - Returns: a sentence for each.
+    /// - Returns: a message for each such row.
     /// - Throws: `RasterError` when the whole file has other coordinates.
     private mutating func checkDegrees(_ layer: FieldLayer) throws -> [String] {
-        var (faults, foreign) = ([String](), [String]())
+        var (faults, otherCRSFaults) = ([String](), [String]())
         for (row, shape) in shapes.enumerated() {
-            if shape.outlines.contains(where: \.jumpsAt180) {
-                shapes[row].polygons = shape.polygons.map { $0.map { $0.turned(near: 180) } }
+            if shape.outlines.contains(where: \.crossesAntimeridian) {
+                shapes[row].polygons = shape.polygons.map { $0.map { $0.shifted(near: 180) } }
             }
             let ring = shape.polygons.first?.first ?? shape.points
             guard let (x, y) = zip(ring.x, ring.y).first(where: { abs($0) > 540 || abs($1) > 90.001 }) else {
@@ -127,43 +140,47 @@ public struct FieldFile {
                 throw RasterError("\(fault); are latitude and longitude swapped?")
             }
             faults.append(fault)
-            if x != y { foreign.append(fault) }
+            // Equal coordinates, such as −9999,−9999, are a placeholder and no sign of another CRS.
+            if x != y { otherCRSFaults.append(fault) }
             shapes[row] = FieldShape(polygons: [], points: Ring(x: [], y: []))
         }
-        guard max(1, foreign.count) > shapes.count(where: { !$0.isEmpty }),
-            let first = foreign.first ?? faults.first
+        guard max(1, otherCRSFaults.count) > shapes.count(where: { !$0.isEmpty }),
+            let first = otherCRSFaults.first ?? faults.first
         else { return faults }
         throw RasterError(
-            "\(first), and the file specifies \(layer.crs != nil ? "no other" : "no") coordinate system; "
-                + "name it with `field_crs=EPSG:…`")
+            "\(first), and the file specifies \(layer.crs != nil ? "no other" : "no") CRS; name it with "
+                + "`field_crs=EPSG:…`"
+        )
     }
 
-    /// `a, b, c and 4 more`.
-    public static func some(_ names: [String], most: Int = 3) -> String {
+    /// Abbreviates a list of names, as in `a, b, c and 4 more`.
+    public static func abbreviatedList(_ names: [String], most: Int = 3) -> String {
         let shown = names.prefix(most).map(\.onOneLine).joined(separator: ", ")
         return names.count > most ? "\(shown) and \(names.count - most) more" : shown
     }
 
     /// Replaces each point by a circle on the ground. Polygons stay as they are.
     ///
-    /// - Throws: `RasterError` when there is no point, or one has no place on the Earth.
+    /// - Throws: `RasterError` if there is no point, or a circle cannot be transformed.
     public mutating func drawCircles(radius metres: Double) throws {
         guard hasPoints else {
-            throw RasterError("`radius` draws circles around points, and it has none; leave it out")
+            throw RasterError(
+                "`radius` draws circles around points, but the file has no points; leave it out")
         }
-        let ways =
+        let transforms =
             crs == .wgs84
             ? nil
             : (try CoordinateTransform(from: crs, to: .wgs84), try CoordinateTransform(from: .wgs84, to: crs))
         for number in shapes.indices where !shapes[number].points.x.isEmpty {
             var points = shapes[number].points
-            ways?.0.transform(x: &points.x, y: &points.y)
+            transforms?.0.transform(x: &points.x, y: &points.y)
             let circles = PolygonList()
             for (longitude, latitude) in zip(points.x, points.y) {
                 var ring = Ring(around: longitude, latitude, radius: metres)
-                ways?.1.transform(x: &ring.x, y: &ring.y)
+                transforms?.1.transform(x: &ring.x, y: &ring.y)
                 guard ring.x.allSatisfy(\.isFinite), ring.y.allSatisfy(\.isFinite) else {
-                    throw RasterError("the circle of field \(names[number].quoted) has no place in \(crs)")
+                    throw RasterError(
+                        "the circle of field \(names[number].quoted) cannot be reprojected to \(crs)")
                 }
                 circles.append([ring])
             }
@@ -177,7 +194,7 @@ public struct FieldFile {
 // MARK: Where the fields lie
 
 extension FieldFile {
-    /// The smallest area around the fields in `area`; nil when none lies there.
+    /// Returns the bounding box of the fields within `area`, or nil if there are none.
     ///
     /// - Throws: `RasterError` when PROJ cannot bring them to longitudes and latitudes.
     public func area(within area: Area) throws -> Area? {
@@ -192,35 +209,35 @@ extension FieldFile {
             transform.transform(x: &x, y: &y)
             extents = stride(from: 0, to: x.count, by: 4).compactMap { first in
                 let corners = Ring(x: Array(x[first..<first + 4]), y: Array(y[first..<first + 4]))
-                guard let box = corners.inOnePiece.bounds else { return nil }
-                // Corners do not bound a shape in another system; a hundredth more on each side does.
+                guard let box = corners.unwrapped.bounds else { return nil }
+                // Reprojected corners may not enclose the shape, so each side gets a 1 % margin.
                 return box.widened(x: (box.right - box.left) / 100, y: (box.top - box.bottom) / 100)
             }
         }
         return Area(around: extents.map { $0.isEmpty ? $0.widened(x: 1e-6, y: 1e-6) : $0 }, within: area)
     }
 
-    /// The rectangles around some fields in a system; nil for one without a shape, or without a place there.
-    /// That of a point has no area.
+    /// Returns the bounding boxes of the given fields in a CRS. A box is nil if the field is empty or cannot
+    /// be transformed. A point's box has no area.
     ///
-    /// - Throws: `RasterError` when PROJ knows no way from the file's system.
-    public func bounds(of numbers: some Sequence<Int>, in system: CRS) throws -> [Bounds?] {
-        let (place, isGeographic) = (try placing(in: system), try CoordinateSystem(system).isGeographic)
+    /// - Throws: `RasterError` if PROJ has no transformation from the file's CRS.
+    public func bounds(of numbers: some Sequence<Int>, in target: CRS) throws -> [Bounds?] {
+        let (place, isGeographic) = (try reprojection(in: target), try CoordinateSystem(target).isGeographic)
         return numbers.map { number in
             let rings = shapes[number].outlines.map { place($0, true) }
             let all = rings + [place(shapes[number].points, false)]
             let corners = Ring(x: all.flatMap(\.x), y: all.flatMap(\.y))
-            return (isGeographic ? corners.inOnePiece : corners).bounds
+            return (isGeographic ? corners.unwrapped : corners).bounds
         }
     }
 
-    /// Brings rings, or points, to another system.
-    private func placing(in system: CRS) throws -> (Ring, _ hasEdges: Bool) -> Ring {
-        guard system != crs else { return { ring, _ in ring } }
-        let (transform, own) = (try CoordinateTransform(from: crs, to: system), try CoordinateSystem(crs))
-        let longest = Self.longestEdge * (own.isGeographic ? 1 : 100_000 / own.metresPerUnit)
+    /// Returns a function that reprojects rings or points to a CRS.
+    private func reprojection(in target: CRS) throws -> (Ring, _ hasEdges: Bool) -> Ring {
+        guard target != crs else { return { ring, _ in ring } }
+        let (transform, source) = (try CoordinateTransform(from: crs, to: target), try CoordinateSystem(crs))
+        let longest = Self.longestEdge * (source.isGeographic ? 1 : 100_000 / source.metresPerUnit)
         return { ring, hasEdges in
-            var (x, y) = hasEdges ? ring.withEdges(upTo: longest) : (ring.x, ring.y)
+            var (x, y) = hasEdges ? ring.densified(upTo: longest) : (ring.x, ring.y)
             transform.transform(x: &x, y: &y)
             return Ring(x: x, y: y)
         }
@@ -228,9 +245,9 @@ extension FieldFile {
 
     /// All fields in pixels of a grid, with their names and columns. A point is the pixel under it.
     ///
-    /// - Parameter dot: where the grid is no more than a map, the side of a point in its pixels.
-    /// - Throws: `RasterError` when PROJ knows no way from the file's system to the grid's, or a field has no
-    ///   place there.
+    /// - Parameter dot: the size of a point in pixels, if the grid is used only for display.
+    /// - Throws: `RasterError` if PROJ has no transformation to the grid's CRS, or a field cannot be
+    ///   transformed.
     public func outlines(on grid: Grid, dot: Double? = nil) throws -> FieldOutlines {
         var outlines = try outlines(of: shapes.indices, on: grid, dot: dot) { names[$0] }
         (outlines.warnings, outlines.nameColumn, outlines.kept) = (warnings, nameColumn ?? "", kept)
@@ -238,9 +255,9 @@ extension FieldFile {
         return outlines
     }
 
-    /// Some of them, without names.
+    /// Returns the given fields in the pixel coordinates of a grid, without names.
     ///
-    /// - Throws: as the other.
+    /// - Throws: `RasterError` if the fields cannot be transformed to the grid's CRS.
     public func outlines(of numbers: [Int], on grid: Grid) throws -> FieldOutlines {
         try outlines(of: numbers, on: grid, dot: nil) { _ in "" }
     }
@@ -249,8 +266,10 @@ extension FieldFile {
         throws -> FieldOutlines
     {
         var outlines = FieldOutlines(columns: grid.columns, rows: grid.rows)
-        let (place, isGeographic) = (try placing(in: grid.crs), try CoordinateSystem(grid.crs).isGeographic)
-        let isFromMap = try !CoordinateSystem(crs).isGeographic
+        let (place, isGeographic) = (
+            try reprojection(in: grid.crs), try CoordinateSystem(grid.crs).isGeographic
+        )
+        let wasProjected = try !CoordinateSystem(crs).isGeographic
         for number in numbers {
             let parts = shapes[number].polygons.map { $0.map { place($0, true) } }
             let points = place(shapes[number].points, false)
@@ -258,15 +277,17 @@ extension FieldFile {
             if corners.contains(where: \.isNaN) {
                 guard corners.allSatisfy(\.isNaN) else {
                     throw RasterError(
-                        "field \(names[number].quoted) has a corner without a place in \(grid.crs); choose "
-                            + "another `crs`")
+                        "field \(names[number].quoted) has a vertex that cannot be reprojected to "
+                            + "\(grid.crs); choose another `crs`"
+                    )
                 }
-                // It lies on another side of the Earth, and so beside the grid.
+                // The field is on the far side of the Earth, so it gets a placeholder outside the grid.
                 outlines.add(name(number), [[.square(x: -2, y: -2, side: 1)]])
                 continue
             }
             var polygons =
-                (isGeographic ? parts.flatMap { Self.turned($0, onto: grid, isFromMap: isFromMap) } : parts)
+                (isGeographic
+                ? parts.flatMap { Self.wrapped($0, onto: grid, wasProjected: wasProjected) } : parts)
                 .map { rings in
                     rings.enumerated().map { $1.placed(on: grid, isOuter: $0 == 0) }
                 }
@@ -284,15 +305,15 @@ extension FieldFile {
         return outlines
     }
 
-    /// A polygon in degrees, counted on the side of 180° where the grid is; in two parts across the seam of a
-    /// grid around the globe.
+    /// Shifts a polygon's longitudes to the grid's side of the antimeridian. A polygon that crosses the edge
+    /// of a global grid is split in two.
     ///
-    /// - Parameter isFromMap: PROJ gave its longitudes, which jump at 180°.
-    private static func turned(_ polygon: [Ring], onto grid: Grid, isFromMap: Bool) -> [[Ring]] {
-        guard let box = polygon.first.flatMap({ (isFromMap ? $0.inOnePiece : $0).bounds }) else {
+    /// - Parameter wasProjected: whether the longitudes come from PROJ, which wraps them at 180°.
+    private static func wrapped(_ polygon: [Ring], onto grid: Grid, wasProjected: Bool) -> [[Ring]] {
+        guard let box = polygon.first.flatMap({ (wasProjected ? $0.unwrapped : $0).bounds }) else {
             return [polygon]
         }
-        let rings = isFromMap ? polygon.map { $0.turned(near: box.centre.x) } : polygon
+        let rings = wasProjected ? polygon.map { $0.shifted(near: box.centre.x) } : polygon
         let (bounds, middle) = (grid.bounds, grid.bounds.centre.x)
         let turn = ((middle - box.centre.x) / 360).rounded() * 360
         func moved(_ turn: Double) -> [Ring] { rings.map { Ring(x: $0.x.map { $0 + turn }, y: $0.y) } }
@@ -313,7 +334,7 @@ extension FieldOutlines.Ring {
 }
 
 extension Area {
-    /// The smallest area around what of some rectangles in degrees lies in `area`; nil when nothing does.
+    /// Creates the bounding box of the parts of `boxes`, in degrees, inside `area`, or nil if there are none.
     public init?(around boxes: [Bounds], within area: Area) {
         let polygons = PolygonList()
         for box in boxes {

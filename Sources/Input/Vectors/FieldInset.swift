@@ -1,15 +1,17 @@
+import Basics
 import CGDAL
 import Foundation
-import Mosaic
-import Raster
+import Projection
+
+// Implements the `inset` option, which shrinks field polygons before zonal statistics are computed.
 
 extension FieldFile {
     /// Moves the borders of all polygons inwards, also around holes. Points stay as they are.
     ///
-    /// - Throws: `RasterError` when there is no polygon, or one has no place on the Earth.
+    /// - Throws: `RasterError` if there is no polygon, or one cannot be transformed or buffered.
     public mutating func inset(by metres: Double) throws {
         guard shapes.contains(where: { !$0.polygons.isEmpty }) else {
-            throw RasterError("`inset` shrinks polygons, and it has none; leave it out")
+            throw RasterError("`inset` shrinks polygons, but the file has no polygons; leave it out")
         }
         let transform = try CoordinateTransform(from: crs, to: .wgs84)
         var vanished: [String] = []
@@ -17,7 +19,7 @@ extension FieldFile {
             let before = shapes[number].polygons
             shapes[number].polygons = try before.flatMap { rings in
                 guard let inner = GroundPlane(around: rings[0], transform)?.inset(rings, by: metres) else {
-                    throw RasterError("cannot shrink the field \(names[number].quoted); check its corners")
+                    throw RasterError("cannot shrink the field \(names[number].quoted); check its vertices")
                 }
                 return inner
             }
@@ -25,18 +27,18 @@ extension FieldFile {
             shapes[number].vanished = before.compactMap(\.first)
             vanished.append(names[number])
         }
-        notes.append("polygons are measured without a border of \(RequestError.shown(metres)) m")
+        notes.append("polygons are shrunk by \(RequestError.formatted(metres)) m before they are measured")
         guard !vanished.isEmpty else { return }
         warnings.append(
-            "`inset` leaves nothing of \(vanished.count) of \(names.count) fields, "
-                + "whose rows have no numbers: \(Self.some(vanished, most: 20))")
+            "`inset` shrinks \(vanished.count) of \(names.count) fields to nothing, "
+                + "so their rows have no statistics: \(Self.abbreviatedList(vanished, most: 20))")
     }
 }
 
-/// Metres east and north of a polygon's middle, as a linear map of its own system: straight edges stay so.
+/// A local frame in metres around a polygon's centre. It is linear in the CRS, so edges stay straight.
 private struct GroundPlane {
     private let centre: (x: Double, y: Double)
-    /// Metres for a unit of x and of y.
+    /// The metres east and north per CRS unit of x and y.
     private var (east, north) = ((x: 1.0, y: 0.0), (x: 0.0, y: 1.0))
     private var determinant: Double { east.x * north.y - east.y * north.x }
 
@@ -49,13 +51,13 @@ private struct GroundPlane {
         let degree = Ellipsoid.metresPerDegree(at: y[0])
         let across = x.map { ($0 - x[0]).remainder(dividingBy: 360) * degree.east / step }
         let along = y.map { ($0 - y[0]) * degree.north / step }
-        // The metres of UTM count as they are, as in other programs.
+        // UTM metres are used without scale correction, as in other programs.
         if [1, 2].allSatisfy({ abs(hypot(across[$0], along[$0]) - 1) < 0.002 }) { return }
         (east, north) = ((across[1], across[2]), (along[1], along[2]))
         guard determinant.isNormal else { return nil }
     }
 
-    /// nil when GEOS fails.
+    /// Returns the shrunken polygons, or nil if GEOS fails.
     func inset(_ rings: [Ring], by metres: Double) -> [[Ring]]? {
         let (outer, inner) = (PolygonList(), PolygonList())
         outer.append(
@@ -68,15 +70,15 @@ private struct GroundPlane {
         guard case let shrunk?? = outer.map({ OGR_G_Buffer($0, -metres, 16) }).first else { return nil }
         defer { OGR_G_DestroyGeometry(shrunk) }
         if OGR_G_IsEmpty(shrunk) == 0 { inner.copy(of: shrunk) }
-        return inner.map { Ring.all(of: $0).map(back) }
+        return inner.map { Ring.all(of: $0).map(inSourceCRS) }
     }
 
-    private func back(_ ring: Ring) -> Ring {
-        var own = ring
+    private func inSourceCRS(_ ring: Ring) -> Ring {
+        var result = ring
         for (place, (x, y)) in zip(ring.x, ring.y).enumerated() {
-            own.x[place] = centre.x + (north.y * x - east.y * y) / determinant
-            own.y[place] = centre.y + (east.x * y - north.x * x) / determinant
+            result.x[place] = centre.x + (north.y * x - east.y * y) / determinant
+            result.y[place] = centre.y + (east.x * y - north.x * x) / determinant
         }
-        return own
+        return result
     }
 }

@@ -1,75 +1,79 @@
+import Basics
 import CGDAL
 import Features
-import Mosaic
-import Raster
+import Plans
+import Projection
 
-/// How much a file of fields may hold.
+// Reads the geometries and attributes of fields, the features that zonal statistics are computed for.
+
+/// The maximum numbers of rows and vertices in a vector file of fields.
 public struct FieldLimit: Codable, Equatable, Sendable {
     var rows: Int
     var corners: Int
 
-    /// For a run that has the machine to itself.
+    /// No limit applies to a standalone process (`arbutus run`), which has the machine to itself.
     public static let none = FieldLimit(rows: .max, corners: .max)
-    /// What a node reads within its gigabyte.
-    public static let ofNodes = FieldLimit(rows: 1_000_000, corners: 12_000_000)
+    /// The limit that keeps a cluster node within one gigabyte of memory.
+    public static let nodeLimit = FieldLimit(rows: 1_000_000, corners: 12_000_000)
 
-    /// Counts a row against what is left of `whole`.
+    /// Deducts one row and its vertices from this remaining allowance. `limit` is the initial allowance.
     ///
     /// - Throws: `RasterError` past the limit.
-    fileprivate mutating func take(corners: Int, of whole: FieldLimit) throws {
+    fileprivate mutating func take(corners: Int, of limit: FieldLimit) throws {
         try VectorSource.reserve(400 + 32 * corners)
         (rows, self.corners) = (rows - 1, self.corners - corners)
         guard rows < 0 || self.corners < 0 else { return }
         throw RasterError(
-            "it has more than \(whole.rows) rows or \(whole.corners) corners, the most that a node reads; "
-                + "split it, or use arbutus run")
+            "it has more than \(limit.rows) rows or \(limit.corners) vertices, the most that a node reads; "
+                + "split it, or use arbutus run"
+        )
     }
 }
 
-/// Where a field is.
 struct FieldShape {
-    /// Not overlapping, each with its outer ring first.
+    /// The polygons, which do not overlap. Each has its outer ring first.
     var polygons: [[Ring]]
-    /// Of a row without polygons: beside them, a point is the place of a label.
+    /// The points of a field without polygons. Points that accompany polygons are labels and are ignored.
     var points: Ring
 
-    /// The outer rings of a field of which `inset` has left nothing.
+    /// The outer rings of a field that disappeared when it was buffered inwards (`inset`).
     var vanished: [Ring] = []
 
-    /// What tells where its polygons lie.
+    /// The outer rings, which determine the field's extent.
     var outlines: [Ring] { polygons.compactMap(\.first) + vanished }
     var isEmpty: Bool { polygons.isEmpty && points.x.isEmpty }
 }
 
-/// A layer of a file of fields: its shapes, and the columns that may name them. Used by one thread.
+/// A layer of a file of fields: its shapes, and the columns that may name them. It is not thread-safe.
 struct FieldLayer {
     let name: String
-    /// nil where the file names none that lies on the Earth.
+    /// The layer's CRS, or nil if the file declares no georeferenced one.
     let crs: CRS?
     private(set) var rows: [FieldShape] = []
     /// All columns, in the layer's order.
     private(set) var columns: [String] = []
-    /// The values of those that may name the rows, or are kept.
+    /// The values of the columns that may name the rows or are copied into the table.
     private(set) var values: [String: [String]] = [:]
-    /// Those that hold a number with a fraction.
+    /// The columns that contain a non-integer number.
     private(set) var fractional: Set<String> = []
-    /// What the format keeps beside the columns: the key of a GeoPackage, the ids of GeoJSON.
+    /// The feature IDs stored outside the columns: a GeoPackage's primary key, or GeoJSON's `id`.
     private(set) var key: (name: String, values: [String])?
-    /// Why rows have no shape, where the file tells more than that.
+    /// The reasons why rows have no geometry, where they are known.
     private(set) var faults: [String] = []
 
     private(set) var kinds: [String: FieldColumn.Kind] = [:]
-    /// Columns of whole numbers without their decimals, as names have them.
-    private var wholeNumbers: [String: [String]] = [:]
-    /// The columns of a table that gave the places.
+    /// The integer columns formatted without decimals, for use as names.
+    private var integerColumns: [String: [String]] = [:]
+    /// The table columns that supplied the coordinates.
     private(set) var placeColumns: [String] = []
-    /// Where a text has each row, as `line 12`.
+    /// The position of each row in a text file, such as `line 12`.
     private(set) var places: [String] = []
-    /// Rows whose closed lines became polygons.
+    /// The number of rows whose closed lines became polygons.
     private(set) var closedLines = 0
 
-    func asNames(_ column: FieldColumn) -> FieldColumn {
-        FieldColumn(name: column.name, values: wholeNumbers[column.name] ?? column.values, kind: column.kind)
+    func formattedAsNames(_ column: FieldColumn) -> FieldColumn {
+        FieldColumn(
+            name: column.name, values: integerColumns[column.name] ?? column.values, kind: column.kind)
     }
 
     /// The layers of a file that have rows.
@@ -83,7 +87,7 @@ struct FieldLayer {
         switch source.content {
         case .files(let files):
             let layers = try all(of: files, choice, limit: limit)
-            return try VectorSource.worded { try choice.choice.layers(of: layers, name: \.name) }
+            return try VectorSource.convertingErrors { try choice.choice.layers(of: layers, name: \.name) }
         case .text(let bytes): text = bytes
         }
         guard choice.choice.layer == nil || source.isArchive else {
@@ -93,12 +97,13 @@ struct FieldLayer {
         if isJSON { try LongGeometries.check(text) }
         let file: FeatureFile
         do { file = try FeatureFile(text: text, limit: limit.rows, choice: choice.choice) } catch {
-            // GDAL takes NaN, which Python writes for missing numbers, and other slips.
+            // GDAL accepts slightly invalid JSON, such as the NaN that Python writes for missing numbers.
             guard isJSON, (try? Json(text)) == nil,
                 let lenient = try? VectorFile(geoJSON: String(decoding: text, as: UTF8.self), for: "fields")
             else {
-                let isPlace = ["no column has", "several columns have"].contains(where: "\(error)".hasPrefix)
-                throw RasterError("\(error)" + (isPlace ? ", or give `field_place=X,Y`" : ""))
+                let isAboutCoordinates = ["no column has", "several columns have"].contains(
+                    where: "\(error)".hasPrefix)
+                throw RasterError("\(error)" + (isAboutCoordinates ? ", or give `field_place=X,Y`" : ""))
             }
             return try all(of: [lenient], choice, limit: limit)
         }
@@ -112,37 +117,39 @@ struct FieldLayer {
     private static func all(of files: [VectorFile], _ choice: FieldColumns, limit: FieldLimit) throws
         -> [FieldLayer]
     {
-        var left = limit
+        var remaining = limit
         return try files.flatMap { file in
-            let (layers, complaints) = VectorFile.collecting {
+            let (layers, gdalErrors) = VectorFile.collecting {
                 Result {
                     try (0..<GDALDatasetGetLayerCount(file.handle)).compactMap { number in
                         try GDALDatasetGetLayer(file.handle, number).map { layer in
-                            try FieldLayer(layer, of: file, choice) { try left.take(corners: $0, of: limit) }
+                            try FieldLayer(layer, of: file, choice) {
+                                try remaining.take(corners: $0, of: limit)
+                            }
                         }
                     }
                 }
             }
-            file.complaints += complaints
+            file.errorMessages += gdalErrors
             let read = try layers.get()
-            try file.checkWhole()
+            try file.checkFullyRead()
             return read.filter { !$0.rows.isEmpty }
         }
     }
 
     private init(_ layer: FeatureLayer, of file: FeatureFile, limit: FieldLimit) throws {
         let kind = file.kind
-        (placeColumns, places) = (file.placeColumns, layer.features.map(\.place))
+        (placeColumns, places) = (file.coordinateColumns, layer.features.map(\.place))
         kinds = layer.kinds.compactMapValues(FieldColumn.Kind.init)
-        (name, crs) = (layer.system ?? "degrees", try layer.crs)
-        var left = limit
+        (name, crs) = (layer.crs ?? "degrees", try layer.parsedCRS)
+        var remaining = limit
         for (row, feature) in layer.features.enumerated() {
             let polygons = PolygonList()
             feature.copyPolygons(to: polygons)
             let points = feature.parts.compactMap { if case .point(let place) = $0 { place } else { nil } }
             if polygons.isEmpty {
                 let lines = feature.parts.compactMap { if case .line(let line) = $0 { line } else { nil } }
-                // A receiver begins a new segment after each pause.
+                // A GPS receiver begins a new segment after each pause.
                 for line in kind == .gpx ? [Array(lines.joined())] : lines {
                     let ring = Ring(x: line.map(\.longitude), y: line.map(\.latitude))
                     if let closed = ring.closed(within: kind == .gpx || kind == .kml ? 0.05 : 0) {
@@ -151,7 +158,7 @@ struct FieldLayer {
                 }
                 if !polygons.isEmpty { closedLines += 1 }
             }
-            try left.take(corners: polygons.corners + points.count, of: limit)
+            try remaining.take(corners: polygons.vertexCount + points.count, of: limit)
             add(polygons, Ring(x: points.map(\.longitude), y: points.map(\.latitude)))
             if case .broken(let reason) = feature.geometry { faults.append(reason) }
             for (column, value) in feature.attributes {
@@ -185,9 +192,9 @@ struct FieldLayer {
         }
     }
 
-    /// Where all values are text, a column is one of numbers when all of them look so.
+    /// Detects the numeric columns in a format that stores all values as text.
     ///
-    /// - Parameter name: a column that is text all the same.
+    /// - Parameter name: a column that is always treated as text.
     private mutating func readNumbers(besides name: String?) {
         for column in columns where column != name {
             let texts = values[column, default: []]
@@ -197,20 +204,20 @@ struct FieldLayer {
                         && Double(text.replacing(",", with: ".")) != nil
             }
             guard isNumeric else { continue }
-            // 1,000 and 1.000 may be a thousand.
+            // 1,000 and 1.000 may mean a thousand, so they are not reduced to the integer 1.
             let whole = texts.map {
                 $0.suffix(4).first.map(".,".contains) == true
-                    ? $0 : $0.replacing(",", with: ".").asWholeNumber ?? $0
+                    ? $0 : $0.replacing(",", with: ".").asIntegerText ?? $0
             }
             if whole.contains(where: { $0.contains { ".,".contains($0) } }) {
                 fractional.insert(column)
             } else {
-                wholeNumbers[column] = whole
+                integerColumns[column] = whole
             }
         }
     }
 
-    /// - Parameter count: gets the corners of each row.
+    /// - Parameter count: receives the number of vertices of each row.
     private init(_ layer: OGRLayerH, of file: VectorFile, _ choice: FieldColumns, count: (Int) throws -> Void)
         throws
     {
@@ -220,11 +227,11 @@ struct FieldLayer {
         columns = all.map(\.name)
         for column in all { kinds[column.name] = column.kind }
         let needed = choice.named(among: columns)
-        var open = all.indices.filter { choice.id == nil || needed.contains(all[$0].name) }
+        var keptColumns = all.indices.filter { choice.id == nil || needed.contains(all[$0].name) }
         var (seen, found, ids) = (all.map { _ in Set<String>() }, all.map { _ in [String]() }, [String]())
         let driver = String(cString: GDALGetDriverShortName(GDALGetDatasetDriver(file.handle)))
         let keyName = driver == "GeoJSON" ? "id" : String(cString: OGR_L_GetFIDColumn(layer))
-        var isCounted = true
+        var areIDsRowNumbers = true
         OGR_L_ResetReading(layer)
         while let feature = OGR_L_GetNextFeature(layer) {
             defer { OGR_F_Destroy(feature) }
@@ -234,22 +241,22 @@ struct FieldLayer {
             if polygons.isEmpty, let shape = OGR_F_GetGeometryRef(feature) {
                 Self.copyPoints(of: shape, to: &points)
             }
-            try count(polygons.corners + points.x.count)
-            isCounted = isCounted && OGR_F_GetFID(feature) == rows.count
+            try count(polygons.vertexCount + points.x.count)
+            areIDsRowNumbers = areIDsRowNumbers && OGR_F_GetFID(feature) == rows.count
             if !keyName.isEmpty { ids.append("\(OGR_F_GetFID(feature))") }
             add(polygons, points)
-            open.removeAll { place in
+            keptColumns.removeAll { place in
                 let (column, value) = (all[place], all[place].text(feature))
                 found[place].append(value)
                 if column.hasFraction(feature) { fractional.insert(column.name) }
                 guard !needed.contains(column.name) else { return false }
-                // Most columns drop out after a few rows.
+                // Empty or repeated values cannot name rows, so most columns drop out early.
                 return value.isEmpty || !seen[place].insert(value).inserted
             }
         }
-        for place in open { values[columns[place]] = found[place] }
+        for place in keptColumns { values[columns[place]] = found[place] }
         // GDAL counts features without an id from 0.
-        if !keyName.isEmpty, !columns.contains(keyName), driver != "GeoJSON" || !isCounted {
+        if !keyName.isEmpty, !columns.contains(keyName), driver != "GeoJSON" || !areIDsRowNumbers {
             key = (keyName, ids)
         }
     }
@@ -272,17 +279,17 @@ struct FieldLayer {
         }
     }
 
-    /// The polygons of a row without overlaps: what several of them cover counts once.
+    /// Repairs and merges a row's polygons, so that overlapping areas count once.
     static func polygons(of parts: PolygonList) -> [[Ring]] {
-        guard !parts.isEmpty, !isSound(parts) else { return parts.map(Ring.all) }
-        let mended = PolygonList()
+        guard !parts.isEmpty, !areValid(parts) else { return parts.map(Ring.all) }
+        let repaired = PolygonList()
         parts.visit { part in
             guard let valid = OGR_G_MakeValid(part) else { return }
             defer { OGR_G_DestroyGeometry(valid) }
-            mended.copy(of: valid)
+            repaired.copy(of: valid)
         }
-        return whole(mended) { whole in
-            guard let joined = OGR_G_UnionCascaded(whole) else { return mended.map(Ring.all) }
+        return whole(repaired) { whole in
+            guard let joined = OGR_G_UnionCascaded(whole) else { return repaired.map(Ring.all) }
             defer { OGR_G_DestroyGeometry(joined) }
             let result = PolygonList()
             result.copy(of: joined)
@@ -290,12 +297,12 @@ struct FieldLayer {
         }
     }
 
-    private static func isSound(_ parts: PolygonList) -> Bool {
+    private static func areValid(_ parts: PolygonList) -> Bool {
         parts.count == 1
             ? parts.map { OGR_G_IsValid($0) != 0 }[0] : whole(parts) { OGR_G_IsValid($0) != 0 }
     }
 
-    /// Hands `body` the polygons as one geometry.
+    /// Calls `body` with the polygons combined into one geometry.
     private static func whole<T>(_ parts: PolygonList, _ body: (OGRGeometryH?) -> T) -> T {
         let whole = OGR_G_CreateGeometry(wkbMultiPolygon)
         defer { OGR_G_DestroyGeometry(whole) }

@@ -1,9 +1,8 @@
-import Mosaic
-import Raster
+import Basics
 
-/// Finds what GDAL leaves out of a GeoJSON text without saying where it stands.
+/// Locates malformed polygons in GeoJSON, which GDAL skips without saying where they are.
 enum GeoJSONFault {
-    /// A sentence about the first polygon with a coordinate that is none; nil when all are sound.
+    /// Returns an error message for the first polygon with an invalid coordinate, or nil if all are valid.
     static func first(in text: String) -> String? {
         guard let root = try? Json(Array(text.utf8)) else { return nil }
         guard let features = root["features"]?.array else { return fault(root) }
@@ -31,17 +30,19 @@ enum GeoJSONFault {
     private static func fault(rings: Json?) -> String? {
         guard let rings = rings?.array else { return "its polygon has no coordinates" }
         for ring in rings {
-            guard let corners = ring.array else { return "its polygon has \(shown(ring)) instead of a ring" }
-            for corner in corners where corner.array?.prefix(2).compactMap(\.number).count != 2 {
+            guard let vertices = ring.array else {
+                return "its polygon has \(excerpt(ring)) instead of a ring"
+            }
+            for vertex in vertices where vertex.array?.prefix(2).compactMap(\.number).count != 2 {
                 return
-                    "its polygon has \(shown(corner)) instead of a corner [longitude, latitude]; correct it"
+                    "its polygon has \(excerpt(vertex)) instead of a vertex [longitude, latitude]; correct it"
             }
         }
         return nil
     }
 
-    private static func shown(_ value: Json) -> String {
-        if let list = value.array { return "[" + list.prefix(4).map(shown).joined(separator: ", ") + "]" }
+    private static func excerpt(_ value: Json) -> String {
+        if let list = value.array { return "[" + list.prefix(4).map(excerpt).joined(separator: ", ") + "]" }
         if let text = value.string { return "\"\(text.onOneLine.prefix(40))\"" }
         return value.fields == nil ? String(decoding: value.text.prefix(40), as: UTF8.self) : "an object"
     }

@@ -1,14 +1,15 @@
+import Basics
 import CGDAL
 import Features
+import Files
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Projection
 import Threads
 
-/// A file with fields or a clip, opened: the one way from what a request names to its shapes. `FeatureFile`
-/// reads text and archives; GDAL reads databases, and GeoJSON of any length.
+/// An opened vector file, through which the zones of zonal statistics (fields) and clip polygons are read.
+/// `FeatureFile` parses text formats and archives; GDAL reads databases, and GeoJSON of any length.
 struct VectorSource {
-    /// What has the features.
     enum Content {
         /// Files that GDAL has open.
         case files([VectorFile])
@@ -17,37 +18,39 @@ struct VectorSource {
     }
 
     private(set) var content = Content.files([])
-    /// Sentences for the person who has the file.
+    /// Warnings for the user who supplied the file.
     private(set) var warnings: [String] = []
-    /// Whether it is a workbook or another archive, whose text was chosen by its layer.
+    /// Whether the file is a workbook or another zip archive, in which the requested layer names a worksheet
+    /// or a member file.
     private(set) var isArchive = false
-    private let choice: FeatureChoice
+    private let choice: FeatureReadOptions
 
-    /// Bytes of an archive that is unpacked in memory; a larger one is read where it lies.
+    /// Archives up to this size are unpacked in memory, and larger ones are read in place.
     private static let maxArchiveBytes = 16 << 20
     /// Parsing takes about this much memory for each byte of text, beside that of the shapes.
     private static let bytesPerTextByte = 4
 
-    /// Reserves memory for the rest of the planning.
+    /// Reserves memory until the job is planned.
     static func reserve(_ bytes: Int) throws {
         try MemoryAccount.reserve(bytes, for: "reading the clip or the fields")
     }
 
-    /// Opens a file; an address that is GeoJSON itself is the text.
+    /// Opens a file, or inline GeoJSON given in place of an address.
     ///
-    /// - Parameter option: named the file.
+    /// - Parameter option: the request option that named the file, for error messages.
     /// - Throws: `RasterError` when the file may not or cannot be read, or is too large.
-    init(_ access: SourceAccess, for option: String, choice: FeatureChoice = FeatureChoice()) throws {
+    init(_ access: SourceAccess, for option: String, choice: FeatureReadOptions = FeatureReadOptions()) throws
+    {
         self.choice = choice
         if access.address.hasPrefix("{") {
             try Self.reserve(Self.bytesPerTextByte * access.address.utf8.count)
             content = .text(Array(access.address.utf8))
             return
         }
-        try access.fence.check(access.path, beside: SceneFence.besideVectors)
+        try access.fence.check(access.path, beside: SceneFence.vectorSideCars)
         try VirtualFile.refuseSpecial(access)
         guard let status = VirtualFile.status(access) else {
-            // Says why.
+            // Attempting a read throws an error with the exact cause.
             _ = try VirtualFile.start(access, bytes: 1)
             throw RasterError("no such file; check `\(option)`")
         }
@@ -61,7 +64,7 @@ struct VectorSource {
     /// Opens a file that was uploaded.
     ///
     /// - Throws: `RasterError` with the reason and what to do.
-    init(_ bytes: [UInt8], choice: FeatureChoice = FeatureChoice()) throws {
+    init(_ bytes: [UInt8], choice: FeatureReadOptions = FeatureReadOptions()) throws {
         self.choice = choice
         try take(bytes)
     }
@@ -73,7 +76,7 @@ struct VectorSource {
         let ending = path.lowercased().suffix(4)
         if start.starts(with: "PK".utf8), size > Self.maxArchiveBytes, let members = Self.maps(in: path) {
             for member in members { try open(map: member, for: option) }
-        } else if MapFiles(start) != nil || start.starts(with: "fgb".utf8)
+        } else if VectorFileSet(start) != nil || start.starts(with: "fgb".utf8)
             || [".dbf", ".shx"].contains(ending)
         {
             try open(map: path, for: option)
@@ -101,12 +104,12 @@ struct VectorSource {
         let unpacked = try MemoryAccount.holding(
             min(limit, bytes.count * (isArchive ? 100 : 1)), for: "unpacking the file"
         ) {
-            try Self.worded { try FeatureFile.Content(bytes, limit: limit, choice: choice) }
+            try Self.convertingErrors { try FeatureFile.Content(bytes, limit: limit, choice: choice) }
         }
         switch unpacked {
-        case .text(let text, let said):
+        case .text(let text, let messages):
             try Self.reserve(Self.bytesPerTextByte * text.count)
-            (content, warnings) = (.text(text), said)
+            (content, warnings) = (.text(text), messages)
         case .maps(let all):
             content = .files(
                 try all.map { name, parts in
@@ -118,18 +121,21 @@ struct VectorSource {
         }
     }
 
-    /// Adds a file that GDAL reads where it lies.
+    /// Adds a file that GDAL reads in place.
     private mutating func open(map path: String, for option: String) throws {
-        func beside(_ ending: String, bytes: Int) -> [UInt8]? {
-            let names = [ending, ending.uppercased()].map { String(path.dropLast(3)) + $0 }
-            // Of one that cannot be read, GDAL complains.
+        let name = path.prefix { $0 != "?" || Location(fileOf: path).isOnDisk }
+        func sidecar(_ ending: String, bytes: Int) -> [UInt8]? {
+            let names = [ending, ending.uppercased()].map {
+                "\(name.dropLast(3))\($0)\(path[name.endIndex...])"
+            }
+            // GDAL itself reports a sidecar file that cannot be read.
             return names.first { VirtualFile.status($0)?.isSpecial == false }
                 .flatMap { try? VirtualFile.start($0, bytes: bytes) }
         }
-        let isShapefile = [".shp", ".dbf", ".shx"].contains(path.lowercased().suffix(4))
+        let isShapefile = [".shp", ".dbf", ".shx"].contains(name.lowercased().suffix(4))
         let encoding =
             isShapefile
-            ? DbfEncoding(dbf: beside("dbf", bytes: 16 << 20), cpg: beside("cpg", bytes: 100)) : nil
+            ? DbfEncoding(dbf: sidecar("dbf", bytes: 16 << 20), cpg: sidecar("cpg", bytes: 100)) : nil
         warnings += encoding?.warnings ?? []
         guard case .files(let others) = content else { return }
         content = .files(
@@ -138,10 +144,10 @@ struct VectorSource {
 
     /// The paths of the Shapefiles and GeoPackages in an archive, else of its only GeoJSON; nil without any.
     private static func maps(in archive: String) -> [String]? {
-        let folder = "/vsizip/{\(archive)}"
+        let folder = Location(archive).opened(as: .zip, inBraces: true).path
         let listed = GDALRuntime.capturing { VSIReadDirRecursive(folder) }.value
         defer { CSLDestroy(listed) }
-        let names = StringList.strings(listed).filter { !FeatureFile.isClutter($0) }.sorted()
+        let names = StringList.strings(listed).filter { !FeatureFile.isSystemFile($0) }.sorted()
         return [[".shp", ".gpkg"], [".geojson"]].lazy.map { endings in
             names.filter { endings.contains(where: $0.lowercased().hasSuffix) }.map { "\(folder)/\($0)" }
         }.first { !$0.isEmpty }
@@ -153,47 +159,48 @@ struct VectorSource {
         return text.first { $0 > 0x20 } == UInt8(ascii: "{")
     }
 
-    /// Runs `body`, and throws what it finds wrong with a file as all readers here do.
-    static func worded<T>(_ body: () throws -> T) throws -> T {
+    /// Runs `body` and converts a `FeatureError` to the `RasterError` that all readers here throw.
+    static func convertingErrors<T>(_ body: () throws -> T) throws -> T {
         do { return try body() } catch let error as FeatureError { throw RasterError("\(error)") }
     }
 }
 
 extension VectorFile {
-    /// Bytes of GeoJSON that are read whole, and of the text that a plan carries.
+    /// The size limit of GeoJSON that is parsed at once, and of the GeoJSON in a plan.
     static let maxBytes = 64 << 20
 
     /// Opens a GeoPackage or Shapefile in memory.
     ///
     /// - Throws: `RasterError` with the reason and what to do.
-    static func open(_ parts: MapFiles, warnings: inout [String]) throws -> VectorFile {
-        let (isShapefile, folder) = (parts["shp"] != nil, "/vsimem/places-\(UUID().uuidString)")
+    static func open(_ parts: VectorFileSet, warnings: inout [String]) throws -> VectorFile {
+        let isShapefile = parts["shp"] != nil
+        let folder = Location(.memory, "places-\(UUID().uuidString)").path
         var file: VectorFile?
         defer { if let file { file.folder = folder } else { VSIRmdirRecursive(folder) } }
         for (ending, bytes) in parts {
-            let own = ending == "gpkg" ? withoutLog(bytes, &warnings) : bytes
-            guard copy(own, to: "\(folder)/places.\(ending)") else {
+            let contents = ending == "gpkg" ? withoutLog(bytes, &warnings) : bytes
+            guard copy(contents, to: "\(folder)/places.\(ending)") else {
                 throw RasterError(
                     "its .\(ending) file is empty, or too large for the memory; export it again")
             }
         }
         let encoding = isShapefile ? DbfEncoding(dbf: parts["dbf"], cpg: parts["cpg"]) : nil
         warnings += encoding?.warnings ?? []
-        // The index can be made again.
+        // GDAL can rebuild a missing .shx index.
         let opened = try GDALRuntime.with("SHAPE_RESTORE_SHX", parts["shx"] == nil ? "YES" : "NO") {
             try VectorFile(
                 "\(folder)/places.\(isShapefile ? "shp" : "gpkg")",
                 driver: isShapefile ? "ESRI Shapefile" : "GPKG", options: encoding?.options ?? [])
         }
         if isShapefile, parts["dbf"] == nil {
-            warnings.append("The names are in the .dbf file. Upload it together with the .shp file.")
+            warnings.append("The feature names are in the .dbf file. Upload it together with the .shp file.")
         }
         file = opened
         return opened
     }
 
-    /// A GeoPackage that a program has open keeps its latest changes in a file beside it (SQLite's WAL mode).
-    /// Without that file SQLite opens it only when the header says that there is none.
+    /// Clears SQLite's write-ahead log (WAL) flag in the header of a GeoPackage. In WAL mode, the latest
+    /// changes are in a separate file, without which SQLite would not open the database.
     private static func withoutLog(_ bytes: [UInt8], _ warnings: inout [String]) -> [UInt8] {
         guard bytes.count > 19, bytes[18] == 2 || bytes[19] == 2 else { return bytes }
         warnings.append(
@@ -205,32 +212,31 @@ extension VectorFile {
     }
 
     /// - Throws: `RasterError` when GDAL could not read all of it.
-    func checkWhole() throws {
-        guard let complaint = complaints.first else { return }
+    func checkFullyRead() throws {
+        guard let complaint = errorMessages.first else { return }
         throw RasterError("GDAL cannot read all of it: \(complaint.asReason); repair it, or export it again")
     }
 }
 
 extension FeatureLayer {
-    /// The system that it names, or degrees.
+    /// The layer's declared CRS, or WGS 84 by default.
     ///
     /// - Throws: `RasterError` when PROJ does not know it.
-    var crs: CRS {
+    var parsedCRS: CRS {
         get throws {
-            // PROJ would open a grid file wherever it lies.
-            if let system, system.contains("../") || system.contains(/[=",@](\.|~)?\//) {
-                throw RasterError("its coordinate system names a file; name the system by its EPSG code")
+            // PROJ would open a grid file at any path.
+            if let crs, crs.contains("../") || crs.contains(/[=",@](\.|~)?\//) {
+                throw RasterError("its CRS names a file; give the CRS as an EPSG code")
             }
-            return try system.map { try CoordinateSystem(text: $0).crs } ?? .wgs84
+            return try crs.map { try CoordinateSystem(text: $0).crs } ?? .wgs84
         }
     }
 }
 
 extension Feature {
-    /// Its points, lines and areas.
+    /// The feature's points, lines and polygons.
     var parts: [FeatureShape] { if case .shape(let shape) = geometry { shape.parts } else { [] } }
 
-    /// Copies its polygons into a list.
     func copyPolygons(to list: PolygonList) {
         for case .area(let rings) in parts where !rings.isEmpty {
             list.copy(rings.map { Ring(x: $0.map(\.longitude), y: $0.map(\.latitude)) })
