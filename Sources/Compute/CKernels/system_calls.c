@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <malloc.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -13,6 +14,11 @@ int arb_bypass_cache(int file, int bypass) {
     int flags = fcntl(file, F_GETFL);
     if (flags < 0) return -1;
     return fcntl(file, F_SETFL, bypass ? flags | O_DIRECT : flags & ~O_DIRECT);
+}
+
+void arb_discard_stdio_output(void) {
+    FILE *nowhere = fopen("/dev/null", "we");
+    if (nowhere) stdout = nowhere;
 }
 
 void arb_start_write_back(int file, int64_t offset, int64_t length) {

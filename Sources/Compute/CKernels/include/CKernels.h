@@ -4,6 +4,7 @@
 #include "deflate.h"
 #include "encoding.h"
 #include "fields.h"
+#include "functions.h"
 #include "hashing.h"
 #include "hidden.h"
 #include "inflate.h"
@@ -17,3 +18,4 @@
 #include "reducers.h"
 #include "sorting.h"
 #include "system_calls.h"
+#include "unpacking.h"

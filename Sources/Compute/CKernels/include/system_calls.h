@@ -11,6 +11,9 @@ extern "C" {
 /// with errno set where the file system cannot.
 int arb_bypass_cache(int file, int bypass);
 
+/// Discards what libraries print with printf(3). The file descriptor 1 stays as it is.
+void arb_discard_stdio_output(void);
+
 /// Begins writing a range of a file to its disk without waiting: sync_file_range(2). A hint, it cannot fail.
 void arb_start_write_back(int file, int64_t offset, int64_t length);
 
