@@ -1,19 +1,20 @@
 import CKernels
 
-/// The trees of a `TreeEnsembleClassifier` or `TreeEnsembleRegressor`, laid out for `arb_forest`.
+/// The decision trees of an ONNX `TreeEnsembleClassifier` or `TreeEnsembleRegressor`, laid out for the C
+/// kernel `arb_forest`.
 struct Forest {
     private static let maxWeights = 1 << 28
 
     private(set) var trees: [arb_tree] = []
     private(set) var slots: [arb_slot] = []
     private(set) var weights: [Float] = []
-    /// The sums that leaves add to.
+    /// The range of targets (classes or outputs) that the leaves contribute to.
     private(set) var used = 0...0
     let features, targets: Int
     /// The lowest and the highest threshold of each feature that some tree tests.
     private(set) var thresholds: [ClosedRange<Double>?]
 
-    /// A node of a tree. `low` is for keys up to the limit, and −1 in a leaf.
+    /// A tree node. `low` is the index of the child for values up to `limit`, or −1 in a leaf.
     private struct Branch {
         var limit: UInt32 = 0
         var (feature, low, high) = (0, -1, -1)
@@ -29,18 +30,20 @@ struct Forest {
         case unequal = "BRANCH_NEQ"
     }
 
-    /// The lists of the file.
-    private struct Lists {
-        let tree, id, feature, yes, no, leafTree, leaf, target: [Int32]
+    /// The parallel arrays in which ONNX stores the nodes and leaves of all trees.
+    private struct NodeArrays {
+        let tree, id, feature, trueChild, falseChild, leafTree, leaf, target: [Int32]
         let threshold, weight: [Double]
         var modes: [Mode] = []
 
-        init(_ node: OnnxNode, leaves word: String) throws {
-            (tree, id) = (try node.places("nodes_treeids"), try node.places("nodes_nodeids"))
-            (yes, no) = (try node.places("nodes_truenodeids"), try node.places("nodes_falsenodeids"))
-            (feature, threshold) = (try node.places("nodes_featureids"), try node.numbers("nodes_values"))
-            (leafTree, leaf) = (try node.places(word + "_treeids"), try node.places(word + "_nodeids"))
-            (target, weight) = (try node.places(word + "_ids"), try node.numbers(word + "_weights"))
+        init(_ node: OnnxNode, leaves prefix: String) throws {
+            (tree, id) = (try node.indices("nodes_treeids"), try node.indices("nodes_nodeids"))
+            (trueChild, falseChild) = (
+                try node.indices("nodes_truenodeids"), try node.indices("nodes_falsenodeids")
+            )
+            (feature, threshold) = (try node.indices("nodes_featureids"), try node.numbers("nodes_values"))
+            (leafTree, leaf) = (try node.indices(prefix + "_treeids"), try node.indices(prefix + "_nodeids"))
+            (target, weight) = (try node.indices(prefix + "_ids"), try node.numbers(prefix + "_weights"))
             let (known, names) = (Mode.allCases, Mode.allCases.map { Array($0.rawValue.utf8) })
             var modes: [Mode] = []
             try node.attributes["nodes_modes"]?.forEach(9) { _, text in
@@ -52,32 +55,34 @@ struct Forest {
             }
             self.modes = modes
             guard
-                Set([tree, id, feature, yes, no].map(\.count) + [threshold.count, modes.count]).count == 1,
+                Set(
+                    [tree, id, feature, trueChild, falseChild].map(\.count) + [threshold.count, modes.count]
+                ).count == 1,
                 Set([leafTree, leaf, target].map(\.count) + [weight.count]).count == 1
             else { throw ModelError.damaged("the lists of its trees differ in length") }
             guard weight.allSatisfy({ Float($0).isFinite }) else {
-                throw ModelError.damaged("a leaf has no finite value")
+                throw ModelError.damaged("a leaf's value is not finite")
             }
         }
     }
 
-    /// - Parameter word: what the attributes of leaves begin with.
-    init(_ node: OnnxNode, leaves word: String, features: Int, targets: Int) throws {
+    /// - Parameter prefix: the prefix of the leaves' attribute names, "class" or "target".
+    init(_ node: OnnxNode, leaves prefix: String, features: Int, targets: Int) throws {
         (self.features, self.targets) = (features, targets)
         guard features <= ARB_TREE_FEATURES else { throw node.unsupported("with \(features) features") }
         thresholds = Array(repeating: nil, count: features)
-        let lists = try Lists(node, leaves: word)
-        let (nodes, leaves) = (Self.runs(of: lists.tree), Self.runs(of: lists.leafTree))
-        guard let low = lists.target.min(), let high = lists.target.max(), low >= 0, high < targets,
+        let arrays = try NodeArrays(node, leaves: prefix)
+        let (nodes, leaves) = (Self.runs(of: arrays.tree), Self.runs(of: arrays.leafTree))
+        guard let low = arrays.target.min(), let high = arrays.target.max(), low >= 0, high < targets,
             leaves.keys.allSatisfy({ nodes[$0] != nil })
         else { throw ModelError.damaged("a leaf has a class or tree out of range") }
         used = Int(low)...Int(high)
         for (tree, runs) in nodes.sorted(by: { $0.value[0].lowerBound < $1.value[0].lowerBound }) {
-            try add(Array(runs.joined()), Array(leaves[tree, default: []].joined()), lists)
+            try add(Array(runs.joined()), Array(leaves[tree, default: []].joined()), arrays)
         }
     }
 
-    /// Where each tree has its entries.
+    /// Returns the index ranges of each tree's entries.
     private static func runs(of trees: [Int32]) -> [Int32: [Range<Int>]] {
         var (runs, start) = ([Int32: [Range<Int>]](), 0)
         for place in trees.indices where place + 1 == trees.count || trees[place + 1] != trees[place] {
@@ -87,25 +92,26 @@ struct Forest {
         return runs
     }
 
-    private mutating func add(_ entries: [Int], _ leaves: [Int], _ lists: Lists) throws {
-        let isCounted = entries.indices.allSatisfy { lists.id[entries[$0]] == $0 }
-        let places = isCounted ? [:] : Dictionary(zip(entries.map { lists.id[$0] }, 0...)) { a, _ in a }
-        guard isCounted || places.count == entries.count else {
-            throw ModelError.damaged("a tree has a node twice")
+    private mutating func add(_ entries: [Int], _ leaves: [Int], _ arrays: NodeArrays) throws {
+        let hasSequentialIDs = entries.indices.allSatisfy { arrays.id[entries[$0]] == $0 }
+        let places =
+            hasSequentialIDs ? [:] : Dictionary(zip(entries.map { arrays.id[$0] }, 0...)) { a, _ in a }
+        guard hasSequentialIDs || places.count == entries.count else {
+            throw ModelError.damaged("a tree has a duplicate node")
         }
         func place(_ id: Int32) throws -> Int {
-            guard let place = isCounted ? Int(id) : places[id], entries.indices.contains(place) else {
+            guard let place = hasSequentialIDs ? Int(id) : places[id], entries.indices.contains(place) else {
                 throw ModelError.damaged("node \(id) of a tree is out of range")
             }
             return place
         }
         var (branches, leafCount) = ([Branch](repeating: Branch(), count: entries.count), 0)
-        for (own, entry) in entries.enumerated() {
+        for (nodeIndex, entry) in entries.enumerated() {
             let (mode, feature, threshold) = (
-                lists.modes[entry], Int(lists.feature[entry]), lists.threshold[entry]
+                arrays.modes[entry], Int(arrays.feature[entry]), arrays.threshold[entry]
             )
             guard mode != .leaf else {
-                branches[own].limit = ARB_LEAF &+ UInt32(leafCount)
+                branches[nodeIndex].limit = ARB_LEAF &+ UInt32(leafCount)
                 leafCount += 1
                 continue
             }
@@ -114,18 +120,23 @@ struct Forest {
             }
             // Converters write huge thresholds for splits on missing values.
             if abs(threshold) < 1e30 { thresholds[feature].include(threshold) }
-            var (low, high) = (try place(lists.yes[entry]), try place(lists.no[entry]))
+            var (low, high) = (try place(arrays.trueChild[entry]), try place(arrays.falseChild[entry]))
             if mode == .atLeast || mode == .greater || mode == .unequal { swap(&low, &high) }
-            let (near, key) = (Double(Float(threshold)), arb_tree_key(Float(threshold)))
-            let (upTo, below) = (near > threshold ? key - 1 : key, near >= threshold ? key - 1 : key)
-            let limit = mode == .less || mode == .atLeast ? below : upTo
-            branches[own] = Branch(limit: limit, feature: feature, low: low, high: high)
+            // The kernel compares keys, integers in the order of float32 values. These are the largest keys
+            // that are at most, and less than, the threshold.
+            let (rounded, key) = (Double(Float(threshold)), arb_tree_key(Float(threshold)))
+            let (keyUpTo, keyBelow) = (
+                rounded > threshold ? key - 1 : key, rounded >= threshold ? key - 1 : key
+            )
+            let limit = mode == .less || mode == .atLeast ? keyBelow : keyUpTo
+            branches[nodeIndex] = Branch(limit: limit, feature: feature, low: low, high: high)
             guard mode == .equal || mode == .unequal else { continue }
-            branches[own].low = branches.count
-            branches.append(Branch(limit: below, feature: feature, low: high, high: low))
+            // A test for equality becomes two comparisons, the second in an extra node.
+            branches[nodeIndex].low = branches.count
+            branches.append(Branch(limit: keyBelow, feature: feature, low: high, high: low))
         }
-        let first = Int(leaves.lazy.map { lists.target[$0] }.min() ?? 0)
-        let span = Int(leaves.lazy.map { lists.target[$0] }.max() ?? 0) - first + 1
+        let first = Int(leaves.lazy.map { arrays.target[$0] }.min() ?? 0)
+        let span = Int(leaves.lazy.map { arrays.target[$0] }.max() ?? 0) - first + 1
         let (width, start) = (span == 1 ? 1 : (span + 3) / 4 * 4, weights.count)
         guard 2 * (branches.count - leafCount) < ARB_TREE_SLOTS, start + leafCount * width <= Self.maxWeights
         else {
@@ -133,21 +144,22 @@ struct Forest {
         }
         let root = slots.count
         trees.append(
-            arb_tree(slots: root, weights: start, target: first, width: width, depth: try lay(branches)))
+            arb_tree(
+                slots: root, weights: start, target: first, width: width, depth: try appendSlots(branches)))
         weights += repeatElement(0, count: leafCount * width)
         for entry in leaves {
-            let leaf = branches[try place(lists.leaf[entry])]
-            // Some converters also give weights to branches, where no pixel ends.
+            let leaf = branches[try place(arrays.leaf[entry])]
+            // Some converters also give weights to inner nodes, which never contribute to a result.
             guard leaf.low < 0 else { continue }
-            weights[start + Int(leaf.limit - ARB_LEAF) * width + Int(lists.target[entry]) - first] += Float(
-                lists.weight[entry])
+            weights[start + Int(leaf.limit - ARB_LEAF) * width + Int(arrays.target[entry]) - first] += Float(
+                arrays.weight[entry])
         }
     }
 
     /// Appends the slots of a tree level by level. Several branches may lead to one node.
     ///
     /// - Returns: its depth.
-    private mutating func lay(_ branches: [Branch]) throws -> Int {
+    private mutating func appendSlots(_ branches: [Branch]) throws -> Int {
         var parents = [Int](repeating: 0, count: branches.count)
         var (depths, links) = (parents, parents)
         for branch in branches where branch.low >= 0 {
@@ -155,23 +167,26 @@ struct Forest {
             parents[branch.high] += 1
         }
         var order = Array(parents.indices.filter { parents[$0] == 0 }.prefix(1))
-        var (laid, done) = (order, 0)
+        var (nodeOfSlot, done) = (order, 0)
         while done < order.count {
-            let own = order[done]
-            (links[own], done) = (laid.count, done + 1)
-            for side in 0..<2 where branches[own].low >= 0 {
-                let child = side == 0 ? branches[own].low : branches[own].high
-                laid.append(child)
-                (depths[child], parents[child]) = (max(depths[child], depths[own] + 1), parents[child] - 1)
+            let nodeIndex = order[done]
+            (links[nodeIndex], done) = (nodeOfSlot.count, done + 1)
+            for side in 0..<2 where branches[nodeIndex].low >= 0 {
+                let child = side == 0 ? branches[nodeIndex].low : branches[nodeIndex].high
+                nodeOfSlot.append(child)
+                (depths[child], parents[child]) = (
+                    max(depths[child], depths[nodeIndex] + 1), parents[child] - 1
+                )
                 if parents[child] == 0 { order.append(child) }
             }
         }
         guard order.count == branches.count else {
             throw ModelError.damaged("a tree has a cycle, or several roots")
         }
-        for (slot, own) in laid.enumerated() {
-            let branch = branches[own]
-            let link = (branch.low < 0 ? slot : links[own]) << 12 | branch.feature << 2
+        for (slot, nodeIndex) in nodeOfSlot.enumerated() {
+            let branch = branches[nodeIndex]
+            // `arb_slot` defines this encoding. A leaf links to itself.
+            let link = (branch.low < 0 ? slot : links[nodeIndex]) << 12 | branch.feature << 2
             slots.append(arb_slot(limit: branch.limit, link: UInt32(link)))
         }
         return depths.max() ?? 0

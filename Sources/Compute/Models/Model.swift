@@ -1,17 +1,20 @@
 import CKernels
 import Foundation
-public import Mosaic
+public import Requests
 
-/// A trained model, read from ONNX (Models.md). All threads share one.
+/// A trained model that is read from ONNX and evaluated per pixel (Models.md). All threads share one
+/// instance.
 public struct Model: ModelEvaluator {
     public private(set) var signature: ModelSignature
     let program: ModelProgram
-    /// The row of each result.
+    /// The index of the program's row that holds each result.
     private let results: [Int]
 
     /// - Throws: `ModelError`.
     public init(onnx bytes: UnsafeRawBufferPointer) throws {
         try Self.refuseOtherFormats(bytes)
+        // Field numbers are those of onnx.proto. `ModelProto` has 7 graph, 8 opset_import and 14
+        // metadata_props (1 key, 2 value). `GraphProto` has 1 node and 12 output.
         let file = OnnxMessage(bytes: bytes)
         guard let graph = try file.messages(7).last, try file.first(8) != nil else {
             throw ModelError.unreadable
@@ -34,8 +37,8 @@ public struct Model: ModelEvaluator {
                 ? compiler.inputs : nil)
         guard names?.count ?? compiler.arguments == compiler.arguments else {
             throw ModelError(
-                "it takes \(compiler.arguments) values, and its feature_names are \(names?.count ?? 0); "
-                    + "correct them"
+                "it takes \(compiler.arguments) inputs, but feature_names has \(names?.count ?? 0) names; "
+                    + "correct that list"
             )
         }
         signature = ModelSignature(
@@ -61,7 +64,7 @@ public struct Model: ModelEvaluator {
         return trees * 7 / 4 + (bytes.count - trees) * 6
     }
 
-    /// Converters call margins and distances probabilities, too; these do not add up to 1.
+    /// Whether the scores add up to 1. Converters also label margins and distances as probabilities.
     private var givesProbabilities: Bool {
         withUnsafeTemporaryAllocation(of: Float.self, capacity: results.count) { values in
             guard let base = values.baseAddress else { return false }
@@ -79,7 +82,7 @@ public struct Model: ModelEvaluator {
             ([[0x80], Array("ccopy".utf8)], "a pickle, which can run any code"),
             (
                 [[0x78], [0x1F, 0x8B], [0xFD, 0x37], Array("PK".utf8), Array("BZh".utf8)],
-                "an archive or a packed pickle"
+                "an archive or a compressed pickle"
             ),
             ([Array("{".utf8), Array("tree".utf8)], "in a format such as XGBoost's or LightGBM's own"),
         ]
@@ -103,18 +106,21 @@ public struct Model: ModelEvaluator {
         count: Int, inspect: (UnsafePointer<Double>, Int, Int) -> Void
     ) {
         precondition(arguments.count == signature.arguments, "\(arguments.count) arguments")
-        var gaps = [Float](repeating: 0, count: count)
-        gaps.withUnsafeMutableBufferPointer { gaps in
-            for plane in arguments { for pixel in 0..<count { gaps[pixel] += plane[pixel] * 0 } }
+        // Multiplying by 0 gives NaN for a pixel in which any feature is NaN or infinite, and else 0.
+        var nanMarks = [Float](repeating: 0, count: count)
+        nanMarks.withUnsafeMutableBufferPointer { nanMarks in
+            for plane in arguments { for pixel in 0..<count { nanMarks[pixel] += plane[pixel] * 0 } }
         }
-        for (_, plane) in wanted { for pixel in 0..<count where gaps[pixel].isNaN { plane[pixel] = .nan } }
-        let (known, unit) = ((0..<count).filter { gaps[$0] == 0 }, Int(ARB_MODEL_LANES))
-        let most = unit * max(1, min(known.count + unit, 1024, (1 << 18) / program.rows) / unit)
-        let rows = UnsafeMutablePointer<Double>.allocate(capacity: program.rows * most)
+        for (_, plane) in wanted {
+            for pixel in 0..<count where nanMarks[pixel].isNaN { plane[pixel] = .nan }
+        }
+        let (validPixels, lanes) = ((0..<count).filter { nanMarks[$0] == 0 }, Int(ARB_MODEL_LANES))
+        let batchSize = lanes * max(1, min(validPixels.count + lanes, 1024, (1 << 18) / program.rows) / lanes)
+        let rows = UnsafeMutablePointer<Double>.allocate(capacity: program.rows * batchSize)
         defer { rows.deallocate() }
-        for start in stride(from: 0, to: known.count, by: most) {
-            let pixels = Array(known[start...].prefix(most))
-            let size = (pixels.count + unit - 1) / unit * unit
+        for start in stride(from: 0, to: validPixels.count, by: batchSize) {
+            let pixels = Array(validPixels[start...].prefix(batchSize))
+            let size = (pixels.count + lanes - 1) / lanes * lanes
             for (row, plane) in arguments.enumerated() {
                 for place in 0..<size {
                     rows[row * size + place] = place < pixels.count ? Double(plane[pixels[place]]) : 0

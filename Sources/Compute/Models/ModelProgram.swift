@@ -1,16 +1,18 @@
 import CKernels
-import Mosaic
+import Plans
+import Requests
 
-/// A model as steps over rows of pixels in float64. Each step writes new rows; a tensor is a list of rows.
+/// A compiled machine-learning model: a list of steps over rows, each with one float64 per pixel. Each step
+/// writes new rows, and a tensor is a list of row indices.
 struct ModelProgram: Sendable {
-    /// Rows lie one behind the other, `count` pixels each.
+    /// A step gets all rows in one contiguous buffer, with `count` pixels each.
     typealias Step = @Sendable (_ rows: UnsafeMutablePointer<Double>, _ count: Int) -> Void
 
     static let maxRows = 1 << 16
 
     private(set) var steps: [Step] = []
     private(set) var rows = 0
-    /// Steps of arithmetic for a pixel, roughly.
+    /// The approximate number of arithmetic operations per pixel.
     private(set) var cost = 0
     private(set) var bytes = 0
     /// For each row that trees test, its number among their features and the range of their thresholds.
@@ -35,7 +37,7 @@ struct ModelProgram: Sendable {
         return out
     }
 
-    /// A single row stands for as many as the other tensor has.
+    /// Combines two tensors element by element. A tensor with a single row is broadcast.
     @inline(__always)
     mutating func combine(_ a: [Int], _ b: [Int], _ operation: @escaping @Sendable (Double, Double) -> Double)
         throws -> [Int]
@@ -46,16 +48,16 @@ struct ModelProgram: Sendable {
         let out = try reserve(max(a.count, b.count))
         steps.append { rows, count in
             for (place, row) in out.enumerated() {
-                let (x, y, own) = (
+                let (x, y, result) = (
                     rows + a[place % a.count] * count, rows + b[place % b.count] * count, rows + row * count
                 )
-                for pixel in 0..<count { own[pixel] = operation(x[pixel], y[pixel]) }
+                for pixel in 0..<count { result[pixel] = operation(x[pixel], y[pixel]) }
             }
         }
         return out
     }
 
-    /// The same with numbers of the file; an attribute that is absent changes nothing.
+    /// Combines a tensor with constants. An empty list, from an absent attribute, changes nothing.
     mutating func combine(
         _ a: [Int], numbers: [Double], _ operation: @escaping @Sendable (Double, Double) -> Double
     ) throws -> [Int] {
@@ -67,10 +69,10 @@ struct ModelProgram: Sendable {
         try combine(a, a) { x, _ in operation(x) }
     }
 
-    /// - Parameter weights: for each result, one for each row.
+    /// Multiplies by a matrix. `weights` has one weight per input row for each result in turn.
     mutating func dense(_ a: [Int], _ weights: [Double]) throws -> [Int] {
         guard !weights.isEmpty, weights.count % a.count == 0, weights.allSatisfy(\.isFinite) else {
-            throw ModelError.damaged("its weights do not fit \(a.count) values")
+            throw ModelError.damaged("its weights do not match \(a.count) input values")
         }
         (cost, bytes) = (cost + weights.count, bytes + 8 * weights.count)
         let out = try reserve(weights.count / a.count)
@@ -87,7 +89,7 @@ struct ModelProgram: Sendable {
 
     mutating func sum(_ a: [Int]) throws -> [Int] { try dense(a, a.map { _ in 1 }) }
 
-    /// The highest value, and its place; the first of equals.
+    /// Computes the maximum and its index. The first one wins a tie.
     mutating func highest(_ a: [Int]) throws -> (value: [Int], place: [Int]) {
         cost += a.count
         let out = try reserve(2)

@@ -1,7 +1,8 @@
-import Mosaic
+import Basics
+import Requests
 
-/// Turns the operators of a graph into a program. Each tensor that depends on the input has one line for each
-/// pixel; whatever would mix pixels is refused.
+/// Compiles the operators of an ONNX graph into a `ModelProgram`. The first axis of each tensor that depends
+/// on the input is the pixel, and operators that would mix pixels are rejected.
 struct OnnxCompiler {
     struct Value {
         var rows: [Int]
@@ -12,13 +13,13 @@ struct OnnxCompiler {
     private(set) var program = ModelProgram()
     private(set) var values: [String: Value] = [:]
     private var constants: [String: OnnxTensor] = [:]
-    /// The widths that `Shape` has told.
+    /// The tensor widths that `Shape` operators have returned, by output name.
     private var widths: [String: Int] = [:]
     /// The names of the inputs, whose rows come first.
     private(set) var inputs: [String] = []
     private(set) var arguments = 0
 
-    /// - Parameter graph: a `GraphProto`.
+    /// - Parameter graph: a `GraphProto` of onnx.proto, with the fields 1 node, 5 initializer and 11 input.
     init(_ graph: OnnxMessage) throws {
         for tensor in try graph.messages(5) { constants[try tensor.text(8)] = try OnnxTensor(tensor) }
         for input in try graph.messages(11) where constants[try input.text(1)] == nil {
@@ -44,31 +45,31 @@ struct OnnxCompiler {
         }
     }
 
-    private mutating func value(_ node: OnnxNode, _ place: Int = 0) throws -> Value {
-        guard place < node.inputs.count else { throw node.misfit }
-        if let value = values[node.inputs[place]] { return value }
-        guard let tensor = constant(node, place) else {
+    private mutating func value(_ node: OnnxNode, _ index: Int = 0) throws -> Value {
+        guard index < node.inputs.count else { throw node.mismatchError }
+        if let value = values[node.inputs[index]] { return value }
+        guard let tensor = constant(node, index) else {
             throw ModelError.damaged("an input of \(node.name) is missing, or part of a cycle")
         }
         guard tensor.shape.count <= 2, tensor.numbers.count == tensor.shape.last ?? 1 else {
-            throw node.misfit
+            throw node.mismatchError
         }
         return Value(rows: try program.constant(tensor.numbers))
     }
 
-    private mutating func rows(_ node: OnnxNode, _ place: Int = 0) throws -> [Int] {
-        try value(node, place).rows
+    private mutating func rows(_ node: OnnxNode, _ index: Int = 0) throws -> [Int] {
+        try value(node, index).rows
     }
 
-    private func constant(_ node: OnnxNode, _ place: Int) -> OnnxTensor? {
-        place < node.inputs.count ? constants[node.inputs[place]] : nil
+    private func constant(_ node: OnnxNode, _ index: Int) -> OnnxTensor? {
+        index < node.inputs.count ? constants[node.inputs[index]] : nil
     }
 
-    /// The first input of an operator that works along an axis.
-    private mutating func across(_ node: OnnxNode, usual: Int = 0) throws -> [Int] {
-        let listed = try constant(node, 1)?.numbers ?? node.places("axes").map { Double($0) }
+    /// Returns the rows of an operator's first input, after checking that its axis does not mix pixels.
+    private mutating func rowsAlongFeatures(_ node: OnnxNode, defaultAxis: Int = 0) throws -> [Int] {
+        let listed = try constant(node, 1)?.numbers ?? node.indices("axes").map { Double($0) }
         let axes =
-            try node.integer("axis").map { [Double($0)] } ?? (listed.isEmpty ? [Double(usual)] : listed)
+            try node.integer("axis").map { [Double($0)] } ?? (listed.isEmpty ? [Double(defaultAxis)] : listed)
         guard axes == [1] || axes == [-1] else { throw node.unsupported("across pixels") }
         return try rows(node)
     }
@@ -84,12 +85,13 @@ struct OnnxCompiler {
             }
             return [try value(node)]
         case "Cast":
-            let (given, type) = (try value(node), try node.integer("to") ?? 0)
-            guard given.classes == nil, type != 11 else { return [given] }
+            // ONNX numbers its types: 1 float32, 6 int32, 7 int64, 9 bool, 11 float64.
+            let (operand, type) = (try value(node), try node.integer("to") ?? 0)
+            guard operand.classes == nil, type != 11 else { return [operand] }
             guard [1, 6, 7, 9].contains(type) else { throw node.unsupported("to the type \(type)") }
             return [
                 Value(
-                    rows: try program.map(given.rows) {
+                    rows: try program.map(operand.rows) {
                         type == 1
                             ? Double(Float($0)) : type == 9 ? ($0 == 0 ? 0 : 1) : $0.rounded(.towardZero)
                     })
@@ -97,19 +99,20 @@ struct OnnxCompiler {
         case "Constant": constants[node.outputs.first ?? ""] = try node.tensor("value")
         case "Shape": widths[node.outputs.first ?? ""] = try rows(node).count
         case "ConstantOfShape":
-            guard let width = widths[node.inputs.first ?? ""] else { throw node.misfit }
+            guard let width = widths[node.inputs.first ?? ""] else { throw node.mismatchError }
             let row = try program.constant([node.tensor("value")?.numbers.first ?? 0])
             return [Value(rows: Array(repeating: row[0], count: width))]
         case "ArgMax", "ArgMin":
             guard try node.integer("select_last_index") ?? 0 == 0 else {
-                throw node.unsupported("from the end")
+                throw node.unsupported("with select_last_index")
             }
-            let (given, sign) = (try across(node), node.name == "ArgMax" ? 1.0 : -1)
-            let place = try program.highest(program.map(given) { sign * $0 }).place
-            return [try label(at: place, among: given.indices.map { "\($0)" }, areTexts: false)]
+            let (operand, sign) = (try rowsAlongFeatures(node), node.name == "ArgMax" ? 1.0 : -1)
+            let place = try program.highest(program.map(operand) { sign * $0 }).place
+            return [try label(at: place, among: operand.indices.map { "\($0)" }, areTexts: false)]
         case "ArrayFeatureExtractor": return [try extracted(node)]
         case "LinearClassifier", "TreeEnsembleClassifier": return try classified(node)
-        default: return [Value(rows: try learned(node) ?? alongRow(node) ?? elementwise(node))]
+        default:
+            return [Value(rows: try trainedOperator(node) ?? featureAxisOperator(node) ?? elementwise(node))]
         }
         return []
     }
@@ -137,7 +140,7 @@ struct OnnxCompiler {
             let no = try program.combine(rows(node), rows(node, 2)) { $0 != 0 ? 0 : $1 }
             return try program.combine(yes, no) { $0 + $1 }
         case "Clip":
-            guard node.inputs.dropFirst().allSatisfy({ values[$0] == nil }) else { throw node.misfit }
+            guard node.inputs.dropFirst().allSatisfy({ values[$0] == nil }) else { throw node.mismatchError }
             let low = try constant(node, 1)?.numbers.first ?? node.number("min") ?? -.infinity
             let high = try constant(node, 2)?.numbers.first ?? node.number("max") ?? .infinity
             return try program.map(rows(node)) { $0 < low ? low : $0 > high ? high : $0 }
@@ -149,30 +152,32 @@ struct OnnxCompiler {
         }
     }
 
-    private mutating func alongRow(_ node: OnnxNode) throws -> [Int]? {
+    private mutating func featureAxisOperator(_ node: OnnxNode) throws -> [Int]? {
         switch node.name {
         case "Concat":
-            return try node.inputs.indices.dropFirst().reduce(across(node)) {
-                guard $0.count <= ModelProgram.maxRows else { throw node.misfit }
+            return try node.inputs.indices.dropFirst().reduce(rowsAlongFeatures(node)) {
+                guard $0.count <= ModelProgram.maxRows else { throw node.mismatchError }
                 return try $0 + rows(node, $1)
             }
-        case "Softmax": return try program.softmax(across(node, usual: 1))
-        case "ReduceSum": return try program.sum(across(node))
-        case "ReduceSumSquare": return try program.sum(program.map(across(node)) { $0 * $0 })
+        case "Softmax": return try program.softmax(rowsAlongFeatures(node, defaultAxis: 1))
+        case "ReduceSum": return try program.sum(rowsAlongFeatures(node))
+        case "ReduceSumSquare": return try program.sum(program.map(rowsAlongFeatures(node)) { $0 * $0 })
         case "ReduceMean":
-            let given = try across(node)
-            return try program.map(program.sum(given)) { $0 / Double(given.count) }
+            let operand = try rowsAlongFeatures(node)
+            return try program.map(program.sum(operand)) { $0 / Double(operand.count) }
         case "Normalizer":
-            let (given, norm) = (try rows(node), try node.text("norm") ?? "MAX")
+            let (operand, norm) = (try rows(node), try node.text("norm") ?? "MAX")
             let isSquared = norm == "L2"
-            let sizes = try program.map(given) { isSquared ? $0 * $0 : abs($0) }
+            let sizes = try program.map(operand) { isSquared ? $0 * $0 : abs($0) }
             let size = try norm == "MAX" ? program.highest(sizes).value : program.sum(sizes)
-            return try program.combine(given, size) { $1 == 0 ? $0 : $0 / (isSquared ? $1.squareRoot() : $1) }
+            return try program.combine(operand, size) {
+                $1 == 0 ? $0 : $0 / (isSquared ? $1.squareRoot() : $1)
+            }
         default: return nil
         }
     }
 
-    private mutating func learned(_ node: OnnxNode) throws -> [Int]? {
+    private mutating func trainedOperator(_ node: OnnxNode) throws -> [Int]? {
         switch node.name {
         case "Scaler":
             let centred = try program.combine(rows(node), numbers: node.numbers("offset")) { $0 - $1 }
@@ -183,32 +188,34 @@ struct OnnxCompiler {
                 $0 == gap || $0.isNaN ? $1 : $0
             }
         case "MatMul", "Gemm":
-            let (given, isTurned) = (try rows(node), try node.integer("transB") == 1)
+            let (operand, isTransposed) = (try rows(node), try node.integer("transB") == 1)
             guard let matrix = constant(node, 1), matrix.shape.count <= 2,
                 try node.integer("transA") ?? 0 == 0,
-                (isTurned ? matrix.shape.last : matrix.shape.first) == given.count
-            else { throw node.misfit }
-            let (all, count) = (matrix.numbers, given.count)
+                (isTransposed ? matrix.shape.last : matrix.shape.first) == operand.count
+            else { throw node.mismatchError }
+            let (elements, count) = (matrix.numbers, operand.count)
             let (alpha, beta) = (try node.number("alpha") ?? 1, try node.number("beta") ?? 1)
-            let weights = all.indices.map { (place: Int) -> Double in
-                alpha * all[isTurned ? place : place % count * (all.count / count) + place / count]
+            let weights = elements.indices.map { (place: Int) -> Double in
+                alpha
+                    * elements[
+                        isTransposed ? place : place % count * (elements.count / count) + place / count]
             }
-            let product = try program.dense(given, weights)
+            let product = try program.dense(operand, weights)
             return node.inputs.count < 3
                 ? product : try program.combine(product, rows(node, 2)) { $0 + beta * $1 }
         case "LinearRegressor":
             let sums = try linear(node)
-            guard sums.count == (try node.integer("targets") ?? 1) else { throw node.misfit }
+            guard sums.count == (try node.integer("targets") ?? 1) else { throw node.mismatchError }
             return try transformed(sums, by: node)
         case "TreeEnsembleRegressor":
-            let (given, rule) = (try rows(node), try node.text("aggregate_function") ?? "SUM")
+            let (operand, rule) = (try rows(node), try node.text("aggregate_function") ?? "SUM")
             guard rule == "SUM" || rule == "AVERAGE" else {
                 throw node.unsupported("with \(RequestError.quoted(rule))")
             }
             let forest = try Forest(
-                node, leaves: "target", features: given.count, targets: node.integer("n_targets") ?? 1)
+                node, leaves: "target", features: operand.count, targets: node.integer("n_targets") ?? 1)
             let count = rule == "SUM" ? 1 : Double(forest.trees.count)
-            let sums = try program.map(program.trees(given, forest)) { $0 / count }
+            let sums = try program.map(program.trees(operand, forest)) { $0 / count }
             return try transformed(
                 program.combine(sums, numbers: node.numbers("base_values")) { $0 + $1 }, by: node)
         default: return nil
@@ -233,27 +240,28 @@ struct OnnxCompiler {
 
     private mutating func classified(_ node: OnnxNode) throws -> [Value] {
         let labels = try node.labels()
-        var (scores, areShares) = ([Int](), false)
+        var (scores, areProbabilities) = ([Int](), false)
         if node.name == "LinearClassifier" {
             scores = try linear(node)
         } else {
-            let given = try rows(node)
-            let forest = try Forest(node, leaves: "class", features: given.count, targets: labels.count)
+            let operand = try rows(node)
+            let forest = try Forest(node, leaves: "class", features: operand.count, targets: labels.count)
             var base = try node.numbers("base_values")
-            scores = try program.trees(given, forest)
+            scores = try program.trees(operand, forest)
             if labels.count == 2, forest.used.count == 1 {
                 (scores, base) = (Array(scores[forest.used]), base.suffix(1))
-                areShares =
+                areProbabilities =
                     try node.text("post_transform") ?? "NONE" == "NONE"
                     && forest.weights.allSatisfy { $0 >= 0 }
             }
             scores = try program.combine(scores, numbers: base) { $0 + $1 }
         }
-        // Of two classes, converters write the score of the second alone.
+        // For two classes, converters write only the score of the second.
         if labels.count == 2, scores.count == 1 {
-            scores = try program.map(scores) { [areShares] in areShares ? 1 - $0 : -$0 } + scores
+            scores =
+                try program.map(scores) { [areProbabilities] in areProbabilities ? 1 - $0 : -$0 } + scores
         }
-        guard scores.count == labels.count else { throw node.misfit }
+        guard scores.count == labels.count else { throw node.mismatchError }
         let areTexts = node.attributes["classlabels_strings"] != nil
         return [
             try label(at: program.highest(scores).place, among: labels, areTexts: areTexts),
@@ -261,7 +269,8 @@ struct OnnxCompiler {
         ]
     }
 
-    /// Labels at computed places, or columns at written ones.
+    /// Compiles `ArrayFeatureExtractor`, which selects labels by computed indices or columns by constant
+    /// ones.
     private mutating func extracted(_ node: OnnxNode) throws -> Value {
         if let list = constant(node, 0) {
             let labels =
@@ -269,21 +278,23 @@ struct OnnxCompiler {
                 + list.numbers.map { number in Int(exactly: number).map { "\($0)" } ?? "\(number)" }
             return try label(at: rows(node, 1), among: labels, areTexts: list.numbers.isEmpty)
         }
-        let (given, places) = (
+        let (operand, places) = (
             try rows(node), constant(node, 1)?.numbers.map { Int(exactly: $0) ?? -1 } ?? []
         )
-        guard !places.isEmpty, places.allSatisfy(given.indices.contains) else { throw node.misfit }
-        return Value(rows: places.map { given[$0] })
+        guard !places.isEmpty, places.allSatisfy(operand.indices.contains) else { throw node.mismatchError }
+        return Value(rows: places.map { operand[$0] })
     }
 
-    /// Texts, and codes that float32 cannot hold, become 1, 2, … in the model's order.
+    /// Maps class indices to values. String labels, and codes that float32 cannot hold, become 1, 2, … in the
+    /// model's order.
     private mutating func label(at place: [Int], among labels: [String], areTexts: Bool) throws -> Value {
         guard labels.count <= OutputClass.maxCount else {
             throw ModelError(
-                "it has \(labels.count) classes, and the limit is \(OutputClass.maxCount); join some")
+                "it has \(labels.count) classes, and the limit is \(OutputClass.maxCount); merge some classes"
+            )
         }
         guard Set(labels).count == labels.count, place.count == 1 else {
-            throw ModelError.damaged("it has a class twice")
+            throw ModelError.damaged("it has a duplicate class")
         }
         let codes = areTexts ? [] : labels.compactMap { Int($0) }.filter(OutputClass.values.contains)
         let classes =

@@ -1,6 +1,4 @@
-import Mosaic
-
-/// Why a model's file cannot be used, as the end of a sentence.
+/// The reason why a model file cannot be used, worded as the end of an error message.
 public struct ModelError: Error, CustomStringConvertible {
     public let description: String
 
@@ -11,54 +9,55 @@ public struct ModelError: Error, CustomStringConvertible {
     static let unreadable = Self("it is not ONNX, or it is damaged; export it with skl2onnx or onnxmltools")
 }
 
-/// A message of Protocol Buffers, read in place: a forest has a text for each of its millions of nodes, which
-/// generated code would turn into as many objects.
+/// A Protocol Buffers message of an ONNX file, read in place. A forest has a string for each of its millions
+/// of nodes, which generated code would turn into as many objects.
 struct OnnxMessage {
     let bytes: UnsafeRawBufferPointer
 
-    /// Hands over each value of a field: a number, or else bytes.
+    /// Calls `body` with each value of a field, as a varint or as bytes, until it returns false.
     @inline(__always)
     func forEach(_ field: UInt64, _ body: (UInt64, UnsafeRawBufferPointer?) throws -> Bool) throws {
-        var place = 0
-        while place < bytes.count {
-            let tag = try varint(&place)
+        var position = 0
+        while position < bytes.count {
+            let tag = try varint(&position)
+            // The wire type is 0 for a varint, 2 for bytes after their length, and 1 or 5 for 8 or 4 bytes.
             let number: UInt64 =
                 switch tag & 7 {
-                case 0, 2: try varint(&place)
+                case 0, 2: try varint(&position)
                 case 1: 8
                 case 5: 4
                 default: throw ModelError.unreadable
                 }
             var content: UnsafeRawBufferPointer?
             if tag & 7 != 0 {
-                guard number <= UInt64(bytes.count - place) else { throw ModelError.unreadable }
+                guard number <= UInt64(bytes.count - position) else { throw ModelError.unreadable }
                 content = UnsafeRawBufferPointer(
-                    start: bytes.baseAddress.map { $0 + place }, count: Int(number))
-                place += Int(number)
+                    start: bytes.baseAddress.map { $0 + position }, count: Int(number))
+                position += Int(number)
             }
             if tag >> 3 == field, try !body(number, content) { return }
         }
     }
 
     @inline(__always)
-    private func varint(_ place: inout Int) throws -> UInt64 {
+    private func varint(_ position: inout Int) throws -> UInt64 {
         var (number, shift): (UInt64, UInt64) = (0, 0)
-        while place < bytes.count, shift < 64 {
-            let byte = bytes[place]
-            (number, shift, place) = (number | UInt64(byte & 127) &<< shift, shift + 7, place + 1)
+        while position < bytes.count, shift < 64 {
+            let byte = bytes[position]
+            (number, shift, position) = (number | UInt64(byte & 127) &<< shift, shift + 7, position + 1)
             if byte < 128 { return number }
         }
         throw ModelError.unreadable
     }
 
     func messages(_ field: UInt64) throws -> [OnnxMessage] {
-        var all: [OnnxMessage] = []
+        var values: [OnnxMessage] = []
         try forEach(field) { _, content in
-            guard let content, all.count < 1 << 16 else { throw ModelError.unreadable }
-            all.append(OnnxMessage(bytes: content))
+            guard let content, values.count < 1 << 16 else { throw ModelError.unreadable }
+            values.append(OnnxMessage(bytes: content))
             return true
         }
-        return all
+        return values
     }
 
     func first(_ field: UInt64) throws -> OnnxMessage? {
@@ -74,42 +73,44 @@ struct OnnxMessage {
 
     func text(_ field: UInt64) throws -> String { try first(field)?.text ?? "" }
 
-    /// Reads whole numbers, packed or not. Those beyond the type become its ends.
+    /// Reads integers, packed or not, and clamps them to the range of the type.
     func integers<Number: FixedWidthInteger>(_ field: UInt64, as _: Number.Type = Int.self) throws -> [Number]
     {
-        var all: [Number] = []
+        var values: [Number] = []
         try forEach(field) { number, content in
-            var place = 0
-            if content == nil { all.append(Number(clamping: Int64(bitPattern: number))) }
-            while let content, place < content.count {
-                all.append(
-                    Number(clamping: Int64(bitPattern: try OnnxMessage(bytes: content).varint(&place))))
+            var position = 0
+            if content == nil { values.append(Number(clamping: Int64(bitPattern: number))) }
+            while let content, position < content.count {
+                values.append(
+                    Number(clamping: Int64(bitPattern: try OnnxMessage(bytes: content).varint(&position))))
             }
             return true
         }
-        return all
+        return values
     }
 
     /// Reads numbers of a fixed size.
     func fixed<Stored: BitwiseCopyable, Number>(_ field: UInt64, _ convert: (Stored) -> Number) throws
         -> [Number]
     {
-        var all: [Number] = []
+        var values: [Number] = []
         let size = MemoryLayout<Stored>.size
         try forEach(field) { _, content in
             guard let content, content.count % size == 0 else { throw ModelError.unreadable }
-            for place in 0..<content.count / size {
-                all.append(convert(content.loadUnaligned(fromByteOffset: place * size, as: Stored.self)))
+            for position in 0..<content.count / size {
+                values.append(
+                    convert(content.loadUnaligned(fromByteOffset: position * size, as: Stored.self)))
             }
             return true
         }
-        return all
+        return values
     }
 
     func floats(_ field: UInt64) throws -> [Double] { try fixed(field) { (stored: Float) in Double(stored) } }
 }
 
-/// A `TensorProto`.
+/// A constant tensor, decoded from an ONNX `TensorProto`. Its fields are 1 dims, 2 data_type, 9 raw_data, 13
+/// external_data, and one list per type: 4 float32, 5 int32, 6 string, 7 int64 and 10 float64.
 struct OnnxTensor {
     var shape: [Int] = []
     var numbers: [Double] = []
@@ -123,23 +124,27 @@ struct OnnxTensor {
         switch try message.integers(2).first {
         case 1: numbers = try message.floats(4) + message.floats(9)
         case 6:
-            numbers = try (message.integers(5) + message.fixed(9) { (own: Int32) in Int(own) }).map {
+            numbers = try (message.integers(5) + message.fixed(9) { (value: Int32) in Int(value) }).map {
                 Double($0)
             }
         case 7:
-            numbers = try (message.integers(7) + message.fixed(9) { (own: Int) in own }).map { Double($0) }
+            numbers = try (message.integers(7) + message.fixed(9) { (value: Int) in value }).map {
+                Double($0)
+            }
         case 8: texts = try message.messages(6).map(\.text)
-        case 11: numbers = try [10, 9].flatMap { try message.fixed($0) { (own: Double) in own } }
+        case 11: numbers = try [10, 9].flatMap { try message.fixed($0) { (value: Double) in value } }
         default: throw ModelError("it has weights of an unsupported type; export it in float32")
         }
         let size = shape.reduce(1.0) { $0 * Double($1) }
         guard shape.allSatisfy({ $0 > 0 }), size == Double(numbers.count + texts.count) else {
-            throw ModelError.damaged("a tensor does not have its size")
+            throw ModelError.damaged("a tensor's data does not match its shape")
         }
     }
 }
 
-/// A `NodeProto`.
+/// An operator of the graph, decoded from a `NodeProto` (1 input, 2 output, 4 op_type, 5 attribute, 7
+/// domain). An attribute has 1 name, one value (2 float, 3 int, 4 string, 5 tensor) or a list (7, 8, 9
+/// likewise).
 struct OnnxNode {
     let name: String
     let inputs, outputs: [String]
@@ -156,7 +161,7 @@ struct OnnxNode {
     func number(_ key: String) throws -> Double? { try attributes[key].map { try $0.floats(2).first ?? 0 } }
     func text(_ key: String) throws -> String? { try attributes[key]?.text(4) }
     func tensor(_ key: String) throws -> OnnxTensor? { try attributes[key]?.first(5).map(OnnxTensor.init) }
-    func places(_ key: String) throws -> [Int32] { try attributes[key]?.integers(8, as: Int32.self) ?? [] }
+    func indices(_ key: String) throws -> [Int32] { try attributes[key]?.integers(8, as: Int32.self) ?? [] }
 
     func numbers(_ key: String) throws -> [Double] {
         try tensor(key + "_as_tensor")?.numbers ?? attributes[key]?.floats(7) ?? []
@@ -169,7 +174,7 @@ struct OnnxNode {
         return (numbers ?? []).prefix(1 << 16).map { "\($0)" }
     }
 
-    var misfit: ModelError { .damaged("the inputs or attributes of \(name) do not fit") }
+    var mismatchError: ModelError { .damaged("the inputs or attributes of \(name) do not fit") }
 
     func unsupported(_ what: String) -> ModelError {
         ModelError("it uses \(name) \(what), which is not supported")

@@ -1,4 +1,4 @@
-public import Mosaic
+public import Requests
 import Synchronization
 
 /// Evaluates a model, and finds the features whose values miss all thresholds of its trees. That is the
@@ -11,14 +11,14 @@ public final class ThresholdProbe: ModelEvaluator {
     }
 
     private let model: Model
-    private let seen = Mutex<[Int: ClosedRange<Double>]>([:])
+    private let rangeOfRow = Mutex<[Int: ClosedRange<Double>]>([:])
 
     public init(_ model: Model) { self.model = model }
 
     /// Whether the model has any trees.
     public var hasThresholds: Bool { !model.program.splits.isEmpty }
 
-    /// Computes what the model does, and records the ranges of the features.
+    /// Evaluates the model and records the ranges of the features.
     public func evaluate(
         _ arguments: [UnsafePointer<Float>], into wanted: [(result: Int, plane: UnsafeMutablePointer<Float>)],
         count: Int
@@ -28,20 +28,21 @@ public final class ThresholdProbe: ModelEvaluator {
                 let values = UnsafeBufferPointer(start: rows + row * stride, count: pixels).lazy.filter(
                     \.isFinite)
                 guard let low = values.min(), let high = values.max() else { continue }
-                seen.withLock { seen in for end in [low, high] { seen[row].include(end) } }
+                rangeOfRow.withLock { rangeOfRow in for end in [low, high] { rangeOfRow[row].include(end) } }
             }
         }
     }
 
-    /// A small sample may be all water or all forest, so a near miss does not count.
+    /// The features that are far outside their thresholds. A near miss does not count, because a small sample
+    /// may be all water or all forest.
     public var misses: [Miss] {
-        seen.withLock { $0 }.sorted { $0.key < $1.key }.compactMap { row, values in
+        rangeOfRow.withLock { $0 }.sorted { $0.key < $1.key }.compactMap { row, values in
             guard let (feature, range) = model.program.splits[row], let thresholds = range else { return nil }
             let gap = max(
                 thresholds.lowerBound - values.upperBound, values.lowerBound - thresholds.upperBound)
             let widths = [values, thresholds].map { $0.upperBound - $0.lowerBound }
-            let sizes = [values, thresholds].map { max(abs($0.lowerBound), abs($0.upperBound)) }.sorted()
-            let isOtherScale = sizes[0] > 0 && sizes[1] > 30 * sizes[0]
+            let magnitudes = [values, thresholds].map { max(abs($0.lowerBound), abs($0.upperBound)) }.sorted()
+            let isOtherScale = magnitudes[0] > 0 && magnitudes[1] > 30 * magnitudes[0]
             guard gap > 0, isOtherScale || !widths.contains(0) && gap > widths[0] else { return nil }
             let name =
                 row < model.signature.arguments
