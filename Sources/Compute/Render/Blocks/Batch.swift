@@ -1,11 +1,16 @@
+import Basics
 import CKernels
-import Mosaic
+import Formats
+import Plans
+import Platform
+import Requests
 import Synchronization
 import Threads
 
-/// Blocks of a task that are rendered together, and what their sweeps have in common.
+/// A group of a task's output blocks that are rendered together. It holds the state that all sweeps (passes
+/// over the scenes) share, and evaluates stages of the computation graph for these blocks.
 final class Batch: Sendable {
-    /// A row of a stage's source.
+    /// One input plane of a stage, such as one date of a time series.
     enum Row: Sendable {
         case whole(PooledPlane<Float>)
         case packed(SeriesStore.Plane)
@@ -13,37 +18,39 @@ final class Batch: Sendable {
 
     struct Totals {
         var reads = SourceReads()
-        /// Scenes that were looked at, for each block anew.
+        /// The number of scenes read, summed over the blocks.
         var scenes = 0
-        /// Why no pixel of the batch can be trusted.
+        /// The errors that invalidate every pixel of the batch.
         var faults: [RasterError] = []
     }
 
-    /// Steps of arithmetic that a thread takes in one go, about: a few milliseconds.
-    private static let costAtOnce = 1 << 26
+    /// The approximate number of operations in a thread's unit of work, which takes a few milliseconds.
+    private static let costPerSlice = 1 << 26
 
     let blocks: [PixelWindow]
-    /// Of a single block, where only these are wanted.
+    /// The rows to compute, if only a part of a single block is needed.
     let rows: Range<Int>?
+    /// For each block, the pixels to compute if only a few are needed, or nil for all.
+    let sparse: [SparsePixels?]
     let task: MosaicTask
-    /// Windows that want no more of a scene once these blocks have it.
-    let served: [PixelWindow]
+    /// The windows that no longer need a scene once this batch has read it.
+    let finishedWindows: [PixelWindow]
     let memory: TaskMemory
     let context: RenderContext
     let pool: BufferPool
-    /// For each block, the layers that formulas name.
+    /// For each block, the auxiliary rasters that formulas refer to by name.
     let layers: [Result<[String: PooledPlane<Float>], RasterError>]
-    /// Empty where they could not be read; `totals` has the reason.
+    /// The trained models. If they cannot be loaded, this is empty and `totals` has the error.
     let models: ModelEvaluators
     private let state = Mutex(Totals())
 
     init(
-        _ blocks: [PixelWindow], rows: Range<Int>?, of task: MosaicTask, served: [PixelWindow],
-        layers names: [String],
+        _ blocks: [PixelWindow], rows: Range<Int>?, sparse: [SparsePixels?], of task: MosaicTask,
+        finishedWindows: [PixelWindow], layers names: [String],
         _ memory: TaskMemory, _ context: RenderContext, pool: BufferPool
     ) {
-        (self.blocks, self.rows) = (blocks, rows)
-        (self.task, self.served) = (task, served)
+        (self.blocks, self.rows, self.sparse) = (blocks, rows, sparse)
+        (self.task, self.finishedWindows) = (task, finishedWindows)
         (self.memory, self.context) = (memory, context)
         self.pool = pool
         let loaded = Result { try context.models() }
@@ -73,31 +80,30 @@ final class Batch: Sendable {
         }
     }
 
-    /// Gives up all pixels of the batch.
+    /// Marks all pixels of the batch as failed.
     func fail(_ error: any Error) {
         let fault = RasterError(error)
         state.withLock { if !$0.faults.contains(fault) { $0.faults.append(fault) } }
     }
 
-    /// The pixels of a block that are computed; they begin with a group.
+    /// Returns the pixels of a block to compute. The range starts at a multiple of `ARB_GROUP`.
     func pixels(of block: Int) -> Range<Int> {
         let (rows, width) = (rows ?? 0..<blocks[block].height, blocks[block].width)
         return rows.lowerBound * width / Int(ARB_GROUP) * Int(ARB_GROUP)..<rows.upperBound * width
     }
 
-    /// nil where the layer could not be read; `layers` has the reason.
+    /// Returns nil if the layer could not be read; `layers` has the reason.
     func layer(_ name: String?, of block: Int) -> PooledPlane<Float>? {
         name.flatMap { try? layers[block].get()[$0] }
     }
 
-    /// A store for so many bytes of each pixel.
+    /// Creates a series store with `pixelBytes` for each pixel.
     func store(pixelBytes: Int, ownBytes: Int) -> SeriesStore {
-        let (resources, all) = (
-            context.resources, blocks.indices.reduce(0) { $0 + (pixels(of: $1).count + 63) / 64 * 64 }
-        )
+        let resources = context.resources
+        let pixelCount = blocks.indices.reduce(0) { $0 + (pixels(of: $1).count + 63) / 64 * 64 }
         return SeriesStore(
-            bytes: all * pixelBytes, ownBytes: ownBytes,
-            limit: resources.seriesBytes - memory.borrowedResultBytes(pixels: all), resources.series,
+            bytes: pixelCount * pixelBytes, ownBytes: ownBytes,
+            limit: resources.seriesBytes - memory.borrowedResultBytes(pixels: pixelCount), resources.series,
             resources.spill)
     }
 
@@ -105,9 +111,9 @@ final class Batch: Sendable {
     ///
     /// - Parameter given: the rows of a source in a block.
     /// - Returns: for each block the planes of the stage's targets; nil when it was cancelled.
-    func compute(_ stage: GraphStage, while goesOn: () -> Bool, given: (_ block: Int, _ node: Int) -> [Row?])
-        -> [[Int: PooledPlane<Float>]]?
-    {
+    func compute(
+        _ stage: GraphStage, while shouldContinue: () -> Bool, given: (_ block: Int, _ node: Int) -> [Row?]
+    ) -> [[Int: PooledPlane<Float>]]? {
         guard !stage.targets.isEmpty else { return blocks.map { _ in [:] } }
         let sources = blocks.indices.map { block in
             stage.sources.map {
@@ -120,12 +126,12 @@ final class Batch: Sendable {
             }
         }
         let bytes = 4 * stage.sources.reduce(1) { $0 + $1.rows }
-        let size = max(
-            64, min(Self.costAtOnce / max(1, stage.cost), SeriesMemory.sliceBytes / bytes) / 64 * 64)
+        let slicePixels = max(
+            64, min(Self.costPerSlice / max(1, stage.cost), SeriesMemory.sliceBytes / bytes) / 64 * 64)
         let slices = blocks.indices.flatMap { block in
-            let own = pixels(of: block)
-            return stride(from: own.lowerBound, to: own.upperBound, by: size).map {
-                (block, $0..<min($0 + size, own.upperBound))
+            let range = pixels(of: block)
+            return stride(from: range.lowerBound, to: range.upperBound, by: slicePixels).map {
+                (block, $0..<min($0 + slicePixels, range.upperBound))
             }
         }
         let compute = { @Sendable [self] (number: Int) in
@@ -137,7 +143,8 @@ final class Batch: Sendable {
                 }
             } catch { fail(error) }
         }
-        guard context.resources.cores.share(slices.count, while: { _ in goesOn() }, compute) else {
+        guard context.resources.cores.parallelFor(slices.count, while: { _ in shouldContinue() }, compute)
+        else {
             return nil
         }
         return planes.map { Dictionary(uniqueKeysWithValues: zip(stage.targets, $0)) }

@@ -1,73 +1,82 @@
+import Basics
 import CKernels
-import Mosaic
+import Formats
+import Plans
+import Platform
+import Requests
 import Threads
 
-/// Takes the blocks of a batch through the graph of their task (Engine.md).
+/// Evaluates a task's computation graph for a batch of output blocks (Engine.md). It runs sweeps (passes over
+/// the scenes), separately for each time step if the job resamples in time.
 struct BatchRendering: Sendable {
-    /// One for each step of the graph.
+    /// The result slot of each time step.
     let slots: [StepSlot]
     private let batch: Batch
     private let task: TaskGraph
     private let ahead: ReadAhead?
 
-    /// - Parameter ahead: fetches from servers what sweeps read.
+    /// - Parameter ahead: prefetches the remote data that the sweeps will read.
     init(_ batch: Batch, _ task: TaskGraph, ahead: ReadAhead?) {
         (self.batch, self.task) = (batch, task)
         self.ahead = batch.context.plan.readsBySweep(batch.task) ? ahead : nil
         let keys = task.steps.map {
-            StepCache.Key(zone: batch.task.zone, blocks: batch.blocks, rows: batch.rows, step: $0.name)
+            StepCache.Key(zone: batch.task.zone, blocks: batch.blocks, rows: batch.rows, step: $0.cacheKey)
         }
         slots = batch.context.steps?.slots(for: keys) ?? keys.map { _ in StepSlot() }
     }
 
-    /// - Parameter goesOn: asked often with the share that is done; false cancels.
-    /// - Returns: a picture for each block, which the caller gives back; nil when it was cancelled.
-    func pictures(goesOn: (Double) -> Bool) -> [BlockPicture]? {
-        let made = if let stage = task.overSteps { bySteps(stage, goesOn) } else { bySweeps(goesOn) }
+    /// - Parameter shouldContinue: is called often with the completed fraction; returning false cancels.
+    /// - Returns: the rendered blocks, which the caller must recycle, or nil if rendering was cancelled.
+    func renderBlocks(shouldContinue: (Double) -> Bool) -> [RenderedBlock]? {
+        let blockValues =
+            if let stage = task.overSteps { renderTimeSteps(stage, shouldContinue) } else {
+                renderSweeps(shouldContinue)
+            }
         let faults = batch.totals.faults
-        return made?.enumerated().map { block, values in
-            let ofLayers: [RasterError] =
+        return blockValues?.enumerated().map { block, values in
+            let layerErrors: [RasterError] =
                 if case .failure(let error) = batch.layers[block] { [error] } else { [] }
             let planes = zip(task.graph.outputs, task.outputReasons).map { output, reasons in
-                guard faults.isEmpty, ofLayers.isEmpty || output.isComposite else {
+                guard faults.isEmpty, layerErrors.isEmpty || output.isComposite else {
                     return FinishedPlane(
                         depth: output.planes.count, unreadable: batch.blocks[block].count,
                         provenance: output.provenance != nil, from: batch.pool)
                 }
                 return FinishedPlane(
-                    output, of: values.planes, reasons.map { values.reasons[$0] }, from: batch.pool)
+                    output, of: values.planes, reasons.map { values.reasons[$0] },
+                    sparse: batch.sparse[block], from: batch.pool)
             }
-            return BlockPicture(planes: planes, failures: faults + ofLayers + values.failures)
+            return RenderedBlock(planes: planes, failures: faults + layerErrors + values.failures)
         }
     }
 
-    private func bySweeps(_ goesOn: (Double) -> Bool) -> [BlockValues]? {
-        var made: [[BlockValues]] = []
+    private func renderSweeps(_ shouldContinue: (Double) -> Bool) -> [BlockValues]? {
+        var sweepResults: [[BlockValues]] = []
         for (sweep, _) in task.sweeps {
-            let scout = sweep.stopsEarly ? nil : scout([sweep])
-            defer { scout?.end() }
-            // One that goes ahead of another is short beside it.
-            let weight = made.count == task.sweeps.count - 1 ? 1.0 : 0
+            let prefetch = sweep.stopsEarly ? nil : prefetch([sweep])
+            defer { prefetch?.end() }
+            // Only the last sweep reports progress, because earlier ones are much shorter.
+            let weight = sweepResults.count == task.sweeps.count - 1 ? 1.0 : 0
             let values = SweepRendering(sweep, over: batch).run(
-                finished: { scout?.finished($0) }, goesOn: { goesOn($0 * weight) })
+                finished: { prefetch?.finished($0) }, shouldContinue: { shouldContinue($0 * weight) })
             guard let values else { return nil }
-            made.append(values)
+            sweepResults.append(values)
         }
         let numbers = task.sweeps.flatMap(\.reasons)
         return batch.blocks.indices.map { block in
-            let own = made.map { $0[block] }
+            let results = sweepResults.map { $0[block] }
             return BlockValues(
-                planes: own.reduce(into: [:]) { $0.merge($1.planes) { $1 } },
-                reasons: zip(numbers, own.flatMap(\.reasons)).sorted { $0.0 < $1.0 }.map(\.1),
-                failures: own.flatMap(\.failures))
+                planes: results.reduce(into: [:]) { $0.merge($1.planes) { $1 } },
+                reasons: zip(numbers, results.flatMap(\.reasons)).sorted { $0.0 < $1.0 }.map(\.1),
+                failures: results.flatMap(\.failures))
         }
     }
 
-    private func bySteps(_ stage: GraphStage, _ goesOn: (Double) -> Bool) -> [BlockValues]? {
-        // A task that has claimed a step may be cancelled, and leave it to us.
+    private func renderTimeSteps(_ stage: GraphStage, _ shouldContinue: (Double) -> Bool) -> [BlockValues]? {
+        // Repeat, because another task that has claimed a step may be cancelled before computing it.
         while let slot = slots.first(where: { $0.values == nil }) {
-            guard makeOpenSteps(goesOn) else { return nil }
-            batch.context.resources.cores.resting(slot.wait)
+            guard computeUnclaimedSteps(shouldContinue) else { return nil }
+            batch.context.resources.cores.withIdleCore(slot.wait)
         }
         let steps = Array(zip(task.steps, slots.compactMap(\.values)))
         for fault in steps.flatMap(\.1.faults) { batch.fail(fault) }
@@ -79,7 +88,8 @@ struct BatchRendering: Sendable {
             }
             return rows
         }
-        return batch.compute(stage, while: { goesOn(1) }, given: rows)?.enumerated().map { block, planes in
+        return batch.compute(stage, while: { shouldContinue(1) }, given: rows)?.enumerated().map {
+            block, planes in
             BlockValues(
                 planes: planes, reasons: reasons(of: steps, in: block),
                 failures: steps.flatMap { $1.blocks[block].failures })
@@ -87,39 +97,44 @@ struct BatchRendering: Sendable {
     }
 
     /// - Returns: false when it was cancelled.
-    private func makeOpenSteps(_ goesOn: (Double) -> Bool) -> Bool {
-        let open = slots.indices.filter { slots[$0].isOpen }
-        guard !open.isEmpty else { return goesOn(1) }
-        let sweeps = open.map { task.sweep(of: task.steps[$0]) }
-        let starts = sweeps.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.runs.count) }
-        let scout = scout(sweeps)
-        defer { scout?.end() }
-        @Sendable func make(_ place: Int, _ goesOn: (Double) -> Bool) {
-            let isOurs = slots[open[place]].fill {
-                step(by: sweeps[place], finished: { scout?.finished(starts[place] + $0) }, goesOn)
+    private func computeUnclaimedSteps(_ shouldContinue: (Double) -> Bool) -> Bool {
+        let unclaimed = slots.indices.filter { slots[$0].isOpen }
+        guard !unclaimed.isEmpty else { return shouldContinue(1) }
+        let sweeps = unclaimed.map { task.sweep(of: task.steps[$0]) }
+        let firstRuns = sweeps.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.runs.count) }
+        let prefetch = prefetch(sweeps)
+        defer { prefetch?.end() }
+        @Sendable func computeStep(_ place: Int, _ shouldContinue: (Double) -> Bool) {
+            let didCompute = slots[unclaimed[place]].fill {
+                step(
+                    by: sweeps[place], finished: { prefetch?.finished(firstRuns[place] + $0) }, shouldContinue
+                )
             }
-            for run in starts[place]..<starts[place + 1] where !isOurs { scout?.finished(run) }
+            for run in firstRuns[place]..<firstRuns[place + 1] where !didCompute { prefetch?.finished(run) }
         }
-        // Spare cores take short steps as a whole, and the runs of long ones.
-        guard open.contains(where: { TaskDepth.isDeep(task.steps[$0].name.scenes) }) else {
-            return batch.context.resources.cores.share(
-                open.count, while: { goesOn(Double($0) / Double(open.count)) }, { make($0) { _ in true } })
+        // Spare cores take whole time steps if all are short. Otherwise they share the scenes of each step.
+        guard unclaimed.contains(where: { TaskDepth.isDeep(task.steps[$0].cacheKey.scenes) }) else {
+            return batch.context.resources.cores.parallelFor(
+                unclaimed.count, while: { shouldContinue(Double($0) / Double(unclaimed.count)) },
+                { computeStep($0) { _ in true } })
         }
-        return open.indices.allSatisfy { place in
-            make(place) { goesOn((Double(place) + $0) / Double(open.count)) }
-            return goesOn(Double(place + 1) / Double(open.count))
+        return unclaimed.indices.allSatisfy { place in
+            computeStep(place) { shouldContinue((Double(place) + $0) / Double(unclaimed.count)) }
+            return shouldContinue(Double(place + 1) / Double(unclaimed.count))
         }
     }
 
     private func step(
-        by sweep: Sweep, finished: @escaping @Sendable (Int) -> Void, _ goesOn: (Double) -> Bool
+        by sweep: Sweep, finished: @escaping @Sendable (Int) -> Void, _ shouldContinue: (Double) -> Bool
     ) -> StepValues? {
         let (rendering, nodes) = (SweepRendering(sweep, over: batch), task.stepNodes)
-        guard let made = rendering.run(finished: finished, goesOn: goesOn) else { return nil }
+        guard let sweepResults = rendering.run(finished: finished, shouldContinue: shouldContinue) else {
+            return nil
+        }
         let store = batch.store(
             pixelBytes: 4 * nodes.count + sweep.reasons.count,
             ownBytes: batch.context.plan.readsBySweep(batch.task) ? 0 : .max)
-        let blocks = made.enumerated().map { number, values in
+        let blocks = sweepResults.enumerated().map { number, values in
             var block = StepValues.Block(failures: values.failures)
             let pixels = batch.pixels(of: number)
             do {
@@ -134,7 +149,7 @@ struct BatchRendering: Sendable {
             } catch { batch.fail(error) }
             return block
         }
-        // Other tasks take these values without opening the files.
+        // Other tasks reuse these values without opening the files, so record changed files as errors here.
         let changed = batch.context.steps == nil ? [] : rendering.reads.changedFiles
         return StepValues(store: store, blocks: blocks, faults: batch.totals.faults + changed)
     }
@@ -157,10 +172,10 @@ struct BatchRendering: Sendable {
         }
     }
 
-    /// Fetches from servers what the runs of some sweeps read, numbered through all of them.
-    private func scout(_ sweeps: [Sweep]) -> ReadAhead.Errand? {
+    /// Starts prefetching for some sweeps, whose runs are numbered consecutively.
+    private func prefetch(_ sweeps: [Sweep]) -> ReadAhead.PrefetchSession? {
         guard let ahead else { return nil }
-        let fetched = Set(batch.context.scenesAhead(of: batch.task))
+        let fetched = Set(batch.context.prefetchedScenes(of: batch.task))
         let steps = sweeps.flatMap { sweep in
             sweep.runs.map { run in
                 let choices = run.scenes.flatMap(\.scene.reasons).map {

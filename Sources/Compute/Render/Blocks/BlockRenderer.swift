@@ -1,112 +1,141 @@
-import Mosaic
+import Basics
+import Formats
+import Plans
+import Platform
+import Projection
+import Requests
 
-/// Renders the blocks of one task after the other, batch by batch, and cuts them to the clip. One worker's.
+/// Renders the output blocks of tasks in batches, and applies the clip. Each worker thread has one.
 final class BlockRenderer {
     let context: RenderContext
-    /// Memory of planes, for one block after the other.
+    /// Recycles pixel buffers from block to block.
     let pool: BufferPool
     private let clip: ClipMask?
     private let ahead: ReadAhead?
-    /// That of the last batch, which the next one mostly has, too.
-    private var known: (task: MosaicTask, scenes: [Int], graph: TaskGraph, memory: TaskMemory)?
-    /// The steps of the last task's batches: they stay in the cache for the next period of the place.
+    /// The computation graph of the last batch, which the next one can usually reuse.
+    private var lastGraph: (task: MosaicTask, scenes: [Int], graph: TaskGraph, memory: TaskMemory)?
+    /// Keeps the time steps of the last task cached for the next period of the same window.
     private var heldSteps: [[PixelWindow]: [StepSlot]] = [:]
-    /// Since `takeReads`.
+    /// The reads since the last call of `takeReads`.
     private var reads = SourceReads()
     /// Blocks rendered so far, and scenes read for them.
     private var counts = (blocks: 0, scenes: 0)
-    /// Scenes that a block has read on the average, at least 1.
+    /// The average number of scenes read per block, at least 1.
     var scenesPerBlock: Double { max(1, Double(counts.scenes) / Double(max(1, counts.blocks))) }
 
-    /// - Parameter ahead: fetches from servers what the sweeps of deep tasks read.
+    /// - Parameter ahead: prefetches remote data for tasks with many scenes.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     init(_ context: RenderContext, ahead: ReadAhead? = nil) throws {
         let plan = context.plan
         (self.context, self.ahead) = (context, ahead)
         clip = try plan.rules.clip.map { try ClipMask(geoJSON: $0, grid: plan.grid) }
-        // The level above a task and the next, a row of blocks of palette indices, and a block's planes.
-        let (task, edge) = (plan.taskEdge, MosaicPlan.blockEdge)
+        // The pool holds two overview levels, a row of blocks of palette indices, and one block's planes.
+        let (task, edge) = (plan.taskEdge, Grid.blockEdge)
         let planes = max(plan.indices.count, context.graph.choices.planeCount)
-        // A series comes back to the same place for each period, with all its blocks.
+        // A time series revisits all blocks of a window for each period.
         let pixels = context.steps == nil ? edge * edge : min(task * task, 4 * edge * edge)
         pool = BufferPool(limit: planes * (task * task * 5 / 4 + task * edge + 24 * pixels))
     }
 
-    /// What was read since the last call.
+    /// Returns 1 for each pixel of a window inside the clip, or nil without a clip.
+    func clipMask(of window: PixelWindow) throws -> [UInt8]? { try clip?.plane(window) }
+
+    /// Returns the reads since the last call.
     func takeReads() -> SourceReads {
         defer { reads = SourceReads() }
         return reads
     }
 
-    /// Renders a single block on the calling thread, without borrowing memory. The caller gives the picture
-    /// back.
+    /// Renders a single block on the calling thread, without borrowing memory. The caller recycles the
+    /// result.
     ///
     /// - Parameters:
-    ///   - task: the block's; nil where it has none.
-    ///   - rows: of the block; the others may be left without a value.
-    func render(_ block: PixelWindow, of task: MosaicTask?, rows: Range<Int>) -> BlockPicture {
+    ///   - task: the task that contains the block, if any.
+    ///   - rows: the rows to compute. The others may be left as nodata.
+    func render(_ block: PixelWindow, of task: MosaicTask?, rows: Range<Int>) -> RenderedBlock {
         let task = task ?? MosaicTask(number: 0, window: block, scenes: [])
         guard
-            let picture = render([block], of: task, served: [block], rows: rows, goesOn: { _ in true })?.first
+            let image = render(
+                [block], of: task, finishedWindows: [block], rows: rows, shouldContinue: { _ in true })?
+                .first
         else {
             preconditionFailure("\(block) was not rendered")
         }
-        return picture
+        return image
     }
 
     /// The graph of a task, with the scenes that touch some of its blocks.
     func graph(of task: MosaicTask, over blocks: [PixelWindow]) -> (graph: TaskGraph, memory: TaskMemory) {
         let (extents, bounds) = (context.plan.extents, blocks.map(context.plan.grid.bounds))
         let scenes = task.scenes.filter { bounds.contains(where: extents[$0].intersects) }
-        if let known, known.task == task, known.scenes == scenes { return (known.graph, known.memory) }
-        if known?.task.window != task.window { heldSteps = [:] }
-        let graph = context.graph.graph(of: task, context.shortcuts, isRead: Set(scenes).contains)
+        if let lastGraph, lastGraph.task == task, lastGraph.scenes == scenes {
+            return (lastGraph.graph, lastGraph.memory)
+        }
+        if lastGraph?.task.window != task.window { heldSteps = [:] }
+        let graph = context.graph.graph(of: task, context.shortcuts, reading: Set(scenes).contains)
         let memory = TaskMemory(graph)
-        known = (task, scenes, graph, memory)
+        lastGraph = (task, scenes, graph, memory)
         return (graph, memory)
     }
 
-    /// Renders the blocks of a batch. The caller gives the pictures back.
+    /// Renders the blocks of a batch. The caller recycles the results.
     ///
     /// - Parameters:
-    ///   - served: windows that are through with the scenes after it.
-    ///   - rows: of a single block, where only these are wanted.
-    ///   - goesOn: asked often with the share that is done; false cancels.
-    /// - Returns: a picture for each block; nil when it was cancelled.
+    ///   - finishedWindows: the windows that no longer need the scenes after this batch.
+    ///   - rows: the rows to compute, if only a part of a single block is needed.
+    ///   - shouldContinue: is called often with the completed fraction; returning false cancels.
+    /// - Returns: an image for each block; nil when it was cancelled.
     func render(
-        _ batch: [PixelWindow], of task: MosaicTask, served: [PixelWindow], rows: Range<Int>? = nil,
-        goesOn: (Double) -> Bool
-    ) -> [BlockPicture]? {
-        let cuts = batch.map { block in Result { try clip?.plane(block) } }
-        let shown = cuts.indices.filter {
-            if case .success(let kept) = cuts[$0] { kept?.contains(1) ?? true } else { false }
+        _ batch: [PixelWindow], of task: MosaicTask, finishedWindows: [PixelWindow], rows: Range<Int>? = nil,
+        shouldContinue: (Double) -> Bool
+    ) -> [RenderedBlock]? {
+        let clipMasks = batch.map { block in Result { try clip?.plane(block) } }
+        let insideClip = clipMasks.indices.filter {
+            if case .success(let inside) = clipMasks[$0] { inside?.contains(1) ?? true } else { false }
         }
-        let blocks = shown.map { batch[$0] }
+        let blocks = insideClip.map { batch[$0] }
         let (graph, memory) = graph(of: task, over: blocks)
-        let own = Batch(
-            blocks, rows: rows, of: task, served: served, layers: graph.graph.layers, memory, context,
+        let sharedState = Batch(
+            blocks, rows: rows, sparse: blocks.map { rows == nil ? sparsePixels(of: $0, task, graph) : nil },
+            of: task, finishedWindows: finishedWindows, layers: graph.graph.layers, memory, context,
             pool: pool)
-        let rendering = BatchRendering(own, graph, ahead: ahead)
-        // A probe looks at one window after the other, and a task may group its blocks anew.
+        let rendering = BatchRendering(sharedState, graph, ahead: ahead)
+        // Release cached steps that would pile up: a pixel probe moves from window to window, and a task may
+        // regroup its blocks into other batches.
         heldSteps = heldSteps.filter { rows == nil && !$0.key.contains(where: batch.contains) }
         if context.steps != nil { heldSteps[batch] = rendering.slots }
-        let made = rendering.pictures(goesOn: goesOn)
-        reads.add(own.totals.reads)
-        counts = (counts.blocks + shown.count, counts.scenes + own.totals.scenes)
-        guard let made else { return nil }
+        let renderedBlocks = rendering.renderBlocks(shouldContinue: shouldContinue)
+        reads.add(sharedState.totals.reads)
+        counts = (counts.blocks + insideClip.count, counts.scenes + sharedState.totals.scenes)
+        guard let renderedBlocks else { return nil }
         return batch.indices.map { number in
-            guard let place = shown.firstIndex(of: number) else { return unreadable(batch[number], for: []) }
-            var picture = made[place]
-            if case .success(let kept?) = cuts[number] {
-                for index in picture.planes.indices { picture.planes[index].cut(to: kept) }
+            guard let place = insideClip.firstIndex(of: number) else {
+                return unreadable(batch[number], for: [])
             }
-            return picture
+            var image = renderedBlocks[place]
+            if case .success(let inside?) = clipMasks[number] {
+                for index in image.planes.indices { image.planes[index].cut(to: inside) }
+            }
+            return image
         }
     }
 
-    /// Decodes what a task is sure to read, the bands of the uppermost scene of each of `windows`, where
-    /// nobody is at it. Neighbours share source blocks: a thread that only read them in its own order would
-    /// wait for the one before it at each block, and leave it nothing to do at the next.
+    /// Returns the few pixels of a block that are needed, or nil to compute all. Only incremental statistics
+    /// can skip pixels; stored series and formulas over time work on whole planes.
+    private func sparsePixels(of block: PixelWindow, _ task: MosaicTask, _ graph: TaskGraph) -> SparsePixels?
+    {
+        guard context.shortcuts.contains(.sparsePixels), let fields = context.plan.fields(of: task),
+            graph.overSteps == nil,
+            graph.sweeps.allSatisfy({ sweep, _ in
+                sweep.storedSeriesRows.isEmpty && sweep.stage.targets.isEmpty
+            })
+        else { return nil }
+        return SparsePixels(block, under: fields)
+    }
+
+    /// Decodes the top scene of each window in advance, and skips blocks that other threads are decoding.
+    /// Neighbouring tasks share source blocks, so threads that only read in order would wait for each other
+    /// at every block.
     func decodeAhead(_ windows: [PixelWindow], scenes: [Int], isCancelled: () -> Bool) {
         guard clip == nil else { return }
         let plan = context.plan
@@ -117,7 +146,7 @@ final class BlockRenderer {
                 do {
                     try observer.decodeAhead(top, in: window, isCancelled: isCancelled)
                 } catch {
-                    // The window's own reading meets this again, marks its pixels and says why.
+                    // Rendering the window will hit the same error and report it.
                     continue
                 }
             }
@@ -125,21 +154,20 @@ final class BlockRenderer {
         }
     }
 
-    /// A window for which no scene was read. What the clip leaves out is outside all the same.
-    func unreadable(_ window: PixelWindow, for failures: [RasterError]) -> BlockPicture {
+    /// Returns a block whose pixels are marked as unreadable, except those outside the clip.
+    func unreadable(_ window: PixelWindow, for failures: [RasterError]) -> RenderedBlock {
         var planes = context.plan.indices.map {
             FinishedPlane(
                 depth: $0.isTrueColour ? 3 : 1, unreadable: window.count,
-                provenance: context.plan.rules.provenance,
-                from: pool)
+                provenance: context.plan.rules.provenance, from: pool)
         }
         do {
-            if let kept = try clip?.plane(window) {
-                for index in planes.indices { planes[index].cut(to: kept) }
+            if let inside = try clip?.plane(window) {
+                for index in planes.indices { planes[index].cut(to: inside) }
             }
         } catch {
-            return BlockPicture(planes: planes, failures: failures + [RasterError(error)])
+            return RenderedBlock(planes: planes, failures: failures + [RasterError(error)])
         }
-        return BlockPicture(planes: planes, failures: failures)
+        return RenderedBlock(planes: planes, failures: failures)
     }
 }

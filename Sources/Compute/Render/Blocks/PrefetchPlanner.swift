@@ -1,16 +1,21 @@
-import Mosaic
+import Basics
+import Files
+import Formats
+import Plans
+import Projection
+import Requests
 
-/// What is read in one go: some scenes in some blocks of the job grid.
+/// A unit of prefetching: the scenes that are read together for some blocks of the output grid.
 struct ReadStep: Sendable {
     let blocks: [PixelWindow]
     let scenes: [Int]
-    /// Numbers of the plan's choices.
+    /// Indices into the plan's `SceneChoices`, which determine the bands to read.
     let choices: [Int]
-    /// How many of the scenes a block reads: the others only if these leave holes.
+    /// How many scenes to prefetch per block. Further scenes are read only if these leave gaps.
     var depth = Int.max
 }
 
-/// Finds which bytes of servers' files a plan's tasks are going to read. One thread's.
+/// Finds the byte ranges of remote files that a plan's tasks will read. It is not thread-safe.
 final class PrefetchPlanner {
     private let observer: SceneObserver
     private let clip: ClipMask?
@@ -24,17 +29,15 @@ final class PrefetchPlanner {
         clip = try plan.rules.clip.map { try ClipMask(geoJSON: $0, grid: plan.grid) }
     }
 
-    /// What a task reads.
+    /// Returns the blocks and scenes that a task reads.
     ///
     /// - Parameters:
-    ///   - scenes: some of the task's; nil: all.
-    ///   - depth: how many scenes a block reads where the uppermost value counts.
+    ///   - scenes: a subset of the task's scenes, or nil for all.
+    ///   - depth: how many scenes a block is expected to read if the first valid value wins.
     func step(of number: Int, scenes: [Int]? = nil, depth: Int) -> ReadStep {
         let (plan, task) = (observer.plan, observer.plan.tasks[number])
         let blocks = plan.blocks(of: task).filter { block in
-            guard let clip, let kept = try? clip.plane(block) else {
-                return true
-            }
+            guard let clip, let kept = try? clip.plane(block) else { return true }
             return kept.contains(1)
         }
         return ReadStep(
@@ -51,44 +54,42 @@ final class PrefetchPlanner {
             let bands =
                 [plan.rules.mask == .none ? nil : scene.classification] + names.map { scene.bands[$0] }
             return bands.compactMap { $0?.chunks == nil ? $0?.file : nil }.filter {
-                ServerRange.isAtServer($0.address) || sources.isOnPeer($0)
+                Location($0.address).isAtServer || sources.isOnPeer($0)
             }
         }
     }
 
-    /// The parts that a step reads, in the order of their use.
+    /// Returns the byte ranges that a step reads, in the order of their use.
     func parts(of step: ReadStep) -> [ServerRange] {
         parts(of: step) { number, window in
             let scene = try observer.prepare(number)
             var parts = try classParts(of: number, window)
             let visible = try observer.visibleBands(
-                of: number, in: window, for: step.choices, isPatient: false)
+                of: number, in: window, for: step.choices, waitsForMask: false)
             for band in visible.compactMap({ scene.bands[$0] }) {
                 let cells = try observer.sampler.samples(
                     of: band.grid, for: window, band.band.resampling(observer.plan.rules.resampling))
                 guard let wanted = cells.map(band.samples) else { continue }
-                parts += try observer.reader.partsAhead(band.band, wanted.intersection(band.band.grid.window))
+                parts += try observer.reader.rangesToPrefetch(
+                    band.band, wanted.intersection(band.band.grid.window))
             }
             return parts
         }
     }
 
-    /// Of these, the parts of classifications. Once they are here, `parts` leaves out what they hide.
+    /// Returns the ranges of the classification bands. Once they are cached, `parts` omits masked blocks.
     func classParts(of step: ReadStep) -> [ServerRange] { parts(of: step, classParts) }
 
-    /// - Parameter found: what a block of the job grid reads of a scene. The block's own reading meets all
-    ///   trouble again, marks its pixels and says why.
-    private func parts(of step: ReadStep, _ found: (Int, PixelWindow) throws -> [ServerRange])
+    /// - Parameter findRanges: returns the ranges of a scene for a block. Errors are ignored, because
+    ///   rendering will hit and report them.
+    private func parts(of step: ReadStep, _ findRanges: (Int, PixelWindow) throws -> [ServerRange])
         -> [ServerRange]
     {
         defer { _ = observer.reader.takeReads() }
-        var known: Set<ServerRange> = []
+        var seenRanges: Set<ServerRange> = []
         return step.blocks.flatMap { window in
             scenes(of: step, in: window).flatMap { scene in
-                guard let parts = try? found(scene, window) else {
-                    return [ServerRange]()
-                }
-                return parts.filter { known.insert($0).inserted }
+                ((try? findRanges(scene, window)) ?? []).filter { seenRanges.insert($0).inserted }
             }
         }
     }
@@ -104,6 +105,6 @@ final class PrefetchPlanner {
             let wanted = try observer.sampler.samples(
                 of: band.grid, for: observer.masks.reach(of: window), nil)
         else { return [] }
-        return try observer.reader.partsAhead(band, wanted.intersection(band.grid.window))
+        return try observer.reader.rangesToPrefetch(band, wanted.intersection(band.grid.window))
     }
 }

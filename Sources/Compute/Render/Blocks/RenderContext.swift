@@ -1,20 +1,23 @@
+public import Formats
 import Foundation
-public import Mosaic
+public import Plans
+import Platform
+import Requests
 import Synchronization
 public import Threads
 
-/// What a process lends to tasks of many dates beyond their worker.
+/// The spare cores, memory and disk space that tasks with long time series can borrow from the process.
 public struct RenderResources: Sendable {
     public let cores: Cores
     public let series: SeriesMemory
-    /// Bytes of `series` that may be lent while a task of this job gets some; a single task gets no more.
+    /// A task of this job may borrow from `series` only while all loans together stay within this many bytes.
     public let seriesBytes: Int
 
-    /// Takes the series for which there is no memory.
+    /// Stores the time series that do not fit in memory.
     let spill: SpillFile
     public let spillFolder: String
 
-    /// - Parameter spillFolder: where series go for which there is no memory; nil: the temporary folder.
+    /// - Parameter spillFolder: the folder of the spill file. The default is the temporary folder.
     public init(
         cores: Cores = Cores(1), series: SeriesMemory = SeriesMemory(), seriesBytes: Int = 0,
         spillFolder: String? = nil
@@ -24,69 +27,79 @@ public struct RenderResources: Sendable {
         spill = SpillFile(in: self.spillFolder)
     }
 
-    /// Borrows so many bytes, or as many as a task gets; its core is spare while it waits.
+    /// Borrows up to `wanted` bytes. Other tasks may use this thread's core while it waits.
     func borrow(_ wanted: Int, isCancelled: () -> Bool) -> Int {
         guard wanted > 0, seriesBytes > 0 else { return 0 }
-        return cores.resting {
+        return cores.withIdleCore {
             series.borrow(
                 series.affordable(min(wanted, seriesBytes)), within: seriesBytes, isCancelled: isCancelled)
         }
     }
 
-    /// For a look at some pixels, on the calling thread.
+    /// The resources for rendering a few pixels on the calling thread.
     static var probing: RenderResources { RenderResources(seriesBytes: 128 << 20) }
 }
 
-/// What all threads share that render one plan.
+/// The state that all threads share while they render one plan.
 public final class RenderContext: Sendable {
+    /// The plan whose pixels are rendered from scenes. In a job with a function, that is the function's
+    /// input.
     public let plan: MosaicPlan
+    /// The plan of the job's own tasks and outputs.
+    let jobPlan: MosaicPlan
+    /// Relates the two plans, if the job has a function.
+    public let input: FunctionInput?
     let cache: BlockCache
     let sources: any SourceOpener
     let resources: RenderResources
     let graph: PlanGraph
     let shortcuts: Shortcuts
-    /// nil where periods share no steps.
+    /// The cache of time steps, or nil if periods share none.
     let steps: StepCache?
-    /// Whether bands are read even where the classification hides all that is wanted of a scene.
-    private let readsHidden: Bool
-    /// Of a zone's context: that of the plan.
-    private let whole: RenderContext?
-    private let loaded = PlanModels()
-    private let idle = Mutex(Idle())
+    /// Whether bands are read even where all needed pixels of a scene are masked.
+    private let readsMaskedPixels: Bool
+    /// The context of the whole plan, if this one is for a zone.
+    private let parent: RenderContext?
+    private let planModels = PlanModels()
+    private let idleObservers = Mutex(Idle())
 
-    /// Observers with their open files, that no thread uses now. `@unchecked` stands for what `withObserver`
-    /// does: one thread at a time has an observer, which the compiler cannot see through a list.
+    /// The unused observers, with their open files. `@unchecked` is safe because `withObserver` lends each to
+    /// one thread at a time.
     private struct Idle: @unchecked Sendable { var observers: [SceneObserver] = [] }
 
-    /// - Parameter sources: says how files are read here.
+    /// - Parameter sources: decides how this process reaches the files.
     public init(
         plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourceLocations(),
-        resources: RenderResources = RenderResources(), shortcuts: Shortcuts = .all, readsHidden: Bool = false
+        resources: RenderResources = RenderResources(), shortcuts: Shortcuts = .all,
+        readsMaskedPixels: Bool = false
     ) {
+        (jobPlan, input) = (plan, FunctionInput(of: plan))
+        let plan = input?.plan ?? plan
         (self.plan, self.cache, self.sources) = (plan, cache, sources)
-        (self.resources, self.readsHidden, whole) = (resources, readsHidden, nil)
+        (self.resources, self.readsMaskedPixels, parent) = (resources, readsMaskedPixels, nil)
         (graph, self.shortcuts) = (PlanGraph(plan), shortcuts)
         steps = plan.sharesSteps && shortcuts.contains(.sharedSteps) ? StepCache() : nil
     }
 
-    private init(_ whole: RenderContext, zone: Int) {
-        (plan, cache, sources) = (whole.plan.zone(zone), whole.cache, whole.sources)
-        (resources, readsHidden, self.whole) = (whole.resources, whole.readsHidden, whole)
-        (graph, shortcuts, steps) = (whole.graph, whole.shortcuts, whole.steps)
+    private init(_ parent: RenderContext, zone: Int) {
+        (plan, cache, sources) = (parent.plan.zone(zone), parent.cache, parent.sources)
+        (resources, readsMaskedPixels, self.parent) = (parent.resources, parent.readsMaskedPixels, parent)
+        (jobPlan, input) = (parent.jobPlan, parent.input)
+        (graph, shortcuts, steps) = (parent.graph, parent.shortcuts, parent.steps)
     }
 
-    /// What renders the tasks of a zone; the context itself for nil.
+    /// Returns the context for the tasks of a zone, or this context for nil.
     func zone(_ number: Int?) -> RenderContext { number.map { RenderContext(self, zone: $0) } ?? self }
 
     deinit {
-        guard whole == nil else { return }
+        guard parent == nil else { return }
         resources.series.trim()
-        if !cache.isProbing { CubeFile.forget(Set(plan.cubeBands.map(\.file.address))) }
+        if !cache.isForPointQuery { CubeFile.forget(Set(plan.cubeBands.map(\.file.address))) }
     }
 
     /// The scenes of a task that are fetched from servers before it begins. A sweep fetches the others
     /// itself.
-    func scenesAhead(of task: MosaicTask) -> [Int] {
+    func prefetchedScenes(of task: MosaicTask) -> [Int] {
         guard plan.readsBySweep(task) else { return task.scenes }
         guard steps != nil, plan.tasks.indices.contains(task.number - 1) else { return [] }
         let before = plan.tasks[task.number - 1]
@@ -95,30 +108,30 @@ public final class RenderContext: Sendable {
         return before.window == task.window && before.zone == task.zone && !TaskDepth.isDeep(new) ? new : []
     }
 
-    /// - Throws: `RasterError` when the file of one cannot be read.
-    func models() throws -> ModelEvaluators { try (whole ?? self).loaded.get(of: plan, from: sources) }
+    /// - Throws: `RasterError` when a model file cannot be read.
+    func models() throws -> ModelEvaluators { try (parent ?? self).planModels.get(of: plan, from: sources) }
 
     /// Replaces the models of the plan.
-    func use(_ models: ModelEvaluators) { loaded.use(models) }
+    func use(_ models: ModelEvaluators) { planModels.use(models) }
 
     /// Loads the models ahead of the first pixel. Rendering meets any failure again, and reports it.
     public func loadModels() { _ = Result { try models() } }
 
-    /// Drops what can be read or allocated again. Blocks stay if other plans share the cache.
+    /// Frees what can be read or allocated again. `withBlocks` is false if other plans share the cache.
     public func releaseMemory(withBlocks: Bool) {
-        _ = idle.withLock { exchange(&$0, with: Idle()) }
-        loaded.unload()
+        _ = idleObservers.withLock { exchange(&$0, with: Idle()) }
+        planModels.unload()
         if withBlocks { cache.removeAll() }
     }
 
-    /// Hands `body` an observer that nobody else uses meanwhile.
+    /// Calls `body` with a scene observer that no other thread uses during the call.
     func withObserver<T>(_ body: (SceneObserver) throws -> T) rethrows -> T {
-        let waiting = idle.withLock { Idle(observers: $0.observers.popLast().map { [$0] } ?? []) }
+        let waiting = idleObservers.withLock { Idle(observers: $0.observers.popLast().map { [$0] } ?? []) }
         let observer = waiting.observers.first ?? SceneObserver(plan: plan, cache: cache, sources: sources)
-        (observer.readsHidden, observer.shortcuts) = (readsHidden, shortcuts)
-        observer.models = (whole ?? self).loaded
+        (observer.readsMaskedPixels, observer.shortcuts) = (readsMaskedPixels, shortcuts)
+        observer.models = (parent ?? self).planModels
         let used = Idle(observers: [observer])
-        defer { idle.withLock { $0.observers += used.observers } }
+        defer { idleObservers.withLock { $0.observers += used.observers } }
         return try body(observer)
     }
 }

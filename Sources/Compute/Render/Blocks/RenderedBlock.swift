@@ -1,21 +1,26 @@
+import Basics
 import CKernels
-import Mosaic
+import Plans
+import Platform
+import Requests
 
-/// One index of a block when all scenes are laid: rows × columns of values, reasons and, with provenance,
-/// scenes. True colour has three planes of values, one behind the other.
+/// The finished pixels of one output in one block: their values, their `Reason` codes (valid, or why not) and
+/// optionally their source scenes. True colour has three consecutive planes of values.
 ///
-/// Owns its memory, a pool's, until `giveBack()`.
+/// Its memory comes from a pool, and must be returned with `recycle()`.
 struct FinishedPlane {
-    /// NaN where the reason is not `valid`.
+    /// The values are NaN where the reason is not `valid`.
     let values: UnsafeMutablePointer<Float>
-    /// Planes of values.
+    /// The number of planes in `values`.
     let depth: Int
     let reasons: UnsafeMutablePointer<UInt8>
     let scenes: UnsafeMutablePointer<UInt16>?
     let count: Int
     let pool: BufferPool
-    /// Pixels that the clip leaves out.
-    fileprivate(set) var cutCount = 0
+    /// The number of pixels outside the clip.
+    fileprivate(set) var clippedCount = 0
+    /// Is set if only these pixels were computed.
+    private(set) var sparse: SparsePixels?
 
     init(
         values: UnsafeMutablePointer<Float>, depth: Int, reasons: UnsafeMutablePointer<UInt8>,
@@ -25,14 +30,14 @@ struct FinishedPlane {
         (self.count, self.pool) = (count, pool)
     }
 
-    /// `count` pixels of anything.
+    /// Allocates `count` uninitialised pixels.
     init(depth: Int, count: Int, provenance: Bool, from pool: BufferPool) {
         self.init(
             values: pool.plane(count: depth * count), depth: depth, reasons: pool.plane(count: count),
             scenes: provenance ? pool.plane(count: count) : nil, count: count, pool: pool)
     }
 
-    /// `count` pixels that could not be read.
+    /// Allocates `count` pixels that are marked as unreadable.
     init(depth: Int, unreadable count: Int, provenance: Bool, from pool: BufferPool) {
         self.init(depth: depth, count: count, provenance: provenance, from: pool)
         values.initialize(repeating: .nan, count: depth * count)
@@ -43,51 +48,67 @@ struct FinishedPlane {
     /// Leaves out the pixels where `kept` is 0.
     mutating func cut(to kept: [UInt8]) {
         for pixel in kept.indices where kept[pixel] == 0 {
-            cutCount += 1
+            clippedCount += 1
             for plane in 0..<depth { values[plane * count + pixel] = .nan }
             reasons[pixel] = Reason.outside.rawValue
             scenes?[pixel] = 0
         }
     }
 
-    func giveBack() {
-        pool.give(values, count: depth * count)
-        pool.give(reasons, count: count)
-        if let scenes { pool.give(scenes, count: count) }
+    func recycle() {
+        pool.recycle(values, count: depth * count)
+        pool.recycle(reasons, count: count)
+        if let scenes { pool.recycle(scenes, count: count) }
     }
 }
 
 extension FinishedPlane {
-    /// An output of a graph.
+    /// Assembles an output from the results of its graph nodes.
     ///
     /// - Parameters:
     ///   - nodes: the planes of the output's nodes.
-    ///   - given: the reasons of each of its inputs.
+    ///   - inputReasons: the reasons of each of its inputs.
     init(
-        _ output: OutputGraph.OutputNodes, of nodes: [Int: PooledPlane<Float>], _ given: [PooledPlane<UInt8>],
+        _ output: OutputGraph.OutputNodes, of nodes: [Int: PooledPlane<Float>],
+        _ inputReasons: [PooledPlane<UInt8>],
+        sparse: SparsePixels?,
         from pool: BufferPool
     ) {
         self.init(
-            depth: output.planes.count, count: given[0].count, provenance: output.provenance != nil,
+            depth: output.planes.count, count: inputReasons[0].count, provenance: output.provenance != nil,
             from: pool)
-        let planes = output.planes.map { UnsafePointer(nodes[$0]?.values) }
-        reasons.update(from: given[0].values, count: count)
-        if output.isComposite {
-            for (plane, own) in zip(planes, given) { arb_require_plane(plane, own.values, reasons, count) }
-        } else {
-            for own in given.dropFirst() { arb_join_reasons(own.values, reasons, count) }
-            arb_settle_reasons(planes, depth, reasons, count)
+        self.sparse = sparse
+        let nodeValues = output.planes.map { UnsafePointer(nodes[$0]?.values) }
+        for span in sparse?.spans ?? [0..<count] {
+            let (first, size) = (span.lowerBound, span.count)
+            let (planes, reasons) = (nodeValues.map { $0?.advanced(by: first) }, reasons + first)
+            reasons.update(from: inputReasons[0].values + first, count: size)
+            if output.isComposite {
+                for (plane, input) in zip(planes, inputReasons) {
+                    arb_require_plane(plane, input.values + first, reasons, size)
+                }
+            } else {
+                for input in inputReasons.dropFirst() {
+                    arb_join_reasons(input.values + first, reasons, size)
+                }
+                arb_settle_reasons(planes, depth, reasons, size)
+            }
+            for (place, plane) in planes.enumerated() {
+                arb_blank(plane, reasons, values + place * count + first, size)
+            }
+            if let node = output.provenance {
+                arb_whole_numbers(
+                    nodes[node]?.values.advanced(by: first), reasons, scenes?.advanced(by: first), size)
+            }
         }
-        for (place, plane) in planes.enumerated() { arb_blank(plane, reasons, values + place * count, count) }
-        if let node = output.provenance { arb_whole_numbers(nodes[node]?.values, reasons, scenes, count) }
-        withExtendedLifetime((nodes, given)) {}
+        withExtendedLifetime((nodes, inputReasons)) {}
     }
 }
 
-/// A rendered window: one plane for each index, and why sources could not be read.
-struct BlockPicture {
+/// A rendered block, with one plane for each output and the errors of unreadable sources.
+struct RenderedBlock {
     var planes: [FinishedPlane]
     var failures: [RasterError]
 
-    func giveBack() { for plane in planes { plane.giveBack() } }
+    func recycle() { for plane in planes { plane.recycle() } }
 }

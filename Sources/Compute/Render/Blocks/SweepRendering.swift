@@ -1,35 +1,41 @@
+import Basics
 import CKernels
-import Mosaic
+import Formats
+import Plans
+import Platform
+import Requests
 import Synchronization
 import Threads
 
-/// What has been computed of a block.
+/// The results of the computation graph for one output block.
 struct BlockValues {
-    /// By their nodes.
+    /// The pixel values, keyed by graph node.
     var planes: [Int: PooledPlane<Float>]
     var reasons: [PooledPlane<UInt8>]
-    /// Why scenes could not be read, in their order.
+    /// The read errors in scene order.
     var failures: [RasterError]
 }
 
-/// Reads the scenes of a sweep for the blocks of a batch, on the task's own thread and on those that are lent
-/// to it. A thread takes a run of scenes for all blocks, so its source blocks are decoded once and can be
-/// forgotten at once.
+/// Runs a sweep (one pass over a task's scenes) for a batch of blocks, on the task's thread and on spare
+/// cores. Each thread handles one run (a group of scenes) for all blocks, so source blocks are decoded once
+/// and can be evicted right away.
 final class SweepRendering: Sendable {
-    /// A block while scenes are laid over it.
+    /// The state of a block while scenes are composited into it.
     private struct Block: Sendable {
         let reasons: [PooledPlane<UInt8>]
         let folds: [FoldPlanes]
-        /// The rows of each node that is kept.
+        /// The time series of each graph node whose values must be kept.
         var series: [Int: [Batch.Row?]]
         var failures: [(scene: Int, error: RasterError)] = []
-        /// The run that may add next, where order matters.
-        var turn = 0
-        /// Later runs that had nothing to add.
-        var passed: Set<Int> = []
+        /// The next run to be added, if the order matters.
+        var nextRun = 0
+        /// The runs after `nextRun` that have finished, because they had nothing to add.
+        var finishedRuns: Set<Int> = []
 
         /// Whether each pixel has a value, or cannot get one.
-        var isSettled: Bool { reasons.allSatisfy { arb_any_open(nil, nil, nil, $0.values, $0.count) == 0 } }
+        var needsNoMoreScenes: Bool {
+            reasons.allSatisfy { arb_any_open(nil, nil, nil, $0.values, $0.count) == 0 }
+        }
     }
 
     private let sweep: Sweep
@@ -37,93 +43,98 @@ final class SweepRendering: Sendable {
     private let blocks: [Monitor<Block>]
     private let store: SeriesStore
     private let isOrdered: Bool
-    /// Whether it is the only one to want its source blocks.
+    /// Whether source blocks can be evicted after this sweep has read them.
     private let isLastReader: Bool
-    private let read = Mutex(SourceReads())
+    private let sourceReads = Mutex(SourceReads())
 
     init(_ sweep: Sweep, over batch: Batch) {
         (self.sweep, self.batch) = (sweep, batch)
-        blocks = batch.blocks.map { block in
+        blocks = zip(batch.blocks, batch.sparse).map { block, sparse in
             Monitor(
                 Block(
                     reasons: sweep.reasons.map { _ in
                         PooledPlane(count: block.count, of: Reason.outside.rawValue, from: batch.pool)
                     },
-                    folds: sweep.folds.map { FoldPlanes($0, count: block.count, from: batch.pool) },
-                    series: sweep.kept.mapValues { Array(repeating: nil, count: $0) }))
+                    folds: sweep.folds.map {
+                        FoldPlanes($0, count: block.count, sparse: sparse, from: batch.pool)
+                    },
+                    series: sweep.storedSeriesRows.mapValues { Array(repeating: nil, count: $0) }))
         }
-        store = batch.store(pixelBytes: sweep.seriesBytes, ownBytes: batch.memory.ownBytes)
+        store = batch.store(pixelBytes: sweep.seriesBytes, ownBytes: batch.memory.reservedBytes)
         isOrdered = sweep.folds.contains(where: \.running.isOrdered)
         isLastReader = !sweep.stopsEarly && batch.context.plan.readsBySweep(batch.task)
     }
 
-    /// What it has read so far.
-    var reads: SourceReads { read.withLock { $0 } }
+    /// The reads of this sweep so far.
+    var reads: SourceReads { sourceReads.withLock { $0 } }
 
     /// - Parameters:
     ///   - finished: is told which runs have ended.
-    ///   - goesOn: asked on the calling thread with the share that is done; false cancels.
+    ///   - shouldContinue: asked on the calling thread with the completed fraction; returning false cancels.
     /// - Returns: nil when it was cancelled.
-    func run(finished: @escaping @Sendable (Int) -> Void, goesOn: (Double) -> Bool) -> [BlockValues]? {
-        let lay = { @Sendable [self] (run: Int) in
-            batch.context.withObserver { self.lay(run, by: $0) }
+    func run(finished: @escaping @Sendable (Int) -> Void, shouldContinue: (Double) -> Bool) -> [BlockValues]?
+    {
+        let composite = { @Sendable [self] (run: Int) in
+            batch.context.withObserver { self.composite(run, by: $0) }
             finished(run)
         }
-        func share(_ begun: Int) -> Bool { goesOn(Double(begun) / Double(sweep.runs.count)) }
+        func reportProgress(_ begun: Int) -> Bool { shouldContinue(Double(begun) / Double(sweep.runs.count)) }
         if sweep.stopsEarly {
-            // Which scenes are read at all depends on those before.
+            // Earlier scenes decide whether later ones are read at all.
             for run in sweep.runs.indices {
-                if blocks.allSatisfy({ $0.withLock { $0.isSettled } }) { break }
-                guard share(run) else { return nil }
-                lay(run)
+                if blocks.allSatisfy({ $0.withLock { $0.needsNoMoreScenes } }) { break }
+                guard reportProgress(run) else { return nil }
+                composite(run)
             }
-        } else if !batch.context.resources.cores.share(sweep.runs.count, while: share, lay) {
+        } else if !batch.context.resources.cores.parallelFor(
+            sweep.runs.count, while: reportProgress, composite)
+        {
             return nil
         }
-        let laid = blocks.map { $0.withLock { $0 } }
-        let folded = laid.map { Dictionary(uniqueKeysWithValues: $0.folds.flatMap { $0.finish() }) }
+        let composited = blocks.map { $0.withLock { $0 } }
+        let folded = composited.map { Dictionary(uniqueKeysWithValues: $0.folds.flatMap { $0.finish() }) }
         let computed = batch.compute(
-            sweep.stage, while: { goesOn(1) },
-            given: { laid[$0].series[$1] ?? [folded[$0][$1].map(Batch.Row.whole)] })
+            sweep.stage, while: { shouldContinue(1) },
+            given: { composited[$0].series[$1] ?? [folded[$0][$1].map(Batch.Row.whole)] })
         withExtendedLifetime(store) {}
         return computed?.enumerated().map { block, planes in
             BlockValues(
-                planes: planes.merging(folded[block]) { $1 }, reasons: laid[block].reasons,
-                failures: laid[block].failures.sorted { $0.scene < $1.scene }.map(\.error))
+                planes: planes.merging(folded[block]) { $1 }, reasons: composited[block].reasons,
+                failures: composited[block].failures.sorted { $0.scene < $1.scene }.map(\.error))
         }
     }
 
-    private func lay(_ number: Int, by observer: SceneObserver) {
+    private func composite(_ number: Int, by observer: SceneObserver) {
         let (run, plan) = (sweep.runs[number], batch.context.plan)
-        let arithmetic = sweep.stage(of: run)
+        let passStage = sweep.stage(of: run)
         var count = 0
-        for (block, state) in blocks.enumerated() where !(sweep.stopsEarly && state.withLock { $0.isSettled })
-        {
+        for (block, state) in blocks.enumerated()
+        where !(sweep.stopsEarly && state.withLock { $0.needsNoMoreScenes }) {
             let bounds = plan.grid.bounds(of: batch.blocks[block])
             let scenes = run.scenes.filter { plan.extents[$0.scene.number].intersects(bounds) }
             count += scenes.count
             var planes = observe(scenes, over: block, by: observer)
-            if let arithmetic { compute(arithmetic, &planes, block, observer.scratch) }
+            if let passStage { compute(passStage, &planes, block, observer.scratch) }
             if !planes.isEmpty {
-                add(planes, row: run.row, to: block, turn: isOrdered ? number : nil, observer.scratch)
+                add(planes, row: run.row, to: block, asRun: isOrdered ? number : nil, observer.scratch)
             }
             guard isOrdered else { continue }
             state.change { state in
-                state.passed.insert(number)
-                while state.passed.remove(state.turn) != nil { state.turn += 1 }
+                state.finishedRuns.insert(number)
+                while state.finishedRuns.remove(state.nextRun) != nil { state.nextRun += 1 }
             }
         }
         if isLastReader {
-            // The next task that reads these files comes hundreds of files later.
+            // Close the files, because hundreds of others are read before a task needs these again.
             observer.reader.closeFiles()
-            if batch.rows == nil { observer.reader.releaseBlocks(usedFor: batch.served) }
+            if batch.rows == nil { observer.reader.releaseBlocks(usedFor: batch.finishedWindows) }
         }
         let reads = observer.reader.takeReads()
-        read.withLock { $0.add(reads) }
+        sourceReads.withLock { $0.add(reads) }
         batch.count(reads, scenes: count)
     }
 
-    /// Looks at the scenes of a run. Inputs that pick a scene get each at once.
+    /// Computes the scenes of a run. Inputs that select a scene are updated after each one.
     ///
     /// - Returns: the planes of the other inputs by their nodes, with the scenes merged.
     private func observe(
@@ -131,30 +142,35 @@ final class SweepRendering: Sendable {
     ) -> [Int: UnsafePointer<Float>] {
         let (window, scratch) = (batch.blocks[block], observer.scratch)
         var merged: [Int: UnsafeMutablePointer<Float>] = [:]
-        var taken: [Int: UnsafeMutablePointer<UInt8>] = [:]
+        var filledByPass: [Int: UnsafeMutablePointer<UInt8>] = [:]
         for (number, input) in sweep.graph.inputs.enumerated() where scenes.count > 1 && input.countsPasses {
-            taken[number] = scratch.octets(.taken(number), atLeast: window.count)
-            taken[number]?.update(repeating: 0, count: window.count)
+            filledByPass[number] = scratch.uint8s(.taken(number), atLeast: window.count)
+            filledByPass[number]?.update(repeating: 0, count: window.count)
         }
-        let settled = sweep.stopsEarly ? blocks[block].withLock { $0.reasons } : []
+        let reasonsSoFar = sweep.stopsEarly ? blocks[block].withLock { $0.reasons } : []
+        // Skip pixels only if the task has one scene. Otherwise the gaps that a scene leaves anywhere in the
+        // block decide how the next one is read.
+        let sparse = batch.task.scenes.count == 1 ? batch.sparse[block] : nil
         for (scene, row) in scenes {
             let targets = Set(scene.reasons.map { sweep.reasons[$0] }).sorted().map { number in
                 let input = sweep.graph.inputs[number]
                 let isFirst = input.pick == nil && merged[number] == nil
                 return SceneObserver.Target(
                     number: number, input: input,
-                    settled: UnsafePointer(zip(sweep.reasons, settled).first { $0.0 == number }?.1.values),
-                    taken: taken[number],
-                    destination: isFirst ? scratch.floats(.pass(number), atLeast: window.count) : nil)
+                    settled: UnsafePointer(
+                        zip(sweep.reasons, reasonsSoFar).first { $0.0 == number }?.1.values),
+                    taken: filledByPass[number],
+                    destination: isFirst ? scratch.floats(.pass(number), atLeast: window.count) : nil,
+                    sparse: input.pick == nil ? nil : sparse)
             }
-            let failures = observer.observe(scene.number, in: window, for: targets) { target, found in
-                add(reasons: found.reasons, of: target, scene, to: block)
-                guard let values = found.planes.first else { return }
+            let failures = observer.observe(scene.number, in: window, for: targets) { target, observed in
+                add(reasons: observed.reasons, of: target, scene, to: block)
+                guard let values = observed.planes.first else { return }
                 if target.input.pick != nil {
                     let nodes = sweep.planes[target.number, default: []].map {
-                        ($0.node, found.planes[$0.plane])
+                        ($0.node, observed.planes[$0.plane])
                     }
-                    add(Dictionary(uniqueKeysWithValues: nodes), row: row, to: block, turn: nil, scratch)
+                    add(Dictionary(uniqueKeysWithValues: nodes), row: row, to: block, asRun: nil, scratch)
                 } else if let known = merged[target.number] {
                     arb_fill_gaps(values, known, window.count)
                 } else {
@@ -170,20 +186,24 @@ final class SweepRendering: Sendable {
         return Dictionary(uniqueKeysWithValues: nodes)
     }
 
-    /// Reasons count where no scene gives a value. Pixels that a scene might have decided and could not be
-    /// read for are marked, and never filled by another.
+    /// Merges the reasons why pixels have no value. A pixel that an unreadable scene might have decided is
+    /// marked, and never filled by another scene.
     private func add(
         reasons: UnsafePointer<UInt8>, of target: SceneObserver.Target, _ scene: TaskScene, to block: Int
     ) {
         let keepsValid: Int32 = target.input.pick == .first ? 1 : 0
         blocks[block].withLock { state in
-            for own in scene.reasons where sweep.reasons[own] == target.number {
-                arb_merge_reasons(reasons, state.reasons[own].values, state.reasons[own].count, keepsValid)
+            for index in scene.reasons where sweep.reasons[index] == target.number {
+                for span in target.sparse?.spans ?? [0..<state.reasons[index].count] {
+                    arb_merge_reasons(
+                        reasons + span.lowerBound, state.reasons[index].values + span.lowerBound, span.count,
+                        keepsValid)
+                }
             }
         }
     }
 
-    /// Adds the results of a pass's arithmetic to its planes.
+    /// Evaluates a stage for one satellite pass, and adds its results to `planes`.
     private func compute(
         _ stage: GraphStage, _ planes: inout [Int: UnsafePointer<Float>], _ block: Int, _ scratch: Scratch
     ) {
@@ -197,13 +217,13 @@ final class SweepRendering: Sendable {
         for (node, plane) in zip(stage.targets, results) { planes[node] = UnsafePointer(plane) }
     }
 
-    /// Hands a row of some nodes to the series and the folds that want them.
+    /// Adds one date's planes to the stored time series and to the incremental statistics.
     ///
-    /// - Parameter turn: the number of the run, where it has to wait for those before it.
+    /// - Parameter run: the run's number, if it must wait until the earlier runs have been added.
     private func add(
-        _ planes: [Int: UnsafePointer<Float>], row: Int, to block: Int, turn: Int?, _ scratch: Scratch
+        _ planes: [Int: UnsafePointer<Float>], row: Int, to block: Int, asRun run: Int?, _ scratch: Scratch
     ) {
-        for (node, values) in planes where sweep.kept[node] != nil {
+        for (node, values) in planes where sweep.storedSeriesRows[node] != nil {
             do {
                 let plane = try store.add(values, batch.pixels(of: block), scratch)
                 blocks[block].withLock { $0.series[node]?[row] = .packed(plane) }
@@ -211,7 +231,7 @@ final class SweepRendering: Sendable {
         }
         guard !sweep.folds.isEmpty else { return }
         _ = blocks[block].wait { state -> Bool? in
-            guard state.turn == turn ?? state.turn else { return nil }
+            guard state.nextRun == run ?? state.nextRun else { return nil }
             for fold in state.folds { fold.add(planes, row: row) }
             return true
         }
