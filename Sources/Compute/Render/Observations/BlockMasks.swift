@@ -1,33 +1,36 @@
+import Basics
 import CKernels
-import Mosaic
+import Plans
+import Requests
 
-/// Choices for which the same classes of a scene are hidden.
+/// A cloud mask of one scene, with the scene choices that share it. A `SceneChoice` is a group of outputs
+/// that take each pixel from the same scene.
 struct MaskGroup {
     var choices: [Int]
-    /// nil: nothing is hidden.
+    /// The mask is nil if these choices are not masked.
     var mask: Mask?
-    /// Why the scene's classification could not be read, for those that need it.
+    /// The error if the scene's classification band could not be read.
     var problem: RasterError?
 
     struct Mask {
         let table: [UInt8]
-        /// Whether pixels are means of many samples, so that the class at their centre hides nothing.
+        /// Whether output pixels average many samples, so that samples are masked instead of whole pixels.
         let isAveraged: Bool
-        let samples: HiddenSamples
-        /// The window's pixels: 1 where they are hidden.
+        let samples: SampleMask
+        /// One byte for each pixel of the window, which is 1 if it is masked.
         let plane: UnsafeMutablePointer<UInt8>
-        /// Their classes; rows are `stride` bytes apart.
+        /// The class of each pixel. Rows are `stride` bytes apart.
         let classes: UnsafeMutablePointer<UInt8>
         let stride: Int
     }
 }
 
-/// Makes the masks of a plan's choices from a scene's classification (Clouds.md). One thread's; its planes
-/// last until its next call.
+/// Builds cloud masks from a scene's classification band (Clouds.md). It is not thread-safe, and each call
+/// overwrites the previous masks.
 struct BlockMasks {
     private let rules: RenderRules
     private let sampler: BandSampler
-    /// For each choice.
+    /// The masking rule of each scene choice.
     private let masks: [CloudMask?]
 
     init(_ rules: RenderRules, of choices: SceneChoices, sampler: BandSampler) {
@@ -43,10 +46,10 @@ struct BlockMasks {
         window.widened(by: Int(rules.maskBuffer.rounded(.up)))
     }
 
-    /// Of some choices those for which a classification does not hide the whole window.
+    /// Returns the choices for which the window is not completely masked.
     func visible(_ choices: [Int], in window: PixelWindow, of classification: Band) throws -> [Int] {
-        let classes = sampler.scratch.octets(.plane(3), atLeast: window.count)
-        let hidden = sampler.scratch.octets(.plane(4), atLeast: window.count)
+        let classes = sampler.scratch.uint8s(.plane(3), atLeast: window.count)
+        let hidden = sampler.scratch.uint8s(.plane(4), atLeast: window.count)
         try sampler.sampleClasses(classification, window, into: classes)
         return choices.filter { choice in
             guard let table = masks[choice]?.table else { return true }
@@ -55,7 +58,8 @@ struct BlockMasks {
         }
     }
 
-    /// - Parameter reach: the mask buffer in pixels of the classification.
+    /// Groups the choices by their mask. `reach` is the mask buffer in pixels of the classification, and
+    /// `averaged` has the choices whose pixels each span several pixels of the mask.
     func groups(of choices: [Int], _ scene: Scene, _ window: PixelWindow, reach: Double, averaged: Set<Int>)
         -> [MaskGroup]
     {
@@ -72,10 +76,10 @@ struct BlockMasks {
     private func groups(
         of choices: [Int], _ classification: Band, _ window: PixelWindow, reach: Double, averaged: Set<Int>
     ) throws -> [MaskGroup] {
-        let wide = self.reach(of: window)
-        let halo = window.x - wide.x
-        let classes = sampler.scratch.octets(.plane(3), atLeast: wide.count)
-        try sampler.sampleClasses(classification, wide, into: classes)
+        let widened = self.reach(of: window)
+        let halo = window.x - widened.x
+        let classes = sampler.scratch.uint8s(.plane(3), atLeast: widened.count)
+        try sampler.sampleClasses(classification, widened, into: classes)
         var groups: [MaskGroup] = []
         for choice in choices {
             guard let table = masks[choice]?.table else { continue }
@@ -86,19 +90,19 @@ struct BlockMasks {
                 groups[same].choices.append(choice)
                 continue
             }
-            let plane = sampler.scratch.octets(.plane(4 + groups.count), atLeast: window.count)
+            let plane = sampler.scratch.uint8s(.plane(4 + groups.count), atLeast: window.count)
             if isAveraged {
                 plane.update(repeating: 0, count: window.count)
             } else if halo == 0 {
                 arb_mask_classes(classes, table, plane, window.count)
             } else {
-                grow(classes, table, wide, window, into: plane)
+                grow(classes, table, widened, window, into: plane)
             }
-            let samples = HiddenSamples(classification, table: table, reach: reach)
+            let samples = SampleMask(classification, table: table, reach: reach)
             let mask = MaskGroup.Mask(
                 table: table, isAveraged: isAveraged, samples: samples, plane: plane,
-                classes: classes + halo * wide.width + halo,
-                stride: wide.width)
+                classes: classes + halo * widened.width + halo,
+                stride: widened.width)
             groups.append(MaskGroup(choices: [choice], mask: mask))
         }
         let unmasked = choices.filter { masks[$0] == nil }
@@ -106,14 +110,15 @@ struct BlockMasks {
     }
 
     private func grow(
-        _ classes: UnsafeMutablePointer<UInt8>, _ table: [UInt8], _ wide: PixelWindow, _ window: PixelWindow,
+        _ classes: UnsafeMutablePointer<UInt8>, _ table: [UInt8], _ widened: PixelWindow,
+        _ window: PixelWindow,
         into plane: UnsafeMutablePointer<UInt8>
     ) {
-        let hidden = HiddenSamples.grown(classes, wide, table, by: rules.maskBuffer)
-        let halo = window.x - wide.x
+        let hidden = SampleMask.grown(classes, widened, table, by: rules.maskBuffer)
+        let halo = window.x - widened.x
         for row in 0..<window.height {
             for column in 0..<window.width {
-                plane[row * window.width + column] = hidden[(row + halo) * wide.width + column + halo]
+                plane[row * window.width + column] = hidden[(row + halo) * widened.width + column + halo]
             }
         }
     }

@@ -1,19 +1,19 @@
-import Mosaic
+import Requests
 
-/// Pixels that a band has as 0, where an archive took the added 1000 out of the numbers (Radiometry.md, No
-/// data and zero): no data, or water so clear that nothing comes back.
+/// Decides whether a sample of 0 is nodata or very clear water. The two look alike in Sentinel-2 archives
+/// that have subtracted the offset of 1000 (Radiometry.md, No data and zero).
 ///
-/// An index alone has no value there, but a picture would get holes in clear water. So they count as
-/// reflectance 0 where the other bands are dark, too. At the edge of a swath, where a band ends some pixels
-/// before the others, the land is mostly brighter, and another scene can give the pixel.
+/// A spectral index is nodata there, but a colour image would get holes in clear water. So 0 counts as a
+/// reflectance if the other bands are dark, too. At the edge of a swath, where one band ends a few pixels
+/// early, the land is usually brighter, and another scene can supply the pixel.
 struct DarkPixels {
-    /// Reflectance of another band above which a 0 is no data.
-    private static let darkest: Float = 0.1
+    /// A 0 is nodata if another band has a higher reflectance than this.
+    private static let maxDarkReflectance: Float = 0.1
 
-    /// The other bands, with what their samples mean.
+    /// The other bands, with their scales and offsets.
     let others: [ObservedBand]
 
-    /// Writes the samples of a band with those that count as dark.
+    /// Copies the samples of a band, and replaces nodata with `dark` where the other bands are dark.
     ///
     /// - Parameter dark: the sample whose reflectance is 0.
     func fill(
@@ -29,9 +29,9 @@ struct DarkPixels {
     private func isDark(_ pixel: Int) -> Bool {
         var isSeen = false
         for band in others where !band.samples[pixel].isNaN {
-            let rule = band.radiometry
-            let reflectance = (band.samples[pixel] + Float(rule.offset)) * Float(rule.scale)
-            if reflectance > Self.darkest { return false }
+            let radiometry = band.radiometry
+            let reflectance = (band.samples[pixel] + Float(radiometry.offset)) * Float(radiometry.scale)
+            if reflectance > Self.maxDarkReflectance { return false }
             isSeen = true
         }
         return isSeen

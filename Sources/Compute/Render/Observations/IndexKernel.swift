@@ -1,16 +1,16 @@
 import CKernels
-import Mosaic
+import Requests
 
 /// Computes an index from planes of digital numbers, pixel by pixel (Indices.md, Arithmetic).
 enum IndexKernel {
-    /// What a formula may name beside bands.
-    struct Setting {
+    /// The inputs of a formula other than bands.
+    struct Environment {
         var layers: [String: UnsafePointer<Float>] = [:]
         var date = DateNumbers(secondsSince1970: nil)
         var models: ModelEvaluators = [:]
     }
 
-    private typealias Input = (plane: UnsafeMutablePointer<Float>, rule: Radiometry)
+    private typealias Input = (plane: UnsafeMutablePointer<Float>, scaling: Radiometry)
 
     /// Fills `out` and `reason` for `count` pixels: valid, nodata where an input is NaN, or undefined.
     ///
@@ -19,22 +19,22 @@ enum IndexKernel {
     ///   - radiometry: of each band.
     static func compute(
         _ formula: IndexFormula, planes: [String: UnsafeMutablePointer<Float>],
-        radiometry: [String: Radiometry], setting: Setting = Setting(),
+        radiometry: [String: Radiometry], setting: Environment = Environment(),
         clamp: ClampRule, count: Int, out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
         func plane(_ band: String) -> Input {
-            guard let plane = planes[band], let rule = radiometry[band] else {
+            guard let plane = planes[band], let scaling = radiometry[band] else {
                 preconditionFailure("band \(band) was not read: \(planes.keys.sorted())")
             }
-            return (plane, rule)
+            return (plane, scaling)
         }
         switch formula {
         case .normalisedDifference(let a, let b):
             difference(plane(a), plane(b), from: 0, clamp, count: count, out: out, reason: reason)
         case .reflectance(let bands):
             precondition(bands.count == 1, "a plane of \(bands)")
-            let (samples, rule) = plane(bands[0])
-            reflectance(of: samples, rule, clamp: clamp, count: count, out: out, reason: reason)
+            let (samples, scaling) = plane(bands[0])
+            reflectance(of: samples, scaling, clamp: clamp, count: count, out: out, reason: reason)
         case .program(let program):
             let inputs = program.bands.map(plane)
             run(program, inputs: inputs, setting, clamp: clamp, count: count, out: out, reason: reason)
@@ -44,27 +44,29 @@ enum IndexKernel {
 
     private static func difference(
         _ a: Input, _ b: Input, from start: Int, _ clamp: ClampRule, count: Int,
-        out: UnsafeMutablePointer<Float>,
-        reason: UnsafeMutablePointer<UInt8>
+        out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
-        guard a.rule.keepsSign != true, b.rule.keepsSign != true else {
+        guard a.scaling.keepsSign != true, b.scaling.keepsSign != true else {
             return signedDifference(a, b, from: start, clamp, count: count, out: out, reason: reason)
         }
         // The scale cancels; only bands of different scale are brought to reflectance first.
-        let same = a.rule.scale == b.rule.scale
+        let hasSameScale = a.scaling.scale == b.scaling.scale
         arb_normalised_difference(
-            a.plane + start, b.plane + start, out, reason, count, Float(a.rule.offset), Float(b.rule.offset),
-            same ? 1 : Float(a.rule.scale), same ? 1 : Float(b.rule.scale), clamp == .zero ? 1 : 0)
+            a.plane + start, b.plane + start, out, reason, count, Float(a.scaling.offset),
+            Float(b.scaling.offset),
+            hasSameScale ? 1 : Float(a.scaling.scale), hasSameScale ? 1 : Float(b.scaling.scale),
+            clamp == .zero ? 1 : 0)
     }
 
-    /// The same of numbers that are no reflectance, whose sum may be below zero.
+    /// Computes the normalised difference of values other than reflectances, whose sum may be negative.
     private static func signedDifference(
         _ a: Input, _ b: Input, from start: Int, _ clamp: ClampRule, count: Int,
         out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
         func value(_ input: Input, _ pixel: Int) -> Float {
-            let value = (input.plane[start + pixel] + Float(input.rule.offset)) * Float(input.rule.scale)
-            return value < input.rule.least(clamp) ? 0 : value
+            let value =
+                (input.plane[start + pixel] + Float(input.scaling.offset)) * Float(input.scaling.scale)
+            return value < input.scaling.lowerBound(clamp) ? 0 : value
         }
         for pixel in 0..<count {
             let (x, y) = (value(a, pixel), value(b, pixel))
@@ -77,17 +79,18 @@ enum IndexKernel {
 
     /// (DN + offset) · scale in float32, as a program reads a band.
     private static func reflectance(
-        of samples: UnsafePointer<Float>, _ rule: Radiometry, clamp: ClampRule, count: Int,
+        of samples: UnsafePointer<Float>, _ scaling: Radiometry, clamp: ClampRule, count: Int,
         out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
-        arb_reflectance(samples, Float(rule.offset), Float(rule.scale), rule.least(clamp), out, count)
+        arb_reflectance(
+            samples, Float(scaling.offset), Float(scaling.scale), scaling.lowerBound(clamp), out, count)
         reason.update(repeating: Reason.valid.rawValue, count: count)
         arb_nodata(out, reason, count)
     }
 
-    /// Steps a program over chunks of pixels that stay in the processor's nearest cache.
+    /// Evaluates a formula on chunks of pixels that fit in the L1 cache.
     private static func run(
-        _ program: IndexProgram, inputs: [Input], _ setting: Setting, clamp: ClampRule, count: Int,
+        _ program: IndexProgram, inputs: [Input], _ setting: Environment, clamp: ClampRule, count: Int,
         out: UnsafeMutablePointer<Float>, reason: UnsafeMutablePointer<UInt8>
     ) {
         let chunk = 512
@@ -100,32 +103,33 @@ enum IndexKernel {
             var top = 0
             for operation in program.operations {
                 top += 1 - operation.operands
-                let own = stack + (top - 1) * chunk
+                let slot = stack + (top - 1) * chunk
                 switch operation {
                 case .band(let index):
-                    let (plane, rule) = inputs[index]
+                    let (plane, scaling) = inputs[index]
                     arb_reflectance(
-                        plane + start, Float(rule.offset), Float(rule.scale), rule.least(clamp), own, size)
+                        plane + start, Float(scaling.offset), Float(scaling.scale), scaling.lowerBound(clamp),
+                        slot, size)
                 case .difference(let a, let b):
                     difference(
-                        inputs[a], inputs[b], from: start, clamp, count: size, out: own, reason: reasons)
-                    arb_blank(own, reasons, own, size)
+                        inputs[a], inputs[b], from: start, clamp, count: size, out: slot, reason: reasons)
+                    arb_blank(slot, reasons, slot, size)
                 case .layer(let name):
                     var row = arb_row(values: setting.layers[name], present: nil, empty: .nan)
-                    arb_gather_rows(&row, 1, start, size, own, size)
+                    arb_gather_rows(&row, 1, start, size, slot, size)
                 case .day, .year, .month, .seasonDay:
-                    own.update(repeating: setting.date[operation], count: size)
+                    slot.update(repeating: setting.date[operation], count: size)
                 case .model(let name, let count, let result):
                     setting.models[name]?.evaluate(
-                        (0..<count).map { UnsafePointer(own + $0 * chunk) }, into: [(result, own)],
+                        (0..<count).map { UnsafePointer(slot + $0 * chunk) }, into: [(result, slot)],
                         count: size)
-                case .constant(let number): own.update(repeating: number, count: size)
-                default: operation.apply(to: own, own + chunk, own + 2 * chunk, count: size)
+                case .constant(let number): slot.update(repeating: number, count: size)
+                default: operation.apply(to: slot, slot + chunk, slot + 2 * chunk, count: size)
                 }
             }
             arb_formula_values(stack, bands, bands.count, start, out + start, reasons, size)
             guard hasBranches else { continue }
-            // A band of the branch that is not taken may lack a value.
+            // A nodata band in the branch that a condition does not take must not invalidate the pixel.
             for pixel in 0..<size where reasons[pixel] == Reason.nodata.rawValue && stack[pixel].isFinite {
                 guard inputs.contains(where: { !$0.plane[start + pixel].isNaN }) else { continue }
                 (out[start + pixel], reasons[pixel]) = (stack[pixel], Reason.valid.rawValue)

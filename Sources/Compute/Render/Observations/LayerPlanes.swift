@@ -1,8 +1,11 @@
-import Mosaic
+import Basics
+import Plans
+import Requests
 
-/// The job's layers at the pixels of the windows at hand. One thread's.
+/// Resamples a job's layers (auxiliary rasters, such as elevation) to windows of the output grid, and caches
+/// the latest windows. It is not thread-safe.
 final class LayerPlanes {
-    /// Those of a deep task.
+    /// A task with many scenes renders up to this many blocks together.
     private static let maxWindows = 4
 
     private final class Plane {
@@ -14,35 +17,35 @@ final class LayerPlanes {
     }
 
     private let rules: RenderRules
-    private let job: Grid
+    private let outputGrid: Grid
     private let sampler: BandSampler
-    private var known: [(window: PixelWindow, planes: [String: Plane])] = []
+    private var cached: [(window: PixelWindow, planes: [String: Plane])] = []
 
     init(_ plan: MosaicPlan, sampler: BandSampler) {
-        (rules, job, self.sampler) = (plan.rules, plan.grid, sampler)
+        (rules, outputGrid, self.sampler) = (plan.rules, plan.grid, sampler)
     }
 
-    /// The values of each layer, NaN without one. They last until other windows were asked for.
+    /// Returns the values of each layer, with NaN for nodata. They stay valid until the window is evicted.
     ///
     /// - Throws: `RasterError` when a layer cannot be read.
     func values(in window: PixelWindow) throws -> [String: UnsafePointer<Float>] {
         guard let layers = rules.layers else { return [:] }
-        if !known.contains(where: { $0.window == window }) {
+        if !cached.contains(where: { $0.window == window }) {
             let planes = try layers.mapValues { try sample($0, window) }
-            known = known.suffix(Self.maxWindows - 1) + [(window, planes)]
+            cached = cached.suffix(Self.maxWindows - 1) + [(window, planes)]
         }
-        return known.first { $0.window == window }?.planes.mapValues { UnsafePointer($0.values) } ?? [:]
+        return cached.first { $0.window == window }?.planes.mapValues { UnsafePointer($0.values) } ?? [:]
     }
 
     private func sample(_ band: Band, _ window: PixelWindow) throws -> Plane {
-        let before = (sampler.fillsCorners, sampler.stripRows)
-        defer { (sampler.fillsCorners, sampler.stripRows) = before }
-        (sampler.fillsCorners, sampler.stripRows) = (false, MosaicPlan.blockEdge)
-        // Whole numbers may be classes, which have no mean.
+        let savedSettings = (sampler.fillsCorners, sampler.stripRows)
+        defer { (sampler.fillsCorners, sampler.stripRows) = savedSettings }
+        (sampler.fillsCorners, sampler.stripRows) = (false, Grid.blockEdge)
+        // Integers may be class codes, which must not be averaged.
         let ratio = try sampler.ratio(to: band.grid)
         let isAveraged = band.isClasses == false && ratio >= AdjoiningTiles.minRatio
         let method = band.sample.isInteger && !isAveraged ? .nearest : band.resampling(rules.resampling)
-        let sampled = SampledBand(band, ratio: ratio, job: job, resampling: method)
+        let sampled = SampledBand(band, ratio: ratio, job: outputGrid, resampling: method)
         let plane = Plane(count: window.count)
         try sampler.sample(sampled, window, method, without: nil, into: plane.values)
         let (scale, offset) = (band.radiometry.scale, band.radiometry.offset)

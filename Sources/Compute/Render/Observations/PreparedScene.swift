@@ -1,11 +1,15 @@
-import Mosaic
+import Basics
+import Formats
+import Plans
+import Requests
 
 /// The bands of a scene, ready to be sampled on the job's grid.
 struct PreparedScene {
     let bands: [String: SampledBand]
     let radiometry: [String: Radiometry]
-    /// The finest grid of the bands of each choice, so that what one covers does not depend on the others.
-    /// It is nil where the scene lacks these bands, as a radar scene lacks those of NDVI.
+    /// For each `SceneChoice` (a group of outputs), the finest grid of its bands, so that its coverage does
+    /// not depend on other outputs. It is nil if the scene lacks these bands, as a radar scene lacks those of
+    /// NDVI.
     let grids: [Grid?]
     /// The choices whose pixels each span several pixels of the mask.
     let averaged: Set<Int>

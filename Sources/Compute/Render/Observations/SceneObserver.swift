@@ -1,43 +1,62 @@
+import Basics
 import CKernels
-import Mosaic
+import Formats
+import Plans
+import Requests
 
-/// A band of a scene at the pixels of a window: digital numbers, and what they mean.
+/// The digital numbers of a scene's band in an output window, with their scale and offset.
 struct ObservedBand {
     let samples: UnsafePointer<Float>
     let radiometry: Radiometry
 }
 
-/// What one scene shows of a block for one choice. The planes last until the next finding.
+/// The values that one scene contributes to a block. They are valid until the observer computes the next
+/// ones.
 struct SceneValues {
-    /// The choice's planes, then the reflectances of its bands where these are compared. The first has NaN
-    /// where the reason is not `valid`. None where no pixel has a value.
+    /// The results of the formulas, followed by the band reflectances if compositing compares spectra. The
+    /// first plane is NaN at invalid pixels. The list is empty if no pixel is valid.
     var planes: [UnsafePointer<Float>] = []
     let reasons: UnsafePointer<UInt8>
 }
 
-/// Reads, masks and computes what single scenes show of windows of the job grid, at most a block in size. One
-/// thread at a time.
+/// Reads one scene in a window of the output grid, masks its clouds and evaluates the per-scene formulas. A
+/// window is at most one block. It is not thread-safe.
 ///
-/// A pixel depends on its place in the job grid, on the window and its strips where it is warped (in the last
-/// bit of its coordinate) and on the plan. Windows are the blocks of the job grid, whatever the thread or the
-/// memory, so neither changes a byte.
+/// A pixel depends on its position, on the plan and, in the last bit of a warped coordinate, on the window
+/// and its strips. Windows are always the blocks of the output grid, so threads and memory limits change no
+/// byte.
 final class SceneObserver {
-    /// An input for which a scene is looked at, and what it does not need of it any more.
+    /// An input of the computation graph to fill from a scene, with the pixels that it no longer needs.
     struct Target {
-        /// Its place among the inputs of the graph.
+        /// The index among the inputs of the graph.
         let number: Int
         let input: OutputGraph.Input
-        /// Reasons so far, where a pixel with a value needs no further scene.
+        /// The `Reason` codes so far, if a valid pixel needs no further scene.
         var settled: UnsafePointer<UInt8>?
-        /// 1 where another scene of the same pass has given a value; gets this scene's, too.
+        /// Marks with 1 the pixels that a scene of the same satellite pass has filled. This scene adds its
+        /// own.
         var taken: UnsafeMutablePointer<UInt8>?
-        /// Where its only plane of values is wanted; nil: anywhere.
+        /// The buffer for its single plane of values, or nil to use a scratch buffer.
         var destination: UnsafeMutablePointer<Float>?
 
+        /// Is set if only these pixels are wanted.
+        var sparse: SparsePixels?
+
         var choice: Int { input.choice }
+
+        /// Copies values, with NaN where the reason is not `valid`.
+        fileprivate func blank(
+            _ values: UnsafePointer<Float>, _ reasons: UnsafePointer<UInt8>,
+            into plane: UnsafeMutablePointer<Float>, count: Int
+        ) {
+            for span in sparse?.spans ?? [0..<count] {
+                arb_blank(
+                    values + span.lowerBound, reasons + span.lowerBound, plane + span.lowerBound, span.count)
+            }
+        }
     }
 
-    /// More than the tasks near each other have, and few beside a long series.
+    /// The cache covers the scenes of neighbouring tasks, but only a small part of a long series.
     private static let maxPrepared = 1024
 
     let plan: MosaicPlan
@@ -46,13 +65,13 @@ final class SceneObserver {
     let sampler: BandSampler
     let masks: BlockMasks
     let layers: LayerPlanes
-    /// What is decided at each pixel; scenes are laid over each other for these, not for indices.
+    /// The groups of outputs that take a pixel from the same scene. Scenes are composited per group.
     let choices: SceneChoices
     private let usedBands: [String]
 
     private var prepared: [Int: PreparedScene] = [:]
-    /// Whether bands are read even where the classification hides all that is wanted of a scene.
-    var readsHidden = false
+    /// Whether bands are read even where all needed pixels of a scene are masked.
+    var readsMaskedPixels = false
     var shortcuts = Shortcuts.all
     var models = PlanModels()
     private let sources: any SourceOpener
@@ -66,7 +85,7 @@ final class SceneObserver {
         layers = LayerPlanes(plan, sampler: sampler)
     }
 
-    /// Looks at a scene in a window.
+    /// Computes the values of a scene in a window.
     ///
     /// - Parameter found: called for each target whose pixels the scene can change.
     /// - Returns: why parts of the scene could not be read. They leave `readFailed` in the choices that need
@@ -85,21 +104,21 @@ final class SceneObserver {
             return [RasterError(error)]
         }
         sampler.fillsCorners = plan.hasCornerPixels(of: number, in: window, bands: usedBands)
-        let open = targets.filter {
-            covers[$0.choice].inside > 0 && isOpen($0, covers[$0.choice], but: nil, 0..<window.count)
+        let neededTargets = targets.filter {
+            covers[$0.choice].inside > 0 && isNeeded($0, covers[$0.choice], but: nil, 0..<window.count)
         }
-        guard !open.isEmpty else { return [] }
+        guard !neededTargets.isEmpty else { return [] }
         let groups = masks.groups(
-            of: open.map(\.choice), plan.scenes[number], window, reach: scene.maskReach,
+            of: neededTargets.map(\.choice), plan.scenes[number], window, reach: scene.maskReach,
             averaged: scene.averaged)
         var failures: [RasterError] = []
         for group in groups {
-            let own = open.filter { group.choices.contains($0.choice) }
-            for stripRows in Set(own.map(\.input.stripRows)).sorted() {
+            let members = neededTargets.filter { group.choices.contains($0.choice) }
+            for stripRows in Set(members.map(\.input.stripRows)).sorted() {
                 sampler.stripRows = stripRows
-                let views = own.filter { $0.input.stripRows == stripRows }.map { target in
+                let views = members.filter { $0.input.stripRows == stripRows }.map { target in
                     let cover = covers[target.choice]
-                    return View(
+                    return TargetView(
                         target: target, cover: cover, hidden: hiddenRows(target, cover, group.mask, window))
                 }.filter { view in
                     guard choices.all[view.target.choice].planes[0].isCover, group.problem == nil else {
@@ -114,25 +133,25 @@ final class SceneObserver {
         return failures
     }
 
-    /// The same for the targets that share a mask and strips.
+    /// Computes the values for targets that share a mask and a strip height.
     private func observe(
-        _ scene: PreparedScene, _ views: [View], _ group: MaskGroup, _ window: PixelWindow,
+        _ scene: PreparedScene, _ views: [TargetView], _ group: MaskGroup, _ window: PixelWindow,
         _ found: (Target, SceneValues) -> Void
     ) -> [RasterError] {
-        let seen = views.filter { $0.hidden != [0..<window.height] }.map(\.target)
+        let visibleTargets = views.filter { $0.hidden != [0..<window.height] }.map(\.target)
         var direct: [Int: DirectDifference] = [:]
         if shortcuts.contains(.directDifference), plan.rules.condition == nil {
-            for target in seen where target.input.pick != .bySpectrum {
+            for target in visibleTargets where target.input.pick != .bySpectrum {
                 direct[target.number] = DirectDifference(
                     choices.all[target.choice], scene.bands, in: window, of: plan.grid)
             }
         }
         let sampled = sample(
-            scene, for: seen.filter { direct[$0.number] == nil }.map(\.choice), group, window)
+            scene, for: visibleTargets.filter { direct[$0.number] == nil }.map(\.choice), group, window)
         return views.compactMap { view -> RasterError? in
             guard view.hidden != [0..<window.height] else {
-                let reasons = scratch.octets(.plane(2), atLeast: window.count)
-                close(reasons, view, group.mask, window)
+                let reasons = scratch.uint8s(.plane(2), atLeast: window.count)
+                finishReasons(reasons, view, group.mask, window)
                 found(view.target, SceneValues(reasons: reasons))
                 return nil
             }
@@ -150,34 +169,36 @@ final class SceneObserver {
         }
     }
 
-    /// 1 where the scene shows a pixel. A gap in a measurement is a place of its series; the land beside the
-    /// swath of a picture is none.
-    private func cover(of scene: PreparedScene, _ view: View, _ mask: MaskGroup.Mask?, _ window: PixelWindow)
+    /// Returns 1 where the scene covers a pixel. A gap in a measured variable counts as covered, but the area
+    /// beside the swath of an image does not.
+    private func cover(
+        of scene: PreparedScene, _ view: TargetView, _ mask: MaskGroup.Mask?, _ window: PixelWindow
+    )
         -> SceneValues
     {
         let values = view.target.destination ?? scratch.floats(.plane(1), atLeast: window.count)
-        let reasons = scratch.octets(.plane(2), atLeast: window.count)
-        let isPicture = choices.all[view.target.choice].bands.contains {
+        let reasons = scratch.uint8s(.plane(2), atLeast: window.count)
+        let isImage = choices.all[view.target.choice].bands.contains {
             scene.radiometry[$0]?.keepsSign != true
         }
         arb_cover(
-            view.cover.plane, isPicture ? mask?.classes : nil, mask?.stride ?? 0, values, window.width,
+            view.cover.plane, isImage ? mask?.classes : nil, mask?.stride ?? 0, values, window.width,
             window.height)
         reasons.update(repeating: Reason.outside.rawValue, count: window.count)
         return SceneValues(planes: [values], reasons: reasons)
     }
 
-    /// What a scene can give a target in a window.
-    private struct View {
+    /// The part of a window in which a scene can contribute to a target.
+    private struct TargetView {
         let target: Target
         let cover: Cover
-        /// Rows in which the classification hides every pixel that is still needed. The classes give the
+        /// Rows in which the classification masks every pixel that is still needed. The classes give the
         /// reasons there, and no band is read for a window of such rows alone.
         let hidden: [Range<Int>]
     }
 
-    /// Whether the scene covers one of some pixels that the target still needs.
-    private func isOpen(
+    /// Returns whether the scene covers any pixel in the range that the target still needs.
+    private func isNeeded(
         _ target: Target, _ cover: Cover, but hidden: UnsafeMutablePointer<UInt8>?, _ pixels: Range<Int>
     ) -> Bool {
         let first = pixels.lowerBound
@@ -189,66 +210,70 @@ final class SceneObserver {
     private func hiddenRows(
         _ target: Target, _ cover: Cover, _ mask: MaskGroup.Mask?, _ window: PixelWindow
     ) -> [Range<Int>] {
-        guard let mask, !readsHidden else { return [] }
+        guard let mask, !readsMaskedPixels else { return [] }
         var hidden: [Range<Int>] = []
         for top in stride(from: 0, to: window.height, by: sampler.stripRows) {
             let end = min(top + sampler.stripRows, window.height)
-            if isOpen(target, cover, but: mask.plane, top * window.width..<end * window.width) { continue }
+            if isNeeded(target, cover, but: mask.plane, top * window.width..<end * window.width) { continue }
             hidden.append((hidden.last?.upperBound == top ? hidden.removeLast().lowerBound : top)..<end)
         }
         return hidden
     }
 
     private func values(
-        by direct: DirectDifference, _ view: View, _ mask: MaskGroup.Mask?, _ window: PixelWindow
+        by direct: DirectDifference, _ view: TargetView, _ mask: MaskGroup.Mask?, _ window: PixelWindow
     ) throws -> SceneValues {
         let values = view.target.destination ?? scratch.floats(.plane(1), atLeast: window.count)
-        let reasons = scratch.octets(.plane(2), atLeast: window.count)
-        try direct.compute(from: reader, clamp: plan.rules.clamp, hidden: mask?.plane, into: values, reasons)
-        close(reasons, view, mask, window)
+        let reasons = scratch.uint8s(.plane(2), atLeast: window.count)
+        try direct.compute(
+            from: reader, clamp: plan.rules.clamp, hidden: mask?.plane, only: view.target.sparse,
+            into: values, reasons)
+        finishReasons(reasons, view, mask, window)
         if view.target.taken != nil || view.target.settled != nil {
-            arb_blank(values, reasons, values, window.count)
+            view.target.blank(values, reasons, into: values, count: window.count)
         }
         return SceneValues(planes: [values], reasons: reasons)
     }
 
     private func values(
-        of scene: PreparedScene, _ sampled: SampledBands, _ view: View, _ mask: MaskGroup.Mask?,
+        of scene: PreparedScene, _ sampled: SampledBands, _ view: TargetView, _ mask: MaskGroup.Mask?,
         _ window: PixelWindow
     ) throws -> SceneValues {
         let choice = choices.all[view.target.choice]
-        if let problem = choice.reads.lazy.compactMap({ sampled.problems[$0] }).first { throw problem }
+        if let problem = choice.reads.lazy.compactMap({ sampled.readErrors[$0] }).first { throw problem }
         let setting = try sampled.setting.get()
         let (names, planes) = (choice.bands, bands(of: choice, scene, sampled, window.count))
         let (values, reasons) = compute(
             choice, planes, without: sampled.planes, scene.radiometry, setting, window.count)
         if let mask { arb_hide(mask.plane, reasons, window.count) }
         for name in names {
-            if let lost = sampled.lost[name] { arb_hide(lost, reasons, window.count) }
+            if let lostToMask = sampled.lostToMask[name] { arb_hide(lostToMask, reasons, window.count) }
         }
-        for name in names where names.count > 1 && scene.bands[name]?.band.zero == .dark {
+        for name in names where names.count > 1 && scene.bands[name]?.band.nodata.zero == .dark {
             arb_dark(sampled.planes[name]!, mask?.plane, reasons, window.count)
         }
-        if let unmet = sampled.unmet { arb_hide(unmet, reasons, window.count) }
-        close(reasons, view, mask, window)
+        if let failsCondition = sampled.failsCondition { arb_hide(failsCondition, reasons, window.count) }
+        finishReasons(reasons, view, mask, window)
         let first = view.target.destination ?? values
-        arb_blank(values, reasons, first, window.count)
-        var all = [first] + (1..<choice.planes.count).map { values + $0 * window.count }
+        view.target.blank(values, reasons, into: first, count: window.count)
+        var resultPlanes = [first] + (1..<choice.planes.count).map { values + $0 * window.count }
         for (place, name) in names.enumerated() where view.target.input.pick == .bySpectrum {
             let (rule, plane) = (
                 scene.radiometry[name]!, scratch.floats(.spectrum(place), atLeast: window.count)
             )
             arb_reflectance(
-                planes[name]!, Float(rule.offset), Float(rule.scale), rule.least(plan.rules.clamp), plane,
-                window.count)
-            all.append(plane)
+                planes[name]!, Float(rule.offset), Float(rule.scale), rule.lowerBound(plan.rules.clamp),
+                plane, window.count)
+            resultPlanes.append(plane)
         }
-        return SceneValues(planes: all.map { UnsafePointer($0) }, reasons: reasons)
+        return SceneValues(planes: resultPlanes.map { UnsafePointer($0) }, reasons: reasons)
     }
 
-    /// Gives the reasons of hidden rows, of pixels outside the scene, and of those that its pass has given.
-    private func close(
-        _ reasons: UnsafeMutablePointer<UInt8>, _ view: View, _ mask: MaskGroup.Mask?, _ window: PixelWindow
+    /// Sets the reasons of masked rows, of pixels outside the scene, and of those that its pass has filled
+    /// already.
+    private func finishReasons(
+        _ reasons: UnsafeMutablePointer<UInt8>, _ view: TargetView, _ mask: MaskGroup.Mask?,
+        _ window: PixelWindow
     ) {
         if let mask {
             for row in view.hidden.joined() {
@@ -260,9 +285,9 @@ final class SceneObserver {
         if let taken = view.target.taken { arb_once(taken, reasons, window.count) }
     }
 
-    /// - Parameter cover: nil: it is not known where the scene lies.
+    /// - Parameter cover: is nil if the scene's coverage is unknown.
     private func failed(_ target: Target, where cover: Cover?, _ window: PixelWindow) -> SceneValues {
-        let reasons = scratch.octets(.plane(2), atLeast: window.count)
+        let reasons = scratch.uint8s(.plane(2), atLeast: window.count)
         for pixel in 0..<window.count {
             let isNeeded = cover?.plane[pixel] != 0 && target.taken?[pixel] != 1
             reasons[pixel] = (isNeeded ? Reason.readFailed : .outside).rawValue
@@ -270,24 +295,24 @@ final class SceneObserver {
         return SceneValues(reasons: reasons)
     }
 
-    /// Computes the planes of a choice for a scene, and the reasons of its pixels: each needs all bands.
+    /// Computes a scene's planes for a `SceneChoice`, and each pixel's `Reason`. A valid pixel needs all
+    /// bands.
     ///
     /// - Parameters:
-    ///   - filled: the bands with their dark pixels, for reflectances.
-    ///   - samples: without them, for indices: in deep shadow, where red is 0, any NDVI would be 1.
+    ///   - filled: the bands with dark pixels restored (`DarkPixels`), used for reflectance outputs.
+    ///   - samples: the unchanged bands, for indices. In deep shadow, a red of 0 would make any NDVI 1.
     private func compute(
         _ choice: SceneChoice, _ filled: [String: UnsafeMutablePointer<Float>],
         without samples: [String: UnsafeMutablePointer<Float>], _ radiometry: [String: Radiometry],
-        _ setting: IndexKernel.Setting, _ count: Int
+        _ setting: IndexKernel.Environment, _ count: Int
     ) -> (values: UnsafeMutablePointer<Float>, reasons: UnsafeMutablePointer<UInt8>) {
         let values = scratch.floats(.plane(1), atLeast: choice.planes.count * count)
-        let reasons = scratch.octets(.plane(2), atLeast: count)
-        let spare = scratch.octets(.follower, atLeast: count)
+        let reasons = scratch.uint8s(.plane(2), atLeast: count)
+        let spare = scratch.uint8s(.spareReasons, atLeast: count)
         for (place, formula) in choice.planes.enumerated() {
             IndexKernel.compute(
                 formula, planes: formula.isReflectance ? filled : samples, radiometry: radiometry,
-                setting: setting,
-                clamp: plan.rules.clamp, count: count, out: values + place * count,
+                setting: setting, clamp: plan.rules.clamp, count: count, out: values + place * count,
                 reason: place == 0 ? reasons : spare)
         }
         guard choice.planes.count > 1 else { return (values, reasons) }
@@ -299,7 +324,7 @@ final class SceneObserver {
         return (values, reasons)
     }
 
-    /// The bands that a choice reads, for several outputs with their dark pixels (`DarkPixels`).
+    /// Returns the bands that a choice reads, with `DarkPixels` restored if it has several planes.
     private func bands(
         of choice: SceneChoice, _ scene: PreparedScene, _ sampled: SampledBands, _ count: Int
     ) -> [String: UnsafeMutablePointer<Float>] {
@@ -308,7 +333,8 @@ final class SceneObserver {
         let observed = choice.bands.map { name in
             (name, ObservedBand(samples: sampled.planes[name]!, radiometry: scene.radiometry[name]!))
         }
-        for (place, (name, band)) in observed.enumerated() where scene.bands[name]?.band.zero == .dark {
+        for (place, (name, band)) in observed.enumerated() where scene.bands[name]?.band.nodata.zero == .dark
+        {
             let filled = scratch.floats(.filled(place), atLeast: count)
             DarkPixels(others: observed.filter { $0.0 != name }.map(\.1)).fill(
                 band.samples, count: count, with: -Float(band.radiometry.offset), into: filled)
@@ -317,16 +343,17 @@ final class SceneObserver {
         return planes
     }
 
-    /// The bands that some choices need of a scene in a window: none for those of which the classification
-    /// hides all of it.
+    /// Returns the bands to read for the `wanted` choices, except for choices that are masked in the whole
+    /// window.
     ///
-    /// - Parameter isPatient: whether to wait for a classification that a server has; all bands without it.
+    /// - Parameter waitsForMask: whether to wait for a remote classification. Without it, all bands are
+    ///   returned.
     func visibleBands(
-        of number: Int, in window: PixelWindow, for wanted: [Int], isPatient: Bool = true
+        of number: Int, in window: PixelWindow, for wanted: [Int], waitsForMask: Bool = true
     ) throws -> [String] {
         var visible = wanted
         if plan.rules.mask != .none, let classification = plan.scenes[number].classification,
-            try isPatient || sampler.isNear(classification, window)
+            try waitsForMask || sampler.isLocal(classification, window)
         {
             visible =
                 try masks.visible(wanted, in: window, of: classification)
@@ -335,7 +362,7 @@ final class SceneObserver {
         return Set(visible.flatMap { choices.all[$0].reads }).sorted()
     }
 
-    /// Decodes the costly blocks of a scene that a window needs, where nobody is at it.
+    /// Decodes the costly blocks that a window needs, except those that another thread is decoding.
     func decodeAhead(_ number: Int, in window: PixelWindow, isCancelled: () -> Bool) throws {
         let slow = try prepare(number).bands.filter { try reader.isSlow($0.value.band) }
         guard !slow.isEmpty else { return }
@@ -345,15 +372,15 @@ final class SceneObserver {
         }
     }
 
-    /// Where a scene has pixels for a choice: 1 where its bands reach, and how many there are.
+    /// A plane that is 1 where a scene's bands cover the pixel, and the number of such pixels.
     private typealias Cover = (plane: UnsafeMutablePointer<UInt8>, inside: Int)
 
-    /// The cover of each choice.
+    /// Returns the scene's coverage for each `SceneChoice`.
     private func covers(of scene: PreparedScene, _ window: PixelWindow) throws -> [Cover] {
         var known: [Grid?: Cover] = [:]
         return try scene.grids.map { grid in
             if let cover = known[grid] { return cover }
-            let plane = scratch.octets(.covered(known.count), atLeast: window.count)
+            let plane = scratch.uint8s(.covered(known.count), atLeast: window.count)
             let cover = (plane, try grid.map { try sampler.coverage(of: $0, window, into: plane) } ?? 0)
             known[grid] = cover
             return cover
@@ -372,14 +399,14 @@ final class SceneObserver {
     private struct SampledBands {
         /// DN, NaN without data.
         var planes: [String: UnsafeMutablePointer<Float>] = [:]
-        /// 1 for pixels that hidden samples leave without a value: they are hidden in indices that read the
-        /// band, and in no other.
-        var lost: [String: UnsafeMutablePointer<UInt8>] = [:]
+        /// Marks with 1 the pixels that masked samples leave as nodata. Only outputs that read the band mask
+        /// them.
+        var lostToMask: [String: UnsafeMutablePointer<UInt8>] = [:]
         /// Why a band could not be read.
-        var problems: [String: RasterError] = [:]
-        var setting: Result<IndexKernel.Setting, any Error> = .success(IndexKernel.Setting())
+        var readErrors: [String: RasterError] = [:]
+        var setting: Result<IndexKernel.Environment, any Error> = .success(IndexKernel.Environment())
         /// 1 for pixels that do not meet the plan's condition.
-        var unmet: UnsafeMutablePointer<UInt8>?
+        var failsCondition: UnsafeMutablePointer<UInt8>?
     }
 
     private func sample(_ scene: PreparedScene, for wanted: [Int], _ group: MaskGroup, _ window: PixelWindow)
@@ -388,7 +415,7 @@ final class SceneObserver {
         var sampled = SampledBands()
         guard group.problem == nil, !wanted.isEmpty else { return sampled }
         sampled.setting = Result {
-            IndexKernel.Setting(
+            IndexKernel.Environment(
                 layers: try layers.values(in: window), date: scene.date,
                 models: try models.get(of: plan, from: sources))
         }
@@ -397,24 +424,24 @@ final class SceneObserver {
             do {
                 try sample(scene.bands[name]!, name, place, group.mask, window, into: &sampled)
             } catch {
-                sampled.problems[name] = RasterError(error)
+                sampled.readErrors[name] = RasterError(error)
             }
         }
         if let formula = plan.rules.condition?.formula, case .success(let setting) = sampled.setting,
-            formula.bands.allSatisfy({ sampled.problems[$0] == nil })
+            formula.bands.allSatisfy({ sampled.readErrors[$0] == nil })
         {
             let values = scratch.floats(.condition, atLeast: window.count)
-            let unmet = scratch.octets(.unmet, atLeast: window.count)
+            let failsCondition = scratch.uint8s(.unmet, atLeast: window.count)
             IndexKernel.compute(
                 formula, planes: sampled.planes, radiometry: scene.radiometry, setting: setting,
-                clamp: plan.rules.clamp, count: window.count, out: values, reason: unmet)
-            arb_unmet(values, unmet, window.count)
-            sampled.unmet = unmet
+                clamp: plan.rules.clamp, count: window.count, out: values, reason: failsCondition)
+            arb_unmet(values, failsCondition, window.count)
+            sampled.failsCondition = failsCondition
         }
         return sampled
     }
 
-    /// - Parameter place: the band's among those that are sampled together; decides where its pixels lie.
+    /// - Parameter place: the index of the band among those sampled together, which selects its buffer.
     private func sample(
         _ band: SampledBand, _ name: String, _ place: Int, _ mask: MaskGroup.Mask?, _ window: PixelWindow,
         into sampled: inout SampledBands
@@ -423,15 +450,15 @@ final class SceneObserver {
         let plane = scratch.floats(.band(place), atLeast: window.count)
         try sampler.sample(band, window, method, without: mask?.samples, into: plane)
         sampled.planes[name] = plane
-        guard let mask, mask.samples.takeMet() else { return }
+        guard let mask, mask.samples.takeFoundMasked() else { return }
         let unmasked = scratch.floats(.unmasked, atLeast: window.count)
         try sampler.sample(band, window, method, without: nil, into: unmasked)
-        let lost = scratch.octets(.lost(place), atLeast: window.count)
+        let lostToMask = scratch.uint8s(.lost(place), atLeast: window.count)
         for pixel in 0..<window.count {
             let isLost = plane[pixel].isNaN && !unmasked[pixel].isNaN
             if isLost { plane[pixel] = unmasked[pixel] }
-            lost[pixel] = isLost ? 1 : 0
+            lostToMask[pixel] = isLost ? 1 : 0
         }
-        sampled.lost[name] = lost
+        sampled.lostToMask[name] = lostToMask
     }
 }

@@ -1,11 +1,12 @@
 import CKernels
-import Mosaic
+import Plans
+import Platform
 import Synchronization
 
-/// Keeps planes without their gaps: in memory while there is some, then on the disk. Any thread may add one.
+/// Stores the pixel planes of a time series without their nodata gaps, in memory or, when that is full, on
+/// disk. It is thread-safe.
 final class SeriesStore: Sendable {
-    /// Where some bytes lie. `@unchecked` stands for the rule that they are written once, before anybody
-    /// reads.
+    /// The location of stored bytes. `@unchecked` is safe because they are written once, before any read.
     enum Place: @unchecked Sendable {
         case memory(UnsafeMutableRawPointer)
         case disk(Int)
@@ -18,10 +19,11 @@ final class SeriesStore: Sendable {
         }
     }
 
-    /// A plane of a block, as `arb_pack_groups` leaves it. Its values last as long as its store.
+    /// One plane without its empty groups of pixels (`arb_pack_groups`). It is valid as long as its store.
     final class Plane: @unchecked Sendable {
+        /// A bit for each group of `ARB_GROUP` pixels, which is set if the group has a value.
         fileprivate let present: UnsafeMutablePointer<UInt64>
-        /// nil without any value.
+        /// The location is nil if all pixels are nodata.
         fileprivate var place: Place?
 
         fileprivate init(pixels: Int) {
@@ -34,7 +36,7 @@ final class SeriesStore: Sendable {
 
         var isOnDisk: Bool { if case .disk = place { true } else { false } }
 
-        /// - Parameter buffer: has room for the pixels, if they are on the disk, and moves behind them.
+        /// - Parameter buffer: receives the pixels if they are on disk, and is advanced past them.
         func row(
             _ pixels: Range<Int>, from spill: SpillFile, through buffer: inout UnsafeMutablePointer<Float>
         ) throws -> RowValues {
@@ -59,9 +61,9 @@ final class SeriesStore: Sendable {
     }
 
     private static let groupBytes = 4 * Int(ARB_GROUP)
-    /// Of a chunk: a large page, which holds the largest plane twice.
+    /// A chunk is at most one huge page, which holds the largest plane twice.
     private static let maxChunkBytes = 2 << 20
-    /// A plane may fill the rest of one of so many chunks.
+    /// The number of recent chunks that are searched for free space.
     private static let openChunks = 16
 
     private let memory: SeriesMemory
@@ -70,33 +72,34 @@ final class SeriesStore: Sendable {
     private let ownBytes: Int
     private let chunkBytes: Int
     /// Whether it is too large for the processor's caches.
-    private let isCold: Bool
+    private let exceedsCPUCache: Bool
     private let chunks = Mutex<[Chunk]>([])
 
     /// - Parameters:
-    ///   - bytes: that it gets at most, with planes in whole groups.
-    ///   - ownBytes: of memory that it may have beyond the limit.
-    ///   - limit: of all series in `memory` together.
+    ///   - bytes: the most bytes that will be stored, with planes rounded up to whole groups.
+    ///   - ownBytes: the worker's allowance, which does not count against the limit.
+    ///   - limit: the most bytes of all series in `memory` together.
     init(bytes: Int, ownBytes: Int, limit: Int, _ memory: SeriesMemory, _ spill: SpillFile) {
         (self.memory, self.spill) = (memory, spill)
         (self.ownBytes, self.limit) = (ownBytes, limit)
         chunkBytes = min(Self.maxChunkBytes, 1 << (Int.bitWidth - (max(4096, bytes) - 1).leadingZeroBitCount))
-        isCold = bytes > SeriesMemory.sliceBytes
+        exceedsCPUCache = bytes > SeriesMemory.sliceBytes
     }
 
     deinit {
         for chunk in chunks.withLock({ $0 }) {
             switch chunk.place {
             case .memory(let start):
-                memory.give(.init(bytes: .init(start: start, count: chunkBytes)), wasCounted: chunk.isCounted)
-            case .disk(let offset): spill.give(chunkBytes, at: offset)
+                memory.returnChunk(
+                    .init(bytes: .init(start: start, count: chunkBytes)), wasCounted: chunk.isCounted)
+            case .disk(let offset): spill.release(chunkBytes, at: offset)
             }
         }
     }
 
     /// Keeps some pixels of a block's plane.
     ///
-    /// - Throws: `RasterError` when the disk takes no more.
+    /// - Throws: `RasterError` when the disk is full.
     func add(_ values: UnsafePointer<Float>, _ pixels: Range<Int>, _ scratch: Scratch) throws -> Plane {
         let plane = Plane(pixels: pixels.upperBound)
         let bytes =
@@ -108,7 +111,7 @@ final class SeriesStore: Sendable {
         case .memory(let start):
             arb_pack_groups(
                 values, plane.present, pixels.upperBound, start.assumingMemoryBound(to: Float.self),
-                isCold ? 1 : 0)
+                exceedsCPUCache ? 1 : 0)
         case .disk(let offset):
             let packed = scratch.floats(.spilled, atLeast: pixels.count + Int(ARB_GROUP))
             arb_pack_groups(values, plane.present, pixels.upperBound, packed, 0)
@@ -117,7 +120,7 @@ final class SeriesStore: Sendable {
         return plane
     }
 
-    /// Keeps bytes as they are.
+    /// Stores bytes without packing them.
     func add(bytes: UnsafePointer<UInt8>, count: Int) throws -> Place {
         let place = try reserve(count)
         switch place {
@@ -127,12 +130,12 @@ final class SeriesStore: Sendable {
         return place
     }
 
-    /// The bytes that were kept at a place; they last until `scratch` is used again.
+    /// Returns the bytes stored at a location. They are valid until `scratch` is used again.
     func bytes(at place: Place, count: Int, _ scratch: Scratch) throws -> UnsafeMutablePointer<UInt8> {
         switch place {
         case .memory(let start): return start.assumingMemoryBound(to: UInt8.self)
         case .disk(let offset):
-            let buffer = scratch.octets(.spilled, atLeast: count)
+            let buffer = scratch.uint8s(.spilled, atLeast: count)
             try spill.read(into: buffer, count: count, at: offset)
             return buffer
         }
@@ -147,10 +150,10 @@ final class SeriesStore: Sendable {
             }
             if fitting == nil {
                 let isCounted = chunks.count * chunkBytes >= ownBytes
-                let start = memory.take(chunkBytes, within: isCounted ? limit : nil)?.bytes.baseAddress
+                let start = memory.takeChunk(chunkBytes, within: isCounted ? limit : nil)?.bytes.baseAddress
                 chunks.append(
                     Chunk(
-                        place: try start.map(Place.memory) ?? .disk(spill.take(chunkBytes)),
+                        place: try start.map(Place.memory) ?? .disk(spill.allocate(chunkBytes)),
                         isCounted: isCounted))
             }
             let number = fitting ?? chunks.count - 1

@@ -1,52 +1,53 @@
-import Mosaic
+import Basics
+import Plans
 import Synchronization
 import Threads
 
-/// The values of one step in the blocks of a batch.
+/// The values of one time step of temporal resampling, such as a monthly mean, for a batch of blocks.
 struct StepValues: Sendable {
     struct Block: Sendable {
-        /// By their nodes.
+        /// The pixel values, keyed by the node of the computation graph.
         var planes: [Int: SeriesStore.Plane] = [:]
-        /// Of each input.
+        /// The `Reason` codes of the pixels, for each input of the graph.
         var reasons: [SeriesStore.Place] = []
         var failures: [RasterError] = []
     }
 
     let store: SeriesStore
     let blocks: [Block]
-    /// Why none of it can be trusted.
+    /// The errors that invalidate all values.
     var faults: [RasterError] = []
 
-    fileprivate var isWhole: Bool { faults.isEmpty && blocks.allSatisfy(\.failures.isEmpty) }
+    fileprivate var isComplete: Bool { faults.isEmpty && blocks.allSatisfy(\.failures.isEmpty) }
 }
 
-/// A step that is made once, by the first task that claims it.
+/// Holds a time step that is computed once, by the first task that claims it.
 final class StepSlot: Sendable {
     private enum State {
-        case open, claimed
-        case made(StepValues)
+        case unclaimed, claimed
+        case computed(StepValues)
     }
 
-    private let state = Monitor(State.open)
+    private let state = Monitor(State.unclaimed)
 
-    /// nil until it is made.
-    var values: StepValues? { state.withLock { if case .made(let values) = $0 { values } else { nil } } }
+    /// The values are nil until the step is computed.
+    var values: StepValues? { state.withLock { if case .computed(let values) = $0 { values } else { nil } } }
 
-    var isOpen: Bool { state.withLock { if case .open = $0 { true } else { false } } }
+    var isOpen: Bool { state.withLock { if case .unclaimed = $0 { true } else { false } } }
 
-    /// Makes the step, unless another task has claimed it.
+    /// Computes the step, unless another task has claimed it.
     ///
-    /// - Parameter make: gives nil when it is cancelled; the step is then open again.
-    /// - Returns: whether this call has made it.
+    /// - Parameter make: returns nil if it is cancelled, and the step can then be claimed again.
+    /// - Returns: whether this call computed the step.
     func fill(_ make: () -> StepValues?) -> Bool {
-        let isOurs = state.withLock { state in
-            guard case .open = state else { return false }
+        let didClaim = state.withLock { state in
+            guard case .unclaimed = state else { return false }
             state = .claimed
             return true
         }
-        guard isOurs else { return false }
+        guard didClaim else { return false }
         let values = make()
-        state.change { $0 = values.map(State.made) ?? .open }
+        state.change { $0 = values.map(State.computed) ?? .unclaimed }
         return values != nil
     }
 
@@ -58,14 +59,14 @@ final class StepSlot: Sendable {
     }
 }
 
-/// Finds the steps that the tasks of other periods have made, or are making. A step lasts while a worker
-/// holds its slot, so the steps in memory slide along with the periods.
+/// Shares computed time steps between the tasks of different periods. A step stays in memory only while a
+/// worker holds its slot, so old steps are freed as workers move on to later periods.
 final class StepCache: Sendable {
     struct Key: Hashable {
         let zone: Int?
         let blocks: [PixelWindow]
         let rows: Range<Int>?
-        let step: TaskGraph.StepName
+        let step: TaskGraph.StepCacheKey
     }
 
     private struct Entry { weak var slot: StepSlot? }
@@ -77,7 +78,7 @@ final class StepCache: Sendable {
         entries.withLock { entries in
             for (key, entry) in entries where entry.slot == nil { entries[key] = nil }
             return keys.map { key in
-                if let known = entries[key]?.slot, known.values?.isWhole != false { return known }
+                if let known = entries[key]?.slot, known.values?.isComplete != false { return known }
                 let slot = StepSlot()
                 entries[key] = Entry(slot: slot)
                 return slot

@@ -1,15 +1,17 @@
-public import Mosaic
+public import Basics
+public import Plans
+public import Requests
 
-/// A pixel that has a row in a table of pixels.
+/// A pixel that a field's polygon covers, and that therefore gets a row in `pixels.csv`.
 public struct CoveredPixel: Sendable {
-    /// Of the grid, from 0 at its upper left.
+    /// The position in the grid, counted from 0 at the upper left.
     public let column: Int
     public let row: Int
-    /// The part of it that lies in the field.
+    /// The fraction of the pixel that is inside the field.
     public let share: Double
 }
 
-/// A pixel's value as a blob of such a table has it: a float, or a NaN that says why there is none.
+/// A pixel's value in a task result for `pixels.csv`: a float, or a NaN whose payload is the `Reason`.
 public struct PixelValue: Sendable {
     public let bits: UInt32
     private static let nan: UInt32 = 0x7FC0_0000
@@ -20,10 +22,10 @@ public struct PixelValue: Sendable {
         bits = reason == Reason.valid.rawValue ? value.bitPattern : Self.nan | UInt32(reason)
     }
 
-    /// That of a pixel which no scene touches.
+    /// The value of a pixel that no scene covers.
     public static let outside = PixelValue(.nan, reason: Reason.outside.rawValue)
 
-    /// NaN where there is none.
+    /// The value, or NaN for nodata.
     public var value: Float { Float(bitPattern: bits) }
     /// Why the pixel has its value, or none.
     public var reason: Reason {
@@ -32,18 +34,20 @@ public struct PixelValue: Sendable {
 }
 
 extension FieldOutlines {
-    /// The pixels of a field in a task's window, row by row. Slivers are left out: less than a hundredth of a
-    /// pixel, or of a field that is smaller, is what rounded corners leave of a neighbour.
+    /// Returns a field's pixels in a task's window, row by row. Slivers under 1 % of a pixel, or of the field
+    /// if that is smaller, are omitted as artefacts of rounded vertices.
     public func pixels(of field: Int, in window: PixelWindow) -> [CoveredPixel] {
-        let (own, least) = (self.window(of: field).intersection(window), min(1, areas[field]) / 100)
-        guard !own.isEmpty else { return [] }
-        var shares = [Double](repeating: 0, count: (own.width + 1) * own.height)
-        guard cover(field, own, shares: &shares) else { return [] }
+        let (box, minFraction) = (self.window(of: field).intersection(window), min(1, areas[field]) / 100)
+        guard !box.isEmpty else { return [] }
+        // `cover` needs one extra column in each row.
+        var fractions = [Double](repeating: 0, count: (box.width + 1) * box.height)
+        guard cover(field, box, shares: &fractions) else { return [] }
         var pixels: [CoveredPixel] = []
-        for (place, share) in shares.enumerated() where share > least && place % (own.width + 1) < own.width {
+        for (index, share) in fractions.enumerated()
+        where share > minFraction && index % (box.width + 1) < box.width {
             pixels.append(
                 CoveredPixel(
-                    column: own.x + place % (own.width + 1), row: own.y + place / (own.width + 1),
+                    column: box.x + index % (box.width + 1), row: box.y + index / (box.width + 1),
                     share: share))
         }
         return pixels

@@ -1,30 +1,34 @@
-import Mosaic
+import Basics
+import Platform
+import Requests
+import Writers
 
-/// One output of a task on its way into the blob.
+/// Encodes one output of a task into the task's blob (its stored result), with overviews and statistics.
 protocol TaskLayer: AnyObject {
     var layer: Blob.Layer { get }
 
     /// Takes the block at `part` of the task; blocks come row by row.
     func add(_ plane: FinishedPlane, at part: PixelWindow, _ planes: PlaneCoder, to sink: ByteSink)
 
-    /// The row of blocks is complete: `height` rows of pixels.
+    /// Finishes a row of blocks that is `height` pixels high.
     func closeRow(height: Int, to sink: ByteSink)
 
-    /// All blocks are in: makes the levels that the task holds whole, and the remnant.
+    /// Writes the overview levels that fill whole blocks, and the raw pixels from which coarser ones are
+    /// built.
     func finish(to sink: ByteSink)
 }
 
-/// Takes finished blocks row by row and keeps only what the levels above need.
+/// Encodes finished blocks row by row, and keeps only the pixels that the overviews need.
 final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
     private(set) var layer = Blob.Layer()
-    private let index: SpectralIndex
+    private let index: OutputLayer
     private let coder: Coder
     private let columns: Int
     private let rows: Int
     private let levelCount: Int
-    /// The level above full resolution, while it is filled.
-    private var above: Plane
-    /// The picture of the row of blocks at hand.
+    /// The overview level that is being built.
+    private var overview: Plane
+    /// The PNG pixels of the current row of blocks.
     private let palette: UnsafeMutablePointer<UInt8>
     private var paletteIsEmpty = true
     private let memory: BufferPool
@@ -42,22 +46,22 @@ final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
             pixels.initialize(repeating: .missing, count: columns * rows)
         }
 
-        deinit { memory.give(pixels, count: columns * rows) }
+        deinit { memory.recycle(pixels, count: columns * rows) }
     }
 
-    /// - Parameter coder: the worker's, for all tasks.
+    /// - Parameter coder: the worker's encoder, which all its tasks share.
     init(
-        index: SpectralIndex, coder: Coder, columns: Int, rows: Int, taskEdge: Int, memory: BufferPool
+        index: OutputLayer, coder: Coder, columns: Int, rows: Int, taskEdge: Int, memory: BufferPool
     ) {
         (self.memory, self.index, self.coder) = (memory, index, coder)
         (self.columns, self.rows) = (columns, rows)
         levelCount = Blob.levelCount(taskEdge: taskEdge)
-        above = Plane(columns: (columns + 1) / 2, rows: (rows + 1) / 2, memory: memory)
-        palette = memory.plane(count: columns * MosaicPlan.blockEdge * Coder.pictureBytes)
+        overview = Plane(columns: (columns + 1) / 2, rows: (rows + 1) / 2, memory: memory)
+        palette = memory.plane(count: columns * Grid.blockEdge * Coder.imagePixelBytes)
         layer.levels = [[Blob.Part]](repeating: [], count: levelCount)
     }
 
-    deinit { memory.give(palette, count: columns * MosaicPlan.blockEdge * Coder.pictureBytes) }
+    deinit { memory.recycle(palette, count: columns * Grid.blockEdge * Coder.imagePixelBytes) }
 
     func add(_ plane: FinishedPlane, at part: PixelWindow, _ planes: PlaneCoder, to sink: ByteSink) {
         let (width, height) = (part.width, part.height)
@@ -69,21 +73,22 @@ final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
             layer.scenes.append(planes.encode(scenes, count: part.count, to: sink))
         }
         planes.count(plane.reasons, count: part.count, into: &layer.counts)
-        layer.counts[.outside] -= plane.cutCount
+        layer.counts[.outside] -= plane.clippedCount
         if layer.levels[0][layer.levels[0].count - 1].length > 0 { paletteIsEmpty = false }
         coder.draw(
-            pixels, columns: width, rows: height, index, into: palette + part.x * Coder.pictureBytes,
-            rowBytes: columns * Coder.pictureBytes)
+            pixels, columns: width, rows: height, index, into: palette + part.x * Coder.imagePixelBytes,
+            rowBytes: columns * Coder.imagePixelBytes)
         Coder.Pixel.halve(
             pixels, isDiscrete: index.isDiscrete, stride: width, columns: width, rows: height,
-            into: above.pixels + part.y / 2 * above.columns + part.x / 2, stride: above.columns)
+            into: overview.pixels + part.y / 2 * overview.columns + part.x / 2, stride: overview.columns)
     }
 
     func closeRow(height: Int, to sink: ByteSink) {
         if paletteIsEmpty {
             layer.palette.append(.none)
         } else {
-            let bytes = UnsafeRawBufferPointer(start: palette, count: columns * height * Coder.pictureBytes)
+            let bytes = UnsafeRawBufferPointer(
+                start: palette, count: columns * height * Coder.imagePixelBytes)
             layer.palette.append(Blob.Part(offset: sink.count, length: bytes.count))
             sink.append(bytes)
         }
@@ -91,29 +96,30 @@ final class LayerBuilder<Coder: LayerCoder>: TaskLayer {
     }
 
     func finish(to sink: ByteSink) {
-        let edge = MosaicPlan.blockEdge
+        let edge = Grid.blockEdge
         for level in 1..<max(1, levelCount) {
-            for y in stride(from: 0, to: above.rows, by: edge) {
-                for x in stride(from: 0, to: above.columns, by: edge) {
-                    let start = above.pixels + y * above.columns + x
-                    let width = min(edge, above.columns - x)
-                    let height = min(edge, above.rows - y)
+            for y in stride(from: 0, to: overview.rows, by: edge) {
+                for x in stride(from: 0, to: overview.columns, by: edge) {
+                    let start = overview.pixels + y * overview.columns + x
+                    let width = min(edge, overview.columns - x)
+                    let height = min(edge, overview.rows - y)
                     layer.levels[level].append(
-                        encode(start, stride: above.columns, width, height, to: sink))
+                        encode(start, stride: overview.columns, width, height, to: sink))
                 }
             }
             let next = Plane(
-                columns: (above.columns + 1) / 2, rows: (above.rows + 1) / 2, memory: memory)
+                columns: (overview.columns + 1) / 2, rows: (overview.rows + 1) / 2, memory: memory)
             Coder.Pixel.halve(
-                above.pixels, isDiscrete: index.isDiscrete, stride: above.columns, columns: above.columns,
-                rows: above.rows,
+                overview.pixels, isDiscrete: index.isDiscrete, stride: overview.columns,
+                columns: overview.columns,
+                rows: overview.rows,
                 into: next.pixels, stride: next.columns)
-            above = next
+            overview = next
         }
-        let count = above.columns * above.rows
-        guard !Coder.Pixel.areMissing(above.pixels, count: count) else { return }
+        let count = overview.columns * overview.rows
+        guard !Coder.Pixel.areMissing(overview.pixels, count: count) else { return }
         let bytes = UnsafeRawBufferPointer(
-            start: above.pixels, count: count * MemoryLayout<Coder.Pixel>.stride)
+            start: overview.pixels, count: count * MemoryLayout<Coder.Pixel>.stride)
         layer.remnant = Blob.Part(offset: sink.count, length: bytes.count)
         sink.append(bytes)
     }

@@ -1,27 +1,28 @@
 import CKernels
-import Mosaic
+import Requests
+import Writers
 
-/// What kinds of outputs do differently on their way into a blob.
+/// The encoding steps that differ between float outputs and colour outputs.
 protocol LayerCoder: BlockCoder {
-    /// Of a pixel of the picture: a palette index, or red, green and blue.
-    static var pictureBytes: Int { get }
+    /// The bytes per pixel of the PNG image: 1 for a palette index, or 3 for RGB.
+    static var imagePixelBytes: Int { get }
 
     /// A block's pixels as the file holds them, row by row; valid until the next call.
-    func pixels(of plane: FinishedPlane, _ index: SpectralIndex) -> UnsafePointer<Pixel>
+    func pixels(of plane: FinishedPlane, _ index: OutputLayer) -> UnsafePointer<Pixel>
 
-    /// `none` where the file has none.
+    /// Returns the statistics of a block, or `none` for colour outputs.
     func statistics(_ pixels: UnsafePointer<Pixel>, columns: Int, rows: Int) -> PixelStatistics
 
-    /// Draws a block's part of the picture, whose rows are `rowBytes` apart.
+    /// Draws a block into the PNG image, whose rows are `rowBytes` apart.
     func draw(
-        _ pixels: UnsafePointer<Pixel>, columns: Int, rows: Int, _ index: SpectralIndex,
+        _ pixels: UnsafePointer<Pixel>, columns: Int, rows: Int, _ index: OutputLayer,
         into target: UnsafeMutablePointer<UInt8>, rowBytes: Int)
 }
 
 extension FloatBlockCoder: LayerCoder {
-    static var pictureBytes: Int { 1 }
+    static var imagePixelBytes: Int { 1 }
 
-    func pixels(of plane: FinishedPlane, _ index: SpectralIndex) -> UnsafePointer<Float> {
+    func pixels(of plane: FinishedPlane, _ index: OutputLayer) -> UnsafePointer<Float> {
         UnsafePointer(plane.values)
     }
 
@@ -30,7 +31,7 @@ extension FloatBlockCoder: LayerCoder {
     }
 
     func draw(
-        _ pixels: UnsafePointer<Float>, columns: Int, rows: Int, _ index: SpectralIndex,
+        _ pixels: UnsafePointer<Float>, columns: Int, rows: Int, _ index: OutputLayer,
         into target: UnsafeMutablePointer<UInt8>, rowBytes: Int
     ) {
         index.quantise(pixels, columns: columns, rows: rows, into: target, rowBytes: rowBytes)
@@ -38,9 +39,9 @@ extension FloatBlockCoder: LayerCoder {
 }
 
 extension ColourBlockCoder: LayerCoder {
-    static var pictureBytes: Int { 3 }
+    static var imagePixelBytes: Int { 3 }
 
-    func pixels(of plane: FinishedPlane, _ index: SpectralIndex) -> UnsafePointer<ColourPixel> {
+    func pixels(of plane: FinishedPlane, _ index: OutputLayer) -> UnsafePointer<ColourPixel> {
         precondition(
             plane.depth == 3 && plane.count <= block.count, "\(plane.depth) planes of \(plane.count)")
         let (values, count) = (plane.values, plane.count)
@@ -56,36 +57,13 @@ extension ColourBlockCoder: LayerCoder {
     }
 
     func draw(
-        _ pixels: UnsafePointer<ColourPixel>, columns: Int, rows: Int, _ index: SpectralIndex,
+        _ pixels: UnsafePointer<ColourPixel>, columns: Int, rows: Int, _ index: OutputLayer,
         into target: UnsafeMutablePointer<UInt8>, rowBytes: Int
     ) {
         for row in 0..<rows {
-            ColourPicture.draw(
+            ColourImage.draw(
                 pixels + row * columns, count: columns, isStretched: index.isStretched == true,
                 into: target + row * rowBytes)
-        }
-    }
-}
-
-extension SpectralIndex {
-    /// Turns values into entries of its palette.
-    func quantise(
-        _ values: UnsafePointer<Float>, columns: Int, rows: Int, into target: UnsafeMutablePointer<UInt8>,
-        rowBytes: Int
-    ) {
-        guard classes != nil else {
-            return arb_quantise(
-                values, columns, columns, rows, Float(range.low), Float(range.high), target, rowBytes)
-        }
-        let entries = Dictionary(legend.map { (Float($0.member.value), UInt8($0.entry)) }) { first, _ in first
-        }
-        var (last, entry) = (Float.nan, UInt8(0))
-        for row in 0..<rows {
-            for column in 0..<columns {
-                let value = values[row * columns + column]
-                if value.bitPattern != last.bitPattern { (last, entry) = (value, entries[value] ?? 0) }
-                target[row * rowBytes + column] = entry
-            }
         }
     }
 }
