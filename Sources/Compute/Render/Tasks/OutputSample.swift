@@ -1,16 +1,20 @@
+public import Basics
+import Files
+public import Formats
 import Models
-public import Mosaic
+public import Plans
+public import Requests
 
-/// A look at some of the values that a plan's outputs are going to have.
+/// Renders a few small windows of a job in advance, to estimate the values of its outputs.
 public enum OutputSample {
-    /// Pixels a side.
+    /// The side of a window in pixels.
     private static let side = 128
-    /// Places that are tried until each output has values.
+    /// The most windows that are tried until each output has values.
     private static let attempts = 3
     private static let maxDates = 23
 
-    /// The values of each index in the middle of the tasks with the most scenes; none where nothing can be
-    /// read.
+    /// Returns the values of each output from the centres of the tasks with the most scenes. A list is empty
+    /// if nothing can be read.
     ///
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public static func values(
@@ -19,30 +23,30 @@ public enum OutputSample {
         let context = RenderContext(
             plan: thinned(plan), cache: BlockCache(limit: 64 << 20), sources: sources, resources: .probing)
         if let models { context.use(models) }
-        let renderer = try BlockRenderer(context)
-        var found = plan.indices.map { _ in [Double]() }
+        let renderer = try BlockRenderer(context, ahead: ReadAhead([context]))
+        var samples = plan.indices.map { _ in [Double]() }
         let mosaics = plan.mosaicsOfTasks
-        let deepest = plan.tasks.sorted {
+        let bySceneCount = plan.tasks.sorted {
             ($1.scenes.count, mosaics[$0.number], $0.number) < (
                 $0.scenes.count, mosaics[$1.number], $1.number
             )
         }
-        for task in deepest.prefix(attempts) where found.contains(where: \.isEmpty) {
-            // Only the blocks under the fields of a table are read.
-            let own = plan.fields == nil ? task.window : plan.blocks(of: task).first ?? task.window
+        for task in bySceneCount.prefix(attempts) where samples.contains(where: \.isEmpty) {
+            // Zonal statistics read only the blocks under their polygons.
+            let area = plan.fields == nil ? task.window : plan.blocks(of: task).first ?? task.window
             let window = PixelWindow(
-                x: own.x + (own.width - side) / 2, y: own.y + (own.height - side) / 2, width: side,
+                x: area.x + (area.width - side) / 2, y: area.y + (area.height - side) / 2, width: side,
                 height: side
-            ).intersection(own)
-            let picture = renderer.render(window, of: task, rows: 0..<window.height)
-            defer { picture.giveBack() }
-            for failure in picture.failures { ReadWatch.note(failure) }
-            for (number, plane) in picture.planes.enumerated() where found[number].isEmpty {
+            ).intersection(area)
+            let image = renderer.render(window, of: task, rows: 0..<window.height)
+            defer { image.recycle() }
+            for failure in image.failures { ReadWatch.note(failure) }
+            for (number, plane) in image.planes.enumerated() where samples[number].isEmpty {
                 let values = UnsafeBufferPointer(start: plane.values, count: plane.count * plane.depth)
-                found[number] += values.lazy.filter(\.isFinite).map(Double.init)
+                samples[number] += values.lazy.filter(\.isFinite).map(Double.init)
             }
         }
-        return found
+        return samples
     }
 
     /// Warns of each model whose features miss all its thresholds in a sample.
@@ -64,17 +68,17 @@ public enum OutputSample {
             let others = misses.dropFirst().prefix(5).map(\.feature).joined(separator: ", ")
             return JobWarning(
                 .scene,
-                "model \(name) gets \(first.feature) from \(text(first.values)) in a sample, but all its "
-                    + "thresholds are from "
-                    + "\(text(first.thresholds))\(others.isEmpty ? "" : " (likewise \(others))"); "
-                    + "if it was trained on another scale or unit, convert the arguments, "
-                    + "such as \(name)(red * 10000, …)"
+                "model \(name) gets \(first.feature) values from \(text(first.values)) in a sample of "
+                    + "pixels, but its thresholds for that input range from "
+                    + "\(text(first.thresholds))\(others.isEmpty ? "" : " (likewise \(others))"); if the "
+                    + "model was trained on another scale or unit, convert the arguments, as in "
+                    + "\(name)(red * 10000, …)"
             )
         }
     }
 
-    /// Where a chunk is a whole map, the sample would decode all of a cube. Some of its dates then stand for
-    /// their neighbours.
+    /// Returns a plan that reads only a few dates, each of which replaces its neighbours. Otherwise sampling
+    /// would decode the whole data cube if each chunk covers the whole area.
     private static func thinned(_ plan: MosaicPlan) -> MosaicPlan {
         let bands = plan.cubeBands.filter {
             $0.chunks.map { $0.columns * $0.rows > 4 * side * side } ?? false
@@ -83,14 +87,15 @@ public enum OutputSample {
         guard bands.count >= plan.scenes.count, plan.scenes.count / depth >= 2 * maxDates,
             Set(plan.extents).count == 1
         else { return plan }
-        var thin = plan
+        var thinnedPlan = plan
         for number in plan.scenes.indices {
-            let other = plan.scenes[
+            // The scenes form `maxDates` equal groups, and the middle one represents each.
+            let representative = plan.scenes[
                 (2 * (number * maxDates / plan.scenes.count) + 1) * plan.scenes.count / (2 * maxDates)]
-            (thin.scenes[number].bands, thin.scenes[number].classification) = (
-                other.bands, other.classification
+            (thinnedPlan.scenes[number].bands, thinnedPlan.scenes[number].classification) = (
+                representative.bands, representative.classification
             )
         }
-        return thin
+        return thinnedPlan
     }
 }

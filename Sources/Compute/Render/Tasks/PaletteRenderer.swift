@@ -1,8 +1,11 @@
-public import Mosaic
+import Basics
+public import Formats
+public import Plans
+import Requests
+import Writers
 
-/// Renders a plan's first index straight to palette indices, or to colours, in strips of rows: pictures that
-/// need no blobs.
-/// One thread at a time.
+/// Renders a plan's first output straight to palette indices or RGB, in strips of rows, for images that need
+/// no stored task results. It is not thread-safe.
 public final class PaletteRenderer {
     private let plan: MosaicPlan
     private let blocks: BlockRenderer
@@ -16,27 +19,27 @@ public final class PaletteRenderer {
 
     /// Fills strip `number` (512 rows, fewer at the end) of the plan's grid.
     ///
-    /// - Parameter target: rows × columns of the strip; of true colour three bytes a pixel.
+    /// - Parameter target: receives the pixels of the strip, with three bytes each for true colour.
     /// - Throws: `RasterError` when a source cannot be read.
     public func strip(_ number: Int, into target: UnsafeMutablePointer<UInt8>) throws {
-        let edge = MosaicPlan.blockEdge
+        let edge = Grid.blockEdge
         let grid = plan.grid
         let rows = min(edge, grid.rows - number * edge)
         let index = plan.indices[0]
         for x in stride(from: 0, to: grid.columns, by: edge) {
             let window = PixelWindow(x: x, y: number * edge, width: min(edge, grid.columns - x), height: rows)
             let task = MosaicTask(number: 0, window: window, scenes: Array(plan.scenes.indices))
-            let picture = blocks.render(window, of: task, rows: 0..<rows)
-            defer { picture.giveBack() }
-            if let failure = picture.failures.first { throw failure }
+            let image = blocks.render(window, of: task, rows: 0..<rows)
+            defer { image.recycle() }
+            if let failure = image.failures.first { throw failure }
             if index.isTrueColour {
                 colours.draw(
-                    colours.pixels(of: picture.planes[0], index), columns: window.width, rows: rows, index,
+                    colours.pixels(of: image.planes[0], index), columns: window.width, rows: rows, index,
                     into: target + 3 * x, rowBytes: 3 * grid.columns)
                 continue
             }
             index.quantise(
-                picture.planes[0].values, columns: window.width, rows: rows, into: target + x,
+                image.planes[0].values, columns: window.width, rows: rows, into: target + x,
                 rowBytes: grid.columns)
         }
     }

@@ -1,47 +1,50 @@
-public import Mosaic
+public import Basics
+public import Formats
+public import Plans
+import Projection
+import Requests
+import Writers
 
-/// What one scene says about one pixel of a mosaic.
+/// The values of one scene at one pixel of a mosaic, as `PixelProbe` reports them to explain the pixel.
 public struct SceneFinding: Codable, Hashable, Sendable {
-    /// Place of the scene in the plan.
+    /// The index of the scene in the plan.
     public var scene: Int
-    /// DN of the source pixel nearest to the mosaic pixel's centre, by band; a band without data there is
-    /// absent.
+    /// The digital number of the nearest source pixel in each band that has data there.
     public var numbers: [String: Double]
-    /// The SCL class of the pixel nearest to the centre; nil without SCL there.
+    /// The scene classification (SCL) of the nearest pixel, if there is one.
     public var classification: UInt8?
-    /// The class in words, `9 cloud`; nil as it is.
+    /// The class as text, such as `9 cloud`.
     public var className: String?
-    /// What the scene alone would give, for each index of the plan; to a formula over time, as its first
-    /// input.
+    /// The result of this scene alone for each output. A formula over time shows its first input.
     public var verdicts: [PixelVerdict]
-    /// Why the scene cannot be read there; nil when it can.
+    /// The error message if the scene cannot be read at this pixel.
     public var failure: String?
 }
 
-/// What a mosaic pixel is, for one index.
+/// The value of one output at one pixel, or the reason why it has none.
 public struct PixelVerdict: Codable, Hashable, Sendable {
-    /// Nil unless the reason is `valid`; nil for true colour, too.
+    /// The value is nil for true colour, and unless the reason is `valid`.
     public var value: Double?
-    /// Of true colour: the reflectances of red, green and blue.
+    /// The red, green and blue reflectances of a true-colour output.
     public var reflectances: [Double]?
     public var reason: String
-    /// Place in the plan of the scene that gave the value, for rules that take it from one scene.
+    /// The index of the source scene in the plan, if the compositing method selects one scene.
     public var scene: Int?
-    /// Of a picture of three bands, as it shows the pixel: `#rrggbb`.
+    /// The displayed colour of a three-band image, as `#rrggbb`.
     public var colour: String?
 }
 
-/// Looks at single pixels of a mosaic with the renderer's own eyes. Used by one thread.
+/// Explains single pixels of a mosaic by running the real renderer on them. It is not thread-safe.
 public final class PixelProbe {
     private let plan: MosaicPlan
     private let isQuick: Bool
     private let reader: SourceReader
-    private let whole: BlockRenderer
-    private let alone: BlockRenderer
+    private let mosaicRenderer: BlockRenderer
+    private let sceneRenderer: BlockRenderer
     private var transforms: [CRS: CoordinateTransform] = [:]
 
     /// - Parameters:
-    ///   - sources: says how files are read here.
+    ///   - sources: decides how this process reaches the files.
     ///   - isQuick: read only what the pixel itself needs. A pixel beside one that cannot be read may then
     ///     have a value that the mosaic, which is made of whole blocks, lacks.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
@@ -52,42 +55,43 @@ public final class PixelProbe {
         self.isQuick = isQuick
         let cache = BlockCache(limit: 64 << 20)
         reader = SourceReader(cache: cache, sources: sources, plan: plan)
-        var shown = plan
-        shown.rules.provenance = true
-        // A pixel is no block, of which the mosaic would not read the bands.
+        var probedPlan = plan
+        probedPlan.rules.provenance = true
+        // A quick probe reads masked pixels too, because the mosaic skips only blocks that are masked
+        // entirely.
         func renderer(_ plan: MosaicPlan) throws -> BlockRenderer {
             try BlockRenderer(
                 RenderContext(
                     plan: plan, cache: cache, sources: sources, resources: .probing,
-                    readsHidden: isQuick))
+                    readsMaskedPixels: isQuick))
         }
-        whole = try renderer(shown)
-        shown = shown.observed()
-        (shown.rules.select, shown.rules.guide, shown.rules.clip) = (.first, nil, nil)
-        alone = try renderer(shown)
+        mosaicRenderer = try renderer(probedPlan)
+        probedPlan = probedPlan.withSceneInputsAsOutputs()
+        (probedPlan.rules.select, probedPlan.rules.guide, probedPlan.rules.clip) = (.first, nil, nil)
+        sceneRenderer = try renderer(probedPlan)
     }
 
-    /// What a mosaic shows at a pixel of the job grid, for each index.
+    /// Returns the value and status of each output at a pixel of the job grid.
     ///
-    /// - Parameter mosaic: its number, where the plan makes one for each period.
+    /// - Parameter mosaic: the number of the mosaic, if the plan makes one for each period.
     public func verdicts(column: Int, row: Int, ofMosaic mosaic: Int = 0) -> [PixelVerdict] {
         let pixel = PixelWindow(x: column, y: row, width: 1, height: 1)
         let task = plan.tasks(ofMosaic: mosaic).map { plan.tasks[$0] }.first { $0.window.contains(pixel) }
-        return look(whole, pixel, task, naming: true).verdicts
+        return render(mosaicRenderer, pixel, task, withSourceScene: true).verdicts
     }
 
-    /// What each scene that covers a pixel says about it, in plan order.
+    /// Returns the values of each scene that covers a pixel, in plan order.
     ///
-    /// - Parameter goesOn: asked before each scene; false leaves it and the rest out.
-    /// - Throws: `RasterError` when a scene's CRS has no way to the job's.
+    /// - Parameter shouldContinue: is called before each scene. Returning false skips the remaining scenes.
+    /// - Throws: `RasterError` when the job's CRS cannot be transformed to a scene's.
     public func findings(
-        column: Int, row: Int, while goesOn: () -> Bool = { true }
+        column: Int, row: Int, while shouldContinue: () -> Bool = { true }
     ) throws -> [SceneFinding] {
         let window = PixelWindow(x: column, y: row, width: 1, height: 1)
         let bounds = plan.grid.bounds(of: window)
         var findings: [SceneFinding] = []
         for number in plan.scenes.indices where plan.extents[number].intersects(bounds) {
-            guard goesOn() else { break }
+            guard shouldContinue() else { break }
             findings.append(try finding(of: number, window, centre: bounds.centre))
         }
         return findings
@@ -96,11 +100,13 @@ public final class PixelProbe {
     private func finding(
         of number: Int, _ window: PixelWindow, centre: (x: Double, y: Double)
     ) throws -> SceneFinding {
-        let seen = look(alone, window, MosaicTask(number: 0, window: window, scenes: [number]), naming: false)
+        let rendered = render(
+            sceneRenderer, window, MosaicTask(number: 0, window: window, scenes: [number]),
+            withSourceScene: false)
         var finding = SceneFinding(
-            scene: number, numbers: [:], verdicts: seen.verdicts,
-            failure: seen.failures.first?.description)
-        guard seen.failures.isEmpty else { return finding }
+            scene: number, numbers: [:], verdicts: rendered.verdicts,
+            failure: rendered.failures.first?.description)
+        guard rendered.failures.isEmpty else { return finding }
         let scene = plan.scenes[number]
         for name in plan.usedBands {
             guard let band = scene.bands[name], let place = try nearest(centre, in: band.grid) else {
@@ -114,43 +120,45 @@ public final class PixelProbe {
             var value: UInt8 = 0
             try reader.readClasses(band, place, into: &value, stride: 1)
             finding.classification = value
-            finding.className = CloudMask.describe(
-                value, isDecoded: band.maskNumbers != nil || band.flags != nil || band.coding != nil)
+            finding.className = CloudMask.describe(value, isDecoded: band.decoding != nil)
         }
         return finding
     }
 
-    /// Renders the whole block that the mosaic's tasks render, unless it has to be quick: where a source
-    /// cannot be read, the block fails and not the pixel.
-    private func look(_ renderer: BlockRenderer, _ pixel: PixelWindow, _ task: MosaicTask?, naming: Bool) -> (
-        verdicts: [PixelVerdict], failures: [RasterError]
-    ) {
-        let (edge, grid) = (MosaicPlan.blockEdge, plan.grid)
+    /// Renders the pixel's whole block, as tasks do, because an unreadable source fails a block and not just
+    /// a pixel. A quick probe renders only the pixel.
+    private func render(
+        _ renderer: BlockRenderer, _ pixel: PixelWindow, _ task: MosaicTask?, withSourceScene: Bool
+    )
+        -> (verdicts: [PixelVerdict], failures: [RasterError])
+    {
+        let (edge, grid) = (Grid.blockEdge, plan.grid)
         let (x, y) = (pixel.x / edge * edge, pixel.y / edge * edge)
         let whole = PixelWindow(
             x: x, y: y, width: min(edge, grid.columns - x), height: min(edge, grid.rows - y))
         let block = isQuick ? pixel : whole
         let place = (pixel.y - block.y) * block.width + pixel.x - block.x
-        let picture = renderer.render(block, of: task, rows: pixel.y - block.y..<pixel.endY - block.y)
-        defer { picture.giveBack() }
-        let verdicts = picture.planes.enumerated().map { index, plane in
+        let image = renderer.render(block, of: task, rows: pixel.y - block.y..<pixel.endY - block.y)
+        defer { image.recycle() }
+        let verdicts = image.planes.enumerated().map { index, plane in
             let reason = Reason(rawValue: plane.reasons[place]) ?? .undefined
-            let local =
-                naming && plan.picksScene(ofIndex: index) ? plane.scenes.map { Int($0[place]) } ?? 0 : 0
+            let sceneInTask =
+                withSourceScene && plan.picksScene(ofIndex: index)
+                ? plane.scenes.map { Int($0[place]) } ?? 0 : 0
             let values = (0..<plane.depth).map { Double(plane.values[$0 * plane.count + place]) }
-            let own = plan.indices[index]
+            let output = plan.indices[index]
             let colour =
                 reason == .valid && plane.depth > 1
-                ? ColourScale(own).pixel(Float(values[0]), Float(values[1]), Float(values[2])) : nil
+                ? ColourScale(output).pixel(Float(values[0]), Float(values[1]), Float(values[2])) : nil
             return PixelVerdict(
                 value: reason == .valid && plane.depth == 1 ? values[0] : nil,
                 reflectances: reason == .valid && plane.depth > 1 ? values : nil, reason: "\(reason)",
-                scene: local > 0 && reason == .valid ? task?.scenes[local - 1] : nil,
+                scene: sceneInTask > 0 && reason == .valid ? task?.scenes[sceneInTask - 1] : nil,
                 colour: colour.map {
-                    ColourPicture.text(ColourPicture.packed($0, isStretched: own.isStretched == true))
+                    ColourImage.text(ColourImage.packed($0, isStretched: output.isStretched == true))
                 })
         }
-        return (verdicts, picture.failures)
+        return (verdicts, image.failures)
     }
 
     /// The pixel of `grid` that holds a point of the job's CRS; nil outside.
@@ -167,7 +175,7 @@ public final class PixelProbe {
 }
 
 extension Grid {
-    /// The pixel that holds a point of the grid's CRS, as a window of one; nil outside.
+    /// Returns the pixel that contains a point of the grid's CRS, as a 1 × 1 window, or nil outside the grid.
     public func pixel(at point: (x: Double, y: Double)) -> PixelWindow? {
         let (column, row) = place(x: point.x, y: point.y, isGeographic: crs == .wgs84)
         guard column >= 0, row >= 0, column < Double(columns), row < Double(rows) else { return nil }

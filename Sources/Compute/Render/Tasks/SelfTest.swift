@@ -1,27 +1,32 @@
+import Basics
 import CGDAL
-import Mosaic
+import Files
+import Formats
+import Plans
+import Platform
+import Projection
+import Requests
 
 /// A small task rendered at start: codecs and floating point may differ between processors and builds, and
 /// two engines whose self-tests differ must not share results (Jobs.md, The engine fingerprint).
 ///
-/// Its scene is a lossy JPEG 2000 (the codec whose decoder computes in floating point) in one UTM zone; the
-/// tasks warp it to the next, so PROJ, each kernel of the warp, the index kernel and the encoders all leave
-/// their marks.
+/// The test scene is a lossy JPEG 2000, whose decoder uses floating point. It is warped to the next UTM zone,
+/// so the result depends on PROJ, each resampling kernel, the index kernel and the encoders.
 public enum SelfTest {
     private static let side = 96
 
-    /// The rendered blobs, one behind the other: each way of resampling, and means over 2 × 2 pixels.
+    /// Returns the concatenated results for each resampling method, and for means over 2 × 2 pixels.
     ///
     /// - Throws: `RasterError` when GDAL cannot write or read JPEG 2000 in memory.
     public static func blob() throws -> [UInt8] {
         GDALRuntime.start()
-        let name = "/vsimem/arbutus-self-test-\(UInt64.random(in: 0 ... .max)).jp2"
+        let name = Location(.memory, "arbutus-self-test-\(UInt64.random(in: 0 ... .max)).jp2").path
         defer { VSIUnlink(name) }
         try writeScene(name)
-        let ways: [(Resampling, pixel: Double)] = [
+        let cases: [(Resampling, pixel: Double)] = [
             (.bilinear, 10), (.cubic, 10), (.nearest, 10), (.bilinear, 20),
         ]
-        return try ways.flatMap { resampling, pixel in
+        return try cases.flatMap { resampling, pixel in
             let plan = try plan(name, resampling, pixel: pixel)
             let renderer = try TaskRenderer(plan: plan, cache: BlockCache(limit: 1 << 22))
             guard let result = renderer.render(plan.tasks[0]), result.failures.isEmpty else {
@@ -34,8 +39,7 @@ public enum SelfTest {
     private static func plan(_ name: String, _ resampling: Resampling, pixel: Double) throws -> MosaicPlan {
         let source = Grid(
             crs: CRS("EPSG:32633"), originX: 700_000, originY: 5_100_000, pixelWidth: 10, pixelHeight: 10,
-            columns: side,
-            rows: side)
+            columns: side, rows: side)
         let target = CRS("EPSG:32634")
         let bounds = try CoordinateTransform(from: source.crs, to: target).bounds(of: source.bounds)
         let grid = Grid(
@@ -52,16 +56,16 @@ public enum SelfTest {
                         radiometry: Radiometry(scale: 1e-4, offset: -1000, origin: .assumed))
                 )
             })
-        // As if the scene went on: what lies in its corners is told by the keys of the tasks that have some
-        // (`CornerPixels`), and not by the engine's.
+        // The extent is widened to exclude corner pixels, which task keys cover (`CornerPixels`) instead of
+        // the engine fingerprint.
         let extent = Bounds(
             left: bounds.left - 1e5, bottom: bounds.bottom - 1e5, right: bounds.right + 1e5,
             top: bounds.top + 1e5)
         return MosaicPlan(
             grid: grid, scenes: [Scene(id: "self-test", sensor: .plain, bands: bands)], extents: [extent],
-            indices: try SpectralIndex.resolve(MosaicRequest()),
+            indices: try OutputLayer.resolve(MosaicRequest()),
             rules: RenderRules(mask: .none, resampling: resampling),
-            taskEdge: MosaicPlan.blockEdge)
+            taskEdge: Grid.blockEdge)
     }
 
     /// Two bands of hashed noise over a slope, as lossy JPEG 2000.
@@ -77,8 +81,7 @@ public enum SelfTest {
             defer { GDALClose(memory) }
             let written = GDALDatasetRasterIO(
                 memory, GF_Write, 0, 0, Int32(side), Int32(side), &pixels, Int32(side), Int32(side),
-                GDT_UInt16, 2, nil,
-                0, 0, 0)
+                GDT_UInt16, 2, nil, 0, 0, 0)
             let copy = StringList.with(["QUALITY=40", "REVERSIBLE=NO", "YCC=NO"]) {
                 GDALCreateCopy(GDALGetDriverByName("JP2OpenJPEG"), name, memory, 0, $0, nil, nil)
             }

@@ -1,50 +1,57 @@
+public import Basics
 import CKernels
-public import Mosaic
+public import Formats
+public import Plans
+public import Platform
+public import Requests
+import Writers
 
-/// What a rendered task came to.
+/// The result of rendering a task, which is one window of the mosaic.
 public struct RenderedTask {
-    /// The blob's bytes; valid until the renderer's next task.
+    /// The encoded result. It is valid until the renderer starts its next task.
     public let blob: ByteSink
-    /// Of each index of the plan; none where the job makes tables.
+    /// The counts of valid and missing pixels for each output. The list is empty for zonal statistics.
     public let counts: [ReasonCounts]
     /// Errors of sources that could not be read, each once; the blob then has pixels marked `readFailed`.
     public let failures: [RasterError]
 }
 
-/// Renders tasks to blobs: pixels of a block at a time, then its compressed form, then what the levels above
-/// need. One worker's; one thread at a time.
+/// Renders a task block by block, and compresses the blocks and their overviews into a blob. Each worker
+/// thread has one renderer.
 public final class TaskRenderer {
-    private let whole: RenderContext
-    private let ahead: ReadAhead?
-    /// That of the last task, for which `blocks` is made.
+    let planContext: RenderContext
+    let ahead: ReadAhead?
+    /// The zone that `blocks` is set up for. Zonal statistics have one zone for each pixel grid of their
+    /// scenes.
     private var zone: Int?
-    private var blocks: BlockRenderer
-    private var plan: MosaicPlan { blocks.context.plan }
+    private(set) var blocks: BlockRenderer
+    var plan: MosaicPlan { planContext.jobPlan }
     private let coder = FloatBlockCoder()
     private lazy var colourCoder = ColourBlockCoder()
-    private let planeCoder = PlaneCoder()
-    private let sink = ByteSink(capacity: 1 << 24)
-    /// Of a job that makes tables.
-    private let meter: FieldMeter?
+    let planeCoder = PlaneCoder()
+    let sink = ByteSink(capacity: 1 << 24)
+    /// Computes zonal statistics, if the job asks for them.
+    private let aggregator: ZonalAggregator?
 
     /// Compressed bytes that its tasks have read from sources.
     public private(set) var bytesRead = 0
-    /// How often they have opened a file.
+    /// How many times its tasks have opened a file.
     public private(set) var filesOpened = 0
-    /// Samples that its last task took for the usual fill.
-    public private(set) var fillMet = 0
+    /// The number of samples that the last task assumed to be fill values.
+    public internal(set) var assumedFillCount = 0
 
-    /// - Parameter ahead: fetches from servers what deep tasks read.
+    /// - Parameter ahead: prefetches remote data for tasks with many scenes.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public init(_ context: RenderContext, ahead: ReadAhead? = nil) throws {
-        (whole, self.ahead, zone) = (context, ahead, context.plan.tasks.first?.zone)
+        (planContext, self.ahead, zone) = (context, ahead, context.plan.tasks.first?.zone)
         blocks = try BlockRenderer(context.zone(zone), ahead: ahead)
-        meter = context.plan.fields == nil ? nil : FieldMeter(indices: context.plan.indices.count)
+        aggregator =
+            context.jobPlan.fields == nil ? nil : ZonalAggregator(indices: context.jobPlan.indices.count)
     }
 
     /// A renderer that works alone, on the calling thread.
     ///
-    /// - Parameter sources: says how files are read here.
+    /// - Parameter sources: decides how this process reaches the files.
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     public convenience init(
         plan: MosaicPlan, cache: BlockCache, sources: any SourceOpener = SourceLocations()
@@ -52,107 +59,138 @@ public final class TaskRenderer {
         try self.init(RenderContext(plan: plan, cache: cache, sources: sources))
     }
 
-    /// Scenes that a block of its tasks has read on the average, at least 1: more where clouds are masked.
+    /// The average number of scenes read per block. It is at least 1, and higher where clouds are masked.
     public var scenesPerBlock: Double { blocks.scenesPerBlock }
 
-    /// Renders a task of the plan. A deep one may first wait for memory.
+    /// Renders a task of the plan. A task with many scenes (a deep task) may first wait for memory.
     ///
     /// - Parameters:
-    ///   - progress: gets the share that is done of a deep task, from time to time.
+    ///   - progress: gets the completed fraction of a deep task, from time to time.
     ///   - isCancelled: asked before each block, and in a deep task before each scene.
     /// - Returns: nil when it was cancelled.
     public func render(
         _ task: MosaicTask, progress: (Double) -> Void = { _ in }, isCancelled: () -> Bool = { false }
     ) -> RenderedTask? {
-        if let failure = enter(task.zone) { return renderGivenUp(task, for: [failure]) }
-        let (context, parts) = (blocks.context, plan.blocks(of: task))
-        let (resources, isDeep) = (context.resources, TaskDepth.isDeep(task.scenes) || plan.sharesSteps)
-        var (batches, borrowed) = (parts.map { [$0] }, 0)
-        defer { resources.series.giveBack(&borrowed) }
-        if plan.readsBySweep(task) {
-            let memory = blocks.graph(of: task, over: parts).memory
-            let wanted = memory.wantedBytes(
-                pixels: parts.reduce(0) { $0 + $1.count }, withSteps: context.steps == nil)
-            borrowed = resources.borrow(wanted, isCancelled: isCancelled)
-            batches = memory.batches(of: parts, bytes: borrowed, diskBytes: resources.spill.room)
-        } else {
-            blocks.decodeAhead(parts, scenes: task.scenes, isCancelled: isCancelled)
+        if let failure = switchToZone(task.zone) { return renderFailed(task, for: [failure]) }
+        let (rendered, changed) = withBlocks(of: task, progress: progress, isCancelled: isCancelled) { next in
+            build(task) { _ in next() }
         }
-        var (ready, begun) = (ArraySlice<BlockPicture>(), 0)
-        defer { for picture in ready { picture.giveBack() } }
-        let rendered = build(task) { _ in
+        guard let rendered else { return nil }
+        return changed.isEmpty ? rendered : renderFailed(task, for: changed)
+    }
+
+    /// Lets `body` take the blocks of a task in their order. It gets nil once the task is cancelled.
+    ///
+    /// - Returns: also an error for each file that has changed since planning.
+    func withBlocks<T>(
+        of task: MosaicTask, progress: (Double) -> Void, isCancelled: () -> Bool,
+        _ body: (_ next: () -> RenderedBlock?) throws -> T
+    ) rethrows -> (T, changed: [RasterError]) {
+        let (context, plan) = (blocks.context, blocks.context.plan)
+        let blockWindows = plan.blocks(of: task)
+        let (resources, isDeep) = (context.resources, TaskDepth.isDeep(task.scenes) || plan.sharesSteps)
+        var (batches, borrowedBytes) = (blockWindows.map { [$0] }, 0)
+        defer { resources.series.giveBack(&borrowedBytes) }
+        if plan.readsBySweep(task) {
+            let memory = blocks.graph(of: task, over: blockWindows).memory
+            let wanted = memory.wantedBytes(
+                pixels: blockWindows.reduce(0) { $0 + $1.count }, withSteps: context.steps == nil)
+            borrowedBytes = resources.borrow(wanted, isCancelled: isCancelled)
+            batches = memory.batches(
+                of: blockWindows, bytes: borrowedBytes, diskBytes: resources.spill.capacity)
+        } else {
+            blocks.decodeAhead(blockWindows, scenes: task.scenes, isCancelled: isCancelled)
+        }
+        var (ready, batchNumber) = (ArraySlice<RenderedBlock>(), 0)
+        defer { for image in ready { image.recycle() } }
+        func next(_ progress: (Double) -> Void, _ isCancelled: () -> Bool) -> RenderedBlock? {
             guard !isCancelled() else { return nil }
-            if let picture = ready.popFirst() { return picture }
-            defer { begun += 1 }
-            let isLast = begun == batches.count - 1
-            let served = isLast ? [task.window] : Array(batches[...begun].joined())
-            let pictures = blocks.render(batches[begun], of: task, served: served) { share in
+            if let image = ready.popFirst() { return image }
+            defer { batchNumber += 1 }
+            let isLast = batchNumber == batches.count - 1
+            let finishedWindows = isLast ? [task.window] : Array(batches[...batchNumber].joined())
+            let renderedBlocks = blocks.render(
+                batches[batchNumber], of: task, finishedWindows: finishedWindows
+            ) { fraction in
                 guard isDeep else { return true }
-                if borrowed > 0 { resources.series.advanced() }
-                progress((Double(begun) + share) / Double(batches.count))
+                if borrowedBytes > 0 { resources.series.noteProgress() }
+                progress((Double(batchNumber) + fraction) / Double(batches.count))
                 return !isCancelled()
             }
             // The next task can begin while this one is compressed.
-            if isLast { resources.series.giveBack(&borrowed) }
-            ready = pictures?[...] ?? []
+            if isLast { resources.series.giveBack(&borrowedBytes) }
+            ready = renderedBlocks?[...] ?? []
             return ready.popFirst()
         }
+        let result = try withoutActuallyEscaping(progress) { progress in
+            try withoutActuallyEscaping(isCancelled) { isCancelled in try body { next(progress, isCancelled) }
+            }
+        }
         let reads = blocks.takeReads()
-        fillMet = reads.fill.values.reduce(0, +)
+        assumedFillCount = reads.fill.values.reduce(0, +)
         (bytesRead, filesOpened) = (bytesRead + reads.bytes, filesOpened + reads.opened)
-        guard let rendered else { return nil }
-        let changed = reads.changedFiles
-        return changed.isEmpty ? rendered : renderGivenUp(task, for: changed)
+        return (result, reads.changedFiles)
     }
 
-    /// The blob of a task that nobody could make: no value anywhere, every pixel `readFailed`.
+    /// Returns the result of a failed task, in which every pixel is `readFailed`.
     ///
-    /// - Parameter failures: why.
-    public func renderGivenUp(_ task: MosaicTask, for failures: [RasterError]) -> RenderedTask {
-        _ = enter(task.zone)
+    /// - Parameter failures: the errors to report.
+    public func renderFailed(_ task: MosaicTask, for failures: [RasterError]) -> RenderedTask {
+        _ = switchToZone(task.zone)
         let rendered = build(task) { blocks.unreadable($0, for: failures) }
         guard let rendered else { preconditionFailure("\(task) was not given up") }
         return rendered
     }
 
-    /// Goes over to the grid of a zone.
+    /// Switches to the grid of a zone.
     ///
-    /// - Returns: why the clip cannot be drawn there.
-    private func enter(_ number: Int?) -> RasterError? {
+    /// - Returns: an error if the clip cannot be rasterised on that grid.
+    func switchToZone(_ number: Int?) -> RasterError? {
         guard number != zone else { return nil }
-        do { blocks = try BlockRenderer(whole.zone(number), ahead: ahead) } catch {
+        do { blocks = try BlockRenderer(planContext.zone(number), ahead: ahead) } catch {
             return RasterError(error)
         }
         zone = number
         return nil
     }
 
-    /// - Parameter picture: makes a block of the job grid; nil cancels the task.
-    private func build(_ task: MosaicTask, _ picture: (PixelWindow) -> BlockPicture?) -> RenderedTask? {
-        if let meter { return meter.measure(task, of: whole.plan, blocks.context, into: sink, picture) }
+    /// - Parameter image: renders a block of the job grid, or returns nil to cancel the task.
+    func build(_ task: MosaicTask, _ image: (PixelWindow) -> RenderedBlock?) -> RenderedTask? {
+        if let aggregator { return aggregator.measure(task, of: plan, blocks.context, into: sink, image) }
         let window = task.window
+        let reserved = beginBlob(of: window)
+        let layers = plan.indices.map { layer(of: $0, window) }
+        var failures: [RasterError] = []
+        for block in window.blocks {
+            guard let image = image(block) else { return nil }
+            let part = block.offset(x: -window.x, y: -window.y)
+            defer { image.recycle() }
+            for failure in image.failures where !failures.contains(failure) { failures.append(failure) }
+            for index in layers.indices {
+                layers[index].add(image.planes[index], at: part, planeCoder, to: sink)
+            }
+            guard part.endX == window.width else { continue }
+            for layer in layers { layer.closeRow(height: part.height, to: sink) }
+        }
+        for layer in layers { layer.finish(to: sink) }
+        return finishBlob(of: window, layers.map(\.layer), reserved: reserved, failures: failures)
+    }
+
+    /// Empties the sink, and returns the bytes that it reserves for the directory.
+    func beginBlob(of window: PixelWindow) -> Int {
         sink.truncate()
         let reserved = Blob.directoryBytes(
             indices: plan.indices.count, columns: window.width, rows: window.height, taskEdge: plan.taskEdge,
             provenance: plan.rules.provenance)
         _ = sink.reserve(reserved)
         sink.advance(by: reserved)
-        let layers = plan.indices.map { layer(of: $0, window) }
-        var failures: [RasterError] = []
-        for block in window.blocks {
-            guard let picture = picture(block) else { return nil }
-            let part = block.offset(x: -window.x, y: -window.y)
-            defer { picture.giveBack() }
-            for failure in picture.failures where !failures.contains(failure) { failures.append(failure) }
-            for index in layers.indices {
-                layers[index].add(picture.planes[index], at: part, planeCoder, to: sink)
-            }
-            guard part.endX == window.width else { continue }
-            for layer in layers { layer.closeRow(height: part.height, to: sink) }
-        }
-        for layer in layers { layer.finish(to: sink) }
-        let blob = Blob(
-            columns: window.width, rows: window.height, taskEdge: plan.taskEdge, layers: layers.map(\.layer))
+        return reserved
+    }
+
+    func finishBlob(of window: PixelWindow, _ layers: [Blob.Layer], reserved: Int, failures: [RasterError])
+        -> RenderedTask
+    {
+        let blob = Blob(columns: window.width, rows: window.height, taskEdge: plan.taskEdge, layers: layers)
         let directory = blob.directory
         precondition(
             directory.count == reserved, "directory of \(directory.count) bytes, \(reserved) reserved")
@@ -160,7 +198,7 @@ public final class TaskRenderer {
         return RenderedTask(blob: sink, counts: blob.layers.map(\.counts), failures: failures)
     }
 
-    private func layer(of index: SpectralIndex, _ window: PixelWindow) -> any TaskLayer {
+    func layer(of index: OutputLayer, _ window: PixelWindow) -> any TaskLayer {
         let (columns, rows, edge) = (window.width, window.height, plan.taskEdge)
         return index.isTrueColour
             ? LayerBuilder(

@@ -1,36 +1,42 @@
+import Basics
 import CKernels
-import Mosaic
+import Plans
+import Platform
+import Projection
+import Requests
+import Tables
+import Writers
 
-/// Measures the fields of tasks: a task's blob holds a record for each of its fields and each index, in the
-/// fields' order; for a table of pixels, their number and their values. One worker's; one thread at a time.
+/// Computes a task's zonal statistics. The result has one record per output and field, in field order, or the
+/// count and values of the pixels for a pixel table. Each worker has its own instance.
 ///
 /// With `AreaRules` each record is followed by a list of numbers, its `AreaSum`. With `by` a field begins
 /// with the list of its classes, and has a record for each.
-final class FieldMeter {
+final class ZonalAggregator {
     private let planes: [FieldPlane]
-    /// Shares of pixels, in strips of rows.
-    private let shares = Room<Double>()
-    private let scratch = Room<UInt64>()
-    private let packed = Room<UInt8>()
-    /// The values of `by` in the task, and the areas of a strip's pixels.
-    private let classes = Room<Float>()
-    private let ground = Room<Double>()
-    /// Those of the last task, whose next period mostly follows.
+    /// The fraction of each pixel that the field covers, for one strip of rows.
+    private let shares = GrowingBuffer<Double>()
+    private let scratch = GrowingBuffer<UInt64>()
+    private let packed = GrowingBuffer<UInt8>()
+    /// The task's class values for the `by` option, and the ground areas of a strip's pixels.
+    private let classes = GrowingBuffer<Float>()
+    private let groundAreas = GrowingBuffer<Double>()
+    /// The pixel areas of the previous task, which usually has the same window as the next.
     private var areas: PixelAreas?
 
-    /// Pixels whose shares are held at once, about.
-    private static let strip = 1 << 18
-    /// Bytes of a packed element at most (`arb_field_pack`).
+    /// The approximate number of pixels in a strip.
+    private static let stripPixels = 1 << 18
+    /// The maximum size of an element that `arb_field_pack` writes.
     private static let elementBytes = 14
 
     init(indices: Int) { planes = (0..<indices).map { _ in FieldPlane() } }
 
-    /// - Parameter picture: makes a block of the task under fields; nil cancels the task.
+    /// - Parameter render: renders a block that contains fields, or returns nil to cancel the task.
     func measure(
         _ task: MosaicTask, of plan: MosaicPlan, _ context: RenderContext, into sink: ByteSink,
-        _ picture: (PixelWindow) -> BlockPicture?
+        _ render: (PixelWindow) -> RenderedBlock?
     ) -> RenderedTask? {
-        guard let fields = task.zone.flatMap({ plan.zones?[$0].fields }) ?? plan.fields else {
+        guard let fields = plan.fields(of: task) else {
             preconditionFailure("a mosaic has no fields to measure")
         }
         var failures: [RasterError] = []
@@ -41,85 +47,107 @@ final class FieldMeter {
                 failures.append(RasterError(error))
             }
         }
+        let classOutputs = plan.indices.indices.filter {
+            plan.indices[$0].result.map { $0.period != nil && $0.variable == plan.rules.areas?.by } == true
+        }
         for block in plan.blocks(of: task) {
-            guard let made = picture(block) else { return nil }
-            defer { made.giveBack() }
-            for failure in made.failures where !failures.contains(failure) { failures.append(failure) }
-            for (plane, finished) in zip(planes, made.planes) { plane.lay(finished, at: block) }
-            guard let by = plan.rules.areas?.by else { continue }
-            do { try lay(by, of: made, at: block, in: task.window, context) } catch {
+            guard let rendered = render(block) else { return nil }
+            defer { rendered.recycle() }
+            for failure in rendered.failures where !failures.contains(failure) { failures.append(failure) }
+            for (plane, finished) in zip(planes, rendered.planes) { plane.copyBlock(finished, at: block) }
+            guard let by = plan.rules.areas?.by, classOutputs.isEmpty else { continue }
+            let plane = plan.indices.firstIndex { $0.name == by }.map { rendered.planes[$0] }
+            do { try copyBlock(by, plane, at: block, of: task, context) } catch {
                 failures.append(RasterError(error))
             }
         }
+        // Where a function's classes change with time, the outputs of each period are grouped by its own.
+        for number in classOutputs {
+            let period = plan.indices[number].result?.period
+            planes[number].copy(to: classes.pointer(for: task.window.count))
+            measure(
+                fields, in: task, of: plan,
+                zip(planes, plan.indices).filter { $1.result?.period == period }.map(\.0))
+        }
+        if classOutputs.isEmpty { measure(fields, in: task, of: plan, planes) }
+        write(task.window, edge: plan.taskEdge, to: sink)
+        return RenderedTask(blob: sink, counts: [], failures: failures)
+    }
+
+    /// Adds the records of a task's fields to some of its planes.
+    private func measure(
+        _ fields: FieldOutlines, in task: MosaicTask, of plan: MosaicPlan, _ planes: [FieldPlane]
+    ) {
         for field in fields.fields(in: task.window) {
             guard fields.listsPixels else {
-                let own = fields.window(of: field).intersection(task.window)
+                let box = fields.window(of: field).intersection(task.window)
                 let keys =
-                    plan.rules.areas?.by == nil ? [] : classes(of: field, of: fields, own, in: task.window)
+                    plan.rules.areas?.by == nil ? [] : classes(of: field, of: fields, box, in: task.window)
                 for plane in planes where plan.rules.areas?.by != nil { plane.append(keys.map(Double.init)) }
                 // A field without a class keeps its row.
                 for key in keys.isEmpty ? [nil] : keys.map(Optional.some) {
-                    measure(field, of: fields, own, in: task.window, only: key, plan.rules)
+                    measure(field, of: fields, box, in: task.window, only: key, plan.rules, planes)
                 }
                 continue
             }
             let pixels = fields.pixels(of: field, in: task.window)
             for plane in planes { plane.list(pixels) }
         }
-        write(task.window, edge: plan.taskEdge, to: sink)
-        return RenderedTask(blob: sink, counts: [], failures: failures)
     }
 
-    private func lay(
-        _ name: String, of picture: BlockPicture, at block: PixelWindow, in window: PixelWindow,
+    /// Copies a block of the classes, which are the output `plane` or else the layer `name`.
+    private func copyBlock(
+        _ name: String, _ plane: FinishedPlane?, at block: PixelWindow, of task: MosaicTask,
         _ context: RenderContext
     ) throws {
+        // The grid of a function's input may begin before that of the job.
+        let (window, inner) = (task.window, context.input?.chunks[task.number].inner ?? task.window)
         let start =
             classes.pointer(for: window.count) + (block.y - window.y) * window.width + block.x - window.x
         for row in 0..<block.height {
             (start + row * window.width).update(repeating: .nan, count: block.width)
         }
         try context.withObserver { observer in
-            let own = context.plan.indices.firstIndex { $0.name == name }.map { picture.planes[$0] }
             guard
-                let values = try own.map({ UnsafePointer($0.values) })
-                    ?? observer.layers.values(in: block)[name]
+                let values = try plane.map({ UnsafePointer($0.values) })
+                    ?? observer.layers.values(in: block.offset(x: inner.x - window.x, y: inner.y - window.y))[
+                        name]
             else { return }
             for row in 0..<block.height {
                 let (target, first) = (start + row * window.width, row * block.width)
                 target.update(from: values + first, count: block.width)
-                if let own { arb_blank(target, own.reasons + first, target, block.width) }
+                if let plane { arb_blank(target, plane.reasons + first, target, block.width) }
             }
         }
     }
 
-    /// Hands over the shares of a field's pixels, strip by strip.
+    /// Passes the coverage fractions of a field's pixels to `body`, strip by strip.
     private func strips(
-        of field: Int, of fields: FieldOutlines, _ own: PixelWindow,
+        of field: Int, of fields: FieldOutlines, _ box: PixelWindow,
         _ body: (PixelWindow, UnsafeMutablePointer<Double>) -> Void
     ) {
-        let rows = min(own.height, max(1, Self.strip / (own.width + 1)))
-        let shares = shares.pointer(for: (own.width + 1) * rows)
-        for top in stride(from: own.y, to: own.endY, by: rows) {
-            let strip = PixelWindow(x: own.x, y: top, width: own.width, height: min(rows, own.endY - top))
+        let rows = min(box.height, max(1, Self.stripPixels / (box.width + 1)))
+        let shares = shares.pointer(for: (box.width + 1) * rows)
+        for top in stride(from: box.y, to: box.endY, by: rows) {
+            let strip = PixelWindow(x: box.x, y: top, width: box.width, height: min(rows, box.endY - top))
             if fields.cover(field, strip, shares: shares) { body(strip, shares) }
         }
     }
 
-    /// The values of `by` in a field, ascending. It stops at the first that no table can have.
-    private func classes(of field: Int, of fields: FieldOutlines, _ own: PixelWindow, in window: PixelWindow)
+    /// Returns the sorted values of `by` in a field. It stops after a non-integer or too many values.
+    private func classes(of field: Int, of fields: FieldOutlines, _ box: PixelWindow, in window: PixelWindow)
         -> [Float]
     {
-        var (found, last, isOpen) = (Set<Float>(), Float.nan, true)
+        var (found, last, acceptsMore) = (Set<Float>(), Float.nan, true)
         var hasGaps = false
         let values = classes.pointer(for: window.count)
-        strips(of: field, of: fields, own) { strip, shares in
+        strips(of: field, of: fields, box) { strip, shares in
             strip.forEachShare(shares, in: window) { _, place in
                 if !values[place].isFinite { hasGaps = true }
-                guard isOpen, values[place] != last, values[place].isFinite else { return }
-                last = values[place] + 0
+                guard acceptsMore, values[place] != last, values[place].isFinite else { return }
+                last = values[place] + 0  // Adding 0 turns −0 into 0.
                 found.insert(last)
-                isOpen = found.count <= AreaRules.maxClasses && last == last.rounded()
+                acceptsMore = found.count <= AreaRules.maxClasses && last == last.rounded()
             }
         }
         return found.sorted() + (hasGaps ? [AreaSum.unclassified] : [])
@@ -127,16 +155,16 @@ final class FieldMeter {
 
     /// Adds a field's records, or those of one of its classes.
     private func measure(
-        _ field: Int, of fields: FieldOutlines, _ own: PixelWindow, in window: PixelWindow, only key: Float?,
-        _ rules: RenderRules
+        _ field: Int, of fields: FieldOutlines, _ box: PixelWindow, in window: PixelWindow, only key: Float?,
+        _ rules: RenderRules, _ planes: [FieldPlane]
     ) {
         // Unclassified land counts whether it has a value or not, unless a clip has cut it off.
         let isUnclassified = key == AreaSum.unclassified
         let counted = Reason.allCases.map {
             $0 == .valid || isUnclassified && ($0 != .outside || rules.clip == nil)
         }
-        for plane in planes { plane.open(room: own.count) }
-        strips(of: field, of: fields, own) { strip, shares in
+        for plane in planes { plane.beginField(capacity: box.count) }
+        strips(of: field, of: fields, box) { strip, shares in
             if let key {
                 let values = classes.pointer(for: window.count)
                 strip.forEachShare(shares, in: window) {
@@ -145,15 +173,15 @@ final class FieldMeter {
             }
             for plane in planes { plane.gather(shares, in: strip) }
             guard let areas else { return }
-            let ground = ground.pointer(for: strip.count + strip.height)
-            areas.fill(strip, into: ground, stride: strip.width + 1)
-            for plane in planes { plane.weigh(shares, by: ground, in: strip, counting: counted) }
+            let groundAreas = groundAreas.pointer(for: strip.count + strip.height)
+            areas.fill(strip, into: groundAreas, stride: strip.width + 1)
+            for plane in planes { plane.addArea(shares, by: groundAreas, in: strip, counting: counted) }
         }
         let isInside = !isUnclassified && window.contains(fields.window(of: field))
         for plane in planes {
             let count = plane.count
             let area = key == nil ? fields.areas[field] : plane.sum.pixels
-            plane.close(
+            plane.finishField(
                 scratch.pointer(for: count), packed: packed.pointer(for: Self.elementBytes * count),
                 wholeArea: isInside ? area : nil)
         }
@@ -172,88 +200,95 @@ final class FieldMeter {
     }
 }
 
-/// An index of a task, of which the blocks under fields are filled, and the records of the fields in it.
+/// Holds one output's pixels for the blocks of a task that contain fields, and writes the fields' records.
 private final class FieldPlane {
     private(set) var records = ByteSink(capacity: 1 << 16)
-    /// Valid pixels of the field at hand.
+    /// The number of valid pixels in the current field.
     private(set) var count = 0
     private var window = PixelWindow(x: 0, y: 0, width: 0, height: 0)
-    private let values = Room<Float>()
-    private let reasons = Room<UInt8>()
-    /// Value and share of each of them (`arb_field_gather`).
-    private let elements = Room<UInt64>()
-    /// Shares of the field's pixels by reason.
+    private let values = GrowingBuffer<Float>()
+    private let reasons = GrowingBuffer<UInt8>()
+    /// The value and coverage fraction of each valid pixel (`arb_field_gather`).
+    private let elements = GrowingBuffer<UInt64>()
+    /// The sums of the field's coverage fractions, indexed by `Reason`.
     private var shares = [Double](repeating: 0, count: Reason.allCases.count)
 
     private var rules: AreaRules?
     private(set) var sum = AreaSum()
     private var cells: [UInt8] = []
 
-    /// Begins with a task's window.
+    /// Resets the plane for a new task's window.
     func begin(_ window: PixelWindow, _ rules: AreaRules?) {
         (self.window, self.rules) = (window, rules)
         records.truncate()
     }
 
-    /// Copies a block of the job grid to its place in the task.
-    func lay(_ plane: FinishedPlane, at block: PixelWindow) {
+    /// Copies a block of the job grid to its position in the task's window.
+    func copyBlock(_ plane: FinishedPlane, at block: PixelWindow) {
         let (values, reasons) = (values.pointer(for: window.count), reasons.pointer(for: window.count))
-        for row in 0..<block.height {
-            let start = (block.y - window.y + row) * window.width + block.x - window.x
-            (values + start).update(from: plane.values + row * block.width, count: block.width)
-            (reasons + start).update(from: plane.reasons + row * block.width, count: block.width)
+        for part in plane.sparse?.windows ?? [block.offset(x: -block.x, y: -block.y)] {
+            for row in part.y..<part.endY {
+                let start = (block.y - window.y + row) * window.width + block.x - window.x + part.x
+                (values + start).update(from: plane.values + row * block.width + part.x, count: part.width)
+                (reasons + start).update(from: plane.reasons + row * block.width + part.x, count: part.width)
+            }
         }
+    }
+
+    /// Copies the task's values. Those outside its blocks are arbitrary.
+    func copy(to target: UnsafeMutablePointer<Float>) {
+        target.update(from: values.pointer(for: window.count), count: window.count)
     }
 
     /// Writes how many pixels there are, and their values.
     func list(_ pixels: [CoveredPixel]) {
         let (values, reasons) = (values.pointer(for: window.count), reasons.pointer(for: window.count))
-        let words = pixels.map { pixel in
+        let bitPatterns = pixels.map { pixel in
             let place = (pixel.row - window.y) * window.width + pixel.column - window.x
             return PixelValue(values[place], reason: reasons[place]).bits.littleEndian
         }
-        ([UInt32(pixels.count).littleEndian] + words).withUnsafeBytes { records.append($0) }
+        ([UInt32(pixels.count).littleEndian] + bitPatterns).withUnsafeBytes { records.append($0) }
     }
 
-    /// Begins a field that covers so many pixels at most.
-    func open(room: Int) {
+    /// Starts a field that covers at most `capacity` pixels.
+    func beginField(capacity: Int) {
         (count, sum) = (0, AreaSum())
         shares = shares.map { _ in 0 }
-        _ = elements.pointer(for: room)
+        _ = elements.pointer(for: capacity)
     }
 
     /// Adds the pixels of a strip of the job grid to the field.
     func gather(_ part: UnsafePointer<Double>, in strip: PixelWindow) {
         let start = (strip.y - window.y) * window.width + strip.x - window.x
-        let all = elements.pointer(for: count + strip.count)
+        let gathered = elements.pointer(for: count + strip.count)
         count += arb_field_gather(
             part, strip.width, strip.height, values.pointer(for: window.count) + start,
-            reasons.pointer(for: window.count) + start, window.width, all + count, &shares)
+            reasons.pointer(for: window.count) + start, window.width, gathered + count, &shares)
     }
 
-    /// Adds their square metres.
+    /// Adds the ground area of a strip's pixels to the field.
     ///
     /// - Parameter counted: says for each `Reason` whether its pixels add to the area.
-    func weigh(
-        _ part: UnsafePointer<Double>, by ground: UnsafePointer<Double>, in strip: PixelWindow,
+    func addArea(
+        _ part: UnsafePointer<Double>, by groundAreas: UnsafePointer<Double>, in strip: PixelWindow,
         counting counted: [Bool]
     ) {
         let (values, reasons) = (values.pointer(for: window.count), reasons.pointer(for: window.count))
         let wantsMode = rules?.columns.contains(.mode) == true
-        var own = sum
+        var totals = sum
         strip.forEachShare(part, in: window) { share, place in
-            own.pixels += part[share]
+            totals.pixels += part[share]
             guard counted[Int(reasons[place])] else { return }
-            let area = part[share] * ground[share]
-            own.area += area
+            let area = part[share] * groundAreas[share]
+            totals.area += area
             guard reasons[place] == Reason.valid.rawValue else { return }
-            own.total += area * Double(values[place])
-            if wantsMode { own.areas[AreaSum.bin(values[place]), default: 0] += area }
+            totals.total += area * Double(values[place])
+            if wantsMode { totals.areas[AreaSum.bin(values[place]), default: 0] += area }
         }
-        sum = own
+        sum = totals
     }
 
-    /// Writes a list of numbers behind its length.
+    /// Writes a length-prefixed list of numbers.
     func append(_ numbers: [Double]) {
         ([UInt64(numbers.count)] + numbers.map(\.bitPattern)).map(\.littleEndian).withUnsafeBytes {
             records.append($0)
@@ -262,16 +297,16 @@ private final class FieldPlane {
 
     /// Writes the field's record.
     ///
-    /// - Parameter wholeArea: the field's area in pixels if no other task covers the field. Its cells are
-    ///   then formatted here, so that the node which assembles the table only copies them.
-    func close(
+    /// - Parameter wholeArea: the field's area in pixels if no other task covers the field. Its CSV values
+    ///   are then formatted here, so that the node which assembles the table only copies them.
+    func finishField(
         _ scratch: UnsafeMutablePointer<UInt64>, packed: UnsafeMutablePointer<UInt8>, wholeArea: Double?
     ) {
-        let all = elements.pointer(for: count)
+        let gathered = elements.pointer(for: count)
         var sums = arb_field_sums()
-        arb_field_sort(all, scratch, count)
-        arb_field_sum(all, count, &sums)
-        let length = arb_field_pack(all, count, packed)
+        arb_field_sort(gathered, scratch, count)
+        arb_field_sum(gathered, count, &sums)
+        let length = arb_field_pack(gathered, count, packed)
         var record = FieldRecord(
             length: length, weight: sums.weight, mean: sums.mean, deviations: sums.deviations,
             masked: shares[Int(Reason.masked.rawValue)],
@@ -293,7 +328,7 @@ private final class FieldPlane {
 }
 
 extension PixelWindow {
-    /// Hands over each of its pixels that has a share: its place among the shares, and in a larger window.
+    /// Calls `body` for each covered pixel, with its indices in `shares` and in the enclosing window.
     fileprivate func forEachShare(
         _ shares: UnsafePointer<Double>, in whole: PixelWindow, _ body: (_ share: Int, _ place: Int) -> Void
     ) {
@@ -304,8 +339,8 @@ extension PixelWindow {
     }
 }
 
-/// Memory that grows when more is asked for, and keeps what it holds.
-private final class Room<Element: BitwiseCopyable> {
+/// A buffer that grows on demand and preserves its contents.
+private final class GrowingBuffer<Element: BitwiseCopyable> {
     private var base = UnsafeMutablePointer<Element>.allocate(capacity: 1)
     private var capacity = 1
 
@@ -322,14 +357,14 @@ private final class Room<Element: BitwiseCopyable> {
 }
 
 extension FieldOutlines {
-    /// Fills the shares of a window's pixels that lie in a field; each row has a column more.
+    /// Computes the fraction of each pixel that a field covers. Each row of `shares` has one extra column.
     ///
-    /// - Returns: whether there are any.
+    /// - Returns: whether any pixel is covered.
     func cover(_ field: Int, _ window: PixelWindow, shares: UnsafeMutablePointer<Double>) -> Bool {
-        withCorners(of: field) { x, y, ends in
+        withVertices(of: field) { x, y, ends in
             arb_field_shares(
                 x, y, ends.baseAddress, ends.count, Double(window.x), Double(window.y), window.width,
-                window.height, Self.leastShare(ofArea: areas[field]), shares) != 0
+                window.height, Self.minCoverage(ofArea: areas[field]), shares) != 0
         }
     }
 }
