@@ -1,135 +1,144 @@
+import Basics
 import CKernels
-import Mosaic
+import Formats
+import Projection
+import Requests
 
-/// Brings bands onto windows of the job grid: copied where the lattices agree, resampled where they do not.
+/// Resamples source bands to windows of the output grid, or copies them if the pixel grids are aligned.
 final class BandSampler {
     let reader: SourceReader
     let scratch: Scratch
     /// Whether pixels in the corner of a raster take the value of the sample there (`CornerPixels`).
     var fillsCorners = false
-    /// Rows of a window that share the origin of their coordinates, which are floats (`TaskDepth`).
-    var stripRows = MosaicPlan.blockEdge
-    private let job: Grid
+    /// The number of rows whose float32 coordinates share an origin, which affects rounding (`TaskDepth`).
+    var stripRows = Grid.blockEdge
+    private let outputGrid: Grid
     private var transforms: [CRS: CoordinateTransform] = [:]
-    /// Whose coordinates the scratch holds: the bands of a scene mostly share them.
-    private var placed: (window: PixelWindow, lattice: Grid)?
+    /// The window and source grid whose coordinates are in `scratch`. A scene's bands usually share them.
+    private var lastMapped: (window: PixelWindow, sourceGrid: Grid)?
 
-    init(job: Grid, reader: SourceReader, scratch: Scratch) {
-        self.job = job
+    init(job outputGrid: Grid, reader: SourceReader, scratch: Scratch) {
+        self.outputGrid = outputGrid
         self.reader = reader
         self.scratch = scratch
     }
 
-    /// How a window of the job grid lies in a lattice.
-    enum Placing {
-        /// The same lattice: the window's pixels are these.
+    /// How a window of the output grid maps to a source grid.
+    enum GridRelation {
+        /// The grids are aligned, and this is the window in source pixels.
         case aligned(PixelWindow)
-        /// The same CRS: columns and rows map on their own. Coordinates of pixel centres from the outer
-        /// corner.
-        case axis(x: [Double], y: [Double])
-        /// Another CRS: coordinates of each pixel centre, row by row, in buffers that the next call
-        /// overwrites.
-        case free(UnsafeMutablePointer<Double>, UnsafeMutablePointer<Double>)
+        /// The grids share a CRS, so columns and rows map independently. The values are the pixel centres in
+        /// source pixels.
+        case separable(x: [Double], y: [Double])
+        /// The CRS differs. The buffers hold the source coordinates of each pixel centre until the next call.
+        case reprojected(UnsafeMutablePointer<Double>, UnsafeMutablePointer<Double>)
     }
 
-    func place(_ window: PixelWindow, in lattice: Grid) throws -> Placing {
-        if let offset = job.offset(in: lattice) { return .aligned(window.offset(x: offset.x, y: offset.y)) }
-        if lattice.crs == job.crs {
+    func place(_ window: PixelWindow, in sourceGrid: Grid) throws -> GridRelation {
+        if let offset = outputGrid.offset(in: sourceGrid) {
+            return .aligned(window.offset(x: offset.x, y: offset.y))
+        }
+        if sourceGrid.crs == outputGrid.crs {
             let x = (window.x..<window.endX).map { column in
-                (job.originX + (Double(column) + 0.5) * job.pixelWidth - lattice.originX) / lattice.pixelWidth
+                (outputGrid.originX + (Double(column) + 0.5) * outputGrid.pixelWidth - sourceGrid.originX)
+                    / sourceGrid.pixelWidth
             }
             let y = (window.y..<window.endY).map { row in
-                (lattice.originY - job.originY + (Double(row) + 0.5) * job.pixelHeight) / lattice.pixelHeight
+                (sourceGrid.originY - outputGrid.originY + (Double(row) + 0.5) * outputGrid.pixelHeight)
+                    / sourceGrid.pixelHeight
             }
-            return .axis(x: x, y: y)
+            return .separable(x: x, y: y)
         }
         let xs = scratch.doubles(.coordinateX, atLeast: window.count)
         let ys = scratch.doubles(.coordinateY, atLeast: window.count)
-        if let placed, placed == (window, lattice) { return .free(xs, ys) }
-        placed = nil
-        let coordinates = Coordinates(job: job, source: lattice, transform: try transform(to: lattice.crs))
+        if let lastMapped, lastMapped == (window, sourceGrid) { return .reprojected(xs, ys) }
+        lastMapped = nil
+        let coordinates = Coordinates(
+            job: outputGrid, source: sourceGrid, transform: try transform(to: sourceGrid.crs))
         try coordinates.fill(window, xs, ys)
-        placed = (window, lattice)
-        return .free(xs, ys)
+        lastMapped = (window, sourceGrid)
+        return .reprojected(xs, ys)
     }
 
     private func transform(to crs: CRS) throws -> CoordinateTransform {
         if let known = transforms[crs] { return known }
-        let made = try CoordinateTransform(from: job.crs, to: crs)
+        let made = try CoordinateTransform(from: outputGrid.crs, to: crs)
         transforms[crs] = made
         return made
     }
 
-    /// Job pixel ÷ pixel of `grid` at the middle of `grid`, the smaller of the two directions.
+    /// Returns the size of a job pixel in pixels of `grid`, measured at its centre. The smaller axis counts.
     func ratio(to grid: Grid) throws -> Double {
-        guard grid.crs != job.crs else {
-            return min(job.pixelWidth / grid.pixelWidth, job.pixelHeight / grid.pixelHeight)
+        guard grid.crs != outputGrid.crs else {
+            return min(outputGrid.pixelWidth / grid.pixelWidth, outputGrid.pixelHeight / grid.pixelHeight)
         }
         let centre = grid.bounds.centre
-        let back = try CoordinateTransform(from: grid.crs, to: job.crs)
+        let back = try CoordinateTransform(from: grid.crs, to: outputGrid.crs)
         var x = [centre.x, centre.x + grid.pixelWidth, centre.x]
         var y = [centre.y, centre.y, centre.y + grid.pixelHeight]
         back.transform(x: &x, y: &y)
         let across = ((x[1] - x[0]) * (x[1] - x[0]) + (y[1] - y[0]) * (y[1] - y[0])).squareRoot()
         let down = ((x[2] - x[0]) * (x[2] - x[0]) + (y[2] - y[0]) * (y[2] - y[0])).squareRoot()
-        let ratio = min(job.pixelWidth / across, job.pixelHeight / down)
+        let ratio = min(outputGrid.pixelWidth / across, outputGrid.pixelHeight / down)
         return ratio.isFinite ? ratio : 1
     }
 
     /// Fills `target` (`window.count` floats, row by row) with the band's DN; NaN where it has none.
     ///
-    /// - Parameter hidden: samples that are no data to pixels made of several; nil: there are none.
+    /// - Parameter hidden: the masked samples to exclude from interpolation and averaging, if any.
     func sample(
-        _ band: SampledBand, _ window: PixelWindow, _ method: Resampling, without hidden: HiddenSamples?,
+        _ band: SampledBand, _ window: PixelWindow, _ method: Resampling, without hidden: SampleMask?,
         into target: UnsafeMutablePointer<Float>
     ) throws {
         let hidden = method == .nearest ? nil : hidden
         switch try place(window, in: band.grid) {
         case .aligned(let source):
-            let held = source.intersection(band.grid.window)
-            if held != source { target.update(repeating: .nan, count: window.count) }
-            guard !held.isEmpty else { return }
-            let start = target + (held.y - source.y) * window.width + held.x - source.x
+            let inBounds = source.intersection(band.grid.window)
+            if inBounds != source { target.update(repeating: .nan, count: window.count) }
+            guard !inBounds.isEmpty else { return }
+            let start = target + (inBounds.y - source.y) * window.width + inBounds.x - source.x
             try band.read(
-                held, into: start, stride: window.width, from: reader, scratch: scratch,
+                inBounds, into: start, stride: window.width, from: reader, scratch: scratch,
                 without: band.factor > 1 ? hidden : nil)
-        case .axis(let x, let y):
-            try sampleAxis(band, x, y, method, hidden, target)
-            settle(target, window, band)
-        case .free(let xs, let ys):
-            try sampleFree(band, xs, ys, window.count, width: window.width, method, hidden, target)
-            settle(target, window, band)
+        case .separable(let x, let y):
+            try sampleSeparable(band, x, y, method, hidden, target)
+            snapToIntegers(target, window, band)
+        case .reprojected(let xs, let ys):
+            try sampleAtCoordinates(band, xs, ys, window.count, width: window.width, method, hidden, target)
+            snapToIntegers(target, window, band)
         }
     }
 
-    /// A mean of equal DN is that DN, whatever the arithmetic leaves behind the point: where reflectance is 0
-    /// an index would be made of such remains.
-    private func settle(_ target: UnsafeMutablePointer<Float>, _ window: PixelWindow, _ band: SampledBand) {
+    /// Removes rounding errors, so that a mean of equal integers is exact. Where reflectance is 0, an index
+    /// would otherwise be computed from those errors.
+    private func snapToIntegers(
+        _ target: UnsafeMutablePointer<Float>, _ window: PixelWindow, _ band: SampledBand
+    ) {
         if band.band.sample.isInteger { arb_settle(target, window.count) }
     }
 
-    /// Decodes what `sample` will want of a band on the job's own lattice and nobody decodes yet.
+    /// Decodes the blocks of an aligned band in advance, except those that another thread is decoding.
     func decodeAhead(_ band: SampledBand, _ window: PixelWindow) throws {
-        guard band.factor == 1, let offset = job.offset(in: band.grid) else { return }
+        guard band.factor == 1, let offset = outputGrid.offset(in: band.grid) else { return }
         let source = window.offset(x: offset.x, y: offset.y)
         try reader.decodeAhead(band.band, source.intersection(band.grid.window))
     }
 
     /// Whether the classes of a window can be read without waiting for a server.
-    func isNear(_ classes: Band, _ window: PixelWindow) throws -> Bool {
+    func isLocal(_ classes: Band, _ window: PixelWindow) throws -> Bool {
         guard let wanted = try samples(of: classes.grid, for: window, nil) else { return true }
-        return try reader.isNear(classes, wanted.intersection(classes.grid.window))
+        return try reader.isLocal(classes, wanted.intersection(classes.grid.window))
     }
 
-    /// The samples of a lattice that a window is made of; nil when there are none.
+    /// Returns the window of source samples that an output window needs, or nil if there are none.
     ///
-    /// - Parameter method: nil for classes, which are taken as they are.
-    func samples(of lattice: Grid, for window: PixelWindow, _ method: Resampling?) throws -> PixelWindow? {
+    /// - Parameter method: is nil for class codes, which are not interpolated.
+    func samples(of sourceGrid: Grid, for window: PixelWindow, _ method: Resampling?) throws -> PixelWindow? {
         let halo = method == .cubic ? 2 : 1
-        switch try place(window, in: lattice) {
+        switch try place(window, in: sourceGrid) {
         case .aligned(let source): return source
-        case .free(let xs, let ys): return Self.box(xs, ys, window.count, in: lattice, halo: halo)
-        case .axis(let x, let y):
+        case .reprojected(let xs, let ys): return Self.box(xs, ys, window.count, in: sourceGrid, halo: halo)
+        case .separable(let x, let y):
             func ends(_ places: [Double]) -> (first: Int, count: Int) {
                 let (first, last) = (places[0], places[places.count - 1])
                 if method == .bilinear {
@@ -145,13 +154,13 @@ final class BandSampler {
         }
     }
 
-    private func sampleAxis(
-        _ band: SampledBand, _ x: [Double], _ y: [Double], _ method: Resampling, _ hidden: HiddenSamples?,
+    private func sampleSeparable(
+        _ band: SampledBand, _ x: [Double], _ y: [Double], _ method: Resampling, _ hidden: SampleMask?,
         _ target: UnsafeMutablePointer<Float>
     ) throws {
         guard method == .bilinear else {
             let count = x.count * y.count
-            placed = nil
+            lastMapped = nil
             let xs = scratch.doubles(.coordinateX, atLeast: count)
             let ys = scratch.doubles(.coordinateY, atLeast: count)
             for row in y.indices {
@@ -160,7 +169,7 @@ final class BandSampler {
                     ys[row * x.count + column] = y[row]
                 }
             }
-            return try sampleFree(band, xs, ys, count, width: x.count, method, hidden, target)
+            return try sampleAtCoordinates(band, xs, ys, count, width: x.count, method, hidden, target)
         }
         let columns = x.map(Neighbours.init)
         let rows = y.map(Neighbours.init)
@@ -191,10 +200,10 @@ final class BandSampler {
         }
     }
 
-    /// The outermost sample beside whose centre a coordinate lies, towards the edge; nil for others. Where
-    /// both axes have one, it is the only sample there is (`CornerPixels`).
+    /// Returns the outermost sample if a coordinate lies between its centre and the edge. If that holds on
+    /// both axes, no other sample is available (`CornerPixels`).
     private static func edgeSample(_ place: Double, of count: Int) -> Int? {
-        guard lies(place, on: count) else { return nil }
+        guard isOnAxis(place, on: count) else { return nil }
         return place < 0.5 ? 0 : place > Double(count) - 0.5 ? count - 1 : nil
     }
 
@@ -203,8 +212,8 @@ final class BandSampler {
         let first: Int
         let weight: Float
 
-        /// - Parameter coordinate: from the outer corner. Within a millionth of a sample's centre it is that
-        ///   sample.
+        /// - Parameter coordinate: the position in samples from the raster's outer edge. It snaps to a
+        ///   sample's centre if it is within a millionth of it.
         init(_ coordinate: Double) {
             let place = max(-1e9, min(1e9, coordinate - 0.5))
             let near = place.rounded()
@@ -214,18 +223,18 @@ final class BandSampler {
         }
     }
 
-    private func sampleFree(
+    private func sampleAtCoordinates(
         _ band: SampledBand, _ xs: UnsafeMutablePointer<Double>, _ ys: UnsafeMutablePointer<Double>,
-        _ count: Int, width: Int, _ method: Resampling, _ hidden: HiddenSamples?,
+        _ count: Int, width: Int, _ method: Resampling, _ hidden: SampleMask?,
         _ target: UnsafeMutablePointer<Float>
     ) throws {
         let halo = method == .cubic ? 2 : 1
         let box = Self.box(xs, ys, count, in: band.grid, halo: halo)
-        // The pixels of a coarse mosaic lie far apart: in two halves they need less at once.
+        // The pixels of a coarse mosaic lie far apart, so splitting the work loads fewer samples at once.
         if method == .nearest, count > 1, let box, Double(box.width) * Double(box.height) > 0x1p21 {
             let half = count / 2
-            try sampleFree(band, xs, ys, half, width: width, method, hidden, target)
-            return try sampleFree(
+            try sampleAtCoordinates(band, xs, ys, half, width: width, method, hidden, target)
+            return try sampleAtCoordinates(
                 band, xs + half, ys + half, count - half, width: width, method, hidden, target + half)
         }
         guard let box,
@@ -249,15 +258,15 @@ final class BandSampler {
             let length = min(stripRows * width, count - first)
             let near =
                 length == count ? box : Self.box(xs + first, ys + first, length, in: band.grid, halo: halo)
-            guard let held = near?.intersection(window), !held.isEmpty else {
+            guard let inBounds = near?.intersection(window), !inBounds.isEmpty else {
                 (target + first).update(repeating: .nan, count: length)
                 continue
             }
-            arb_from_centre(xs + first, Double(held.x), x, length)
-            arb_from_centre(ys + first, Double(held.y), y, length)
+            arb_from_centre(xs + first, Double(inBounds.x), x, length)
+            arb_from_centre(ys + first, Double(inBounds.y), y, length)
             kernel(
-                pixels + (held.y - window.y) * window.width + held.x - window.x, window.width,
-                Int32(held.width), Int32(held.height), x, y, target + first, length)
+                pixels + (inBounds.y - window.y) * window.width + inBounds.x - window.x, window.width,
+                Int32(inBounds.width), Int32(inBounds.height), x, y, target + first, length)
         }
         guard fillsCorners else { return }
         countUp(to: count) { index in
@@ -288,15 +297,15 @@ final class BandSampler {
     }
 
     private func load(
-        _ band: SampledBand, left: Int, right: Int, top: Int, bottom: Int, without hidden: HiddenSamples?
+        _ band: SampledBand, left: Int, right: Int, top: Int, bottom: Int, without hidden: SampleMask?
     ) throws -> (window: PixelWindow, pixels: UnsafeMutablePointer<Float>)? {
         let wanted = PixelWindow(x: left, y: top, width: right - left + 1, height: bottom - top + 1)
-        let held = wanted.intersection(band.grid.window)
-        guard !held.isEmpty else { return nil }
-        let pixels = scratch.floats(.source, atLeast: held.count)
+        let inBounds = wanted.intersection(band.grid.window)
+        guard !inBounds.isEmpty else { return nil }
+        let pixels = scratch.floats(.source, atLeast: inBounds.count)
         try band.read(
-            held, into: pixels, stride: held.width, from: reader, scratch: scratch, without: hidden)
-        return (held, pixels)
+            inBounds, into: pixels, stride: inBounds.width, from: reader, scratch: scratch, without: hidden)
+        return (inBounds, pixels)
     }
 
     /// Fills `target` (`window.count` bytes) with the classes at the pixel centres; 0 (no data) outside the
@@ -306,28 +315,28 @@ final class BandSampler {
         case .aligned(let source) where band.grid.window.contains(source):
             try reader.readClasses(band, source, into: target, stride: window.width)
         case .aligned(let source):
-            try replicate(
+            try sampleSeparableClasses(
                 band, (source.x..<source.endX).map { Double($0) + 0.5 },
                 (source.y..<source.endY).map { Double($0) + 0.5 }, into: target)
-        case .axis(let x, let y): try replicate(band, x, y, into: target)
-        case .free(let xs, let ys):
+        case .separable(let x, let y): try sampleSeparableClasses(band, x, y, into: target)
+        case .reprojected(let xs, let ys):
             target.update(repeating: 0, count: window.count)
             guard let box = Self.box(xs, ys, window.count, in: band.grid, halo: 1) else { return }
-            let held = box.intersection(band.grid.window)
-            guard !held.isEmpty else { return }
-            let pixels = scratch.octets(.classes, atLeast: held.count)
-            try reader.readClasses(band, held, into: pixels, stride: held.width)
+            let inBounds = box.intersection(band.grid.window)
+            guard !inBounds.isEmpty else { return }
+            let pixels = scratch.uint8s(.classes, atLeast: inBounds.count)
+            try reader.readClasses(band, inBounds, into: pixels, stride: inBounds.width)
             countUp(to: window.count) { index in
-                let x = Self.nearestClass(xs[index], of: band.grid.columns) - held.x
-                let y = Self.nearestClass(ys[index], of: band.grid.rows) - held.y
-                guard x >= 0, y >= 0, x < held.width, y < held.height else { return }
-                target[index] = pixels[y * held.width + x]
+                let x = Self.nearestClass(xs[index], of: band.grid.columns) - inBounds.x
+                let y = Self.nearestClass(ys[index], of: band.grid.rows) - inBounds.y
+                guard x >= 0, y >= 0, x < inBounds.width, y < inBounds.height else { return }
+                target[index] = pixels[y * inBounds.width + x]
             }
         }
     }
 
     /// Fills the rows of `target`, `x.count` bytes each, with the classes at the crossings of two axes.
-    private func replicate(
+    private func sampleSeparableClasses(
         _ band: Band, _ x: [Double], _ y: [Double], into target: UnsafeMutablePointer<UInt8>
     ) throws {
         let columns = x.map { Self.nearestClass($0, of: band.grid.columns) }
@@ -335,52 +344,51 @@ final class BandSampler {
         let wanted = PixelWindow(
             x: columns[0], y: rows[0], width: columns[columns.count - 1] - columns[0] + 1,
             height: rows[rows.count - 1] - rows[0] + 1)
-        let held = wanted.intersection(band.grid.window)
-        if held != wanted { target.update(repeating: 0, count: x.count * y.count) }
-        guard !held.isEmpty else { return }
-        let pixels = scratch.octets(.classes, atLeast: held.count)
-        try reader.readClasses(band, held, into: pixels, stride: held.width)
-        // Sentinel-2's classes have half the resolution of its finest bands.
+        let inBounds = wanted.intersection(band.grid.window)
+        if inBounds != wanted { target.update(repeating: 0, count: x.count * y.count) }
+        guard !inBounds.isEmpty else { return }
+        let pixels = scratch.uint8s(.classes, atLeast: inBounds.count)
+        try reader.readClasses(band, inBounds, into: pixels, stride: inBounds.width)
+        // Sentinel-2's classes have half the resolution of its finest bands, so a kernel just doubles them.
         let first = x.count { $0 < 0 }
         let inside = first..<x.count { $0 < Double(band.grid.columns) }
         let phase = inside.count > 1 && columns[first + 1] != columns[first] ? 1 : 0
         let isDoubled =
             !inside.isEmpty && inside.allSatisfy { columns[$0] == columns[first] + ($0 - first + phase) / 2 }
-        let others = columns.indices.filter {
-            !(isDoubled && inside.contains($0)) && (held.x..<held.endX).contains(columns[$0])
+        let remainingColumns = columns.indices.filter {
+            !(isDoubled && inside.contains($0)) && (inBounds.x..<inBounds.endX).contains(columns[$0])
         }
-        for (row, sourceRow) in rows.enumerated() where sourceRow >= held.y && sourceRow < held.endY {
-            let line = pixels + (sourceRow - held.y) * held.width - held.x
+        for (row, sourceRow) in rows.enumerated() where sourceRow >= inBounds.y && sourceRow < inBounds.endY {
+            let line = pixels + (sourceRow - inBounds.y) * inBounds.width - inBounds.x
             let out = target + row * x.count
             if row > 0, rows[row - 1] == sourceRow {
                 out.update(from: out - x.count, count: x.count)
             } else {
                 if isDoubled { arb_double_classes(line + columns[first], phase, out + first, inside.count) }
-                for column in others { out[column] = line[columns[column]] }
+                for column in remainingColumns { out[column] = line[columns[column]] }
             }
         }
     }
 
-    /// Samples by which a coordinate may miss an edge and still lie on it.
-    private static let edge = 1e-3
+    /// The tolerance, in samples, within which a coordinate counts as lying on an edge.
+    private static let edgeTolerance = 1e-3
 
-    /// Whether a coordinate lies on an axis of `count` samples or up to `reach` samples beside it. Both ends
-    /// do: a pixel whose centre is on the edge is half covered, which is enough (Grid.md: less than half
-    /// valid is nodata); in degrees its centre comes out on either side.
-    private static func lies(_ place: Double, on count: Int, reach: Double = edge) -> Bool {
+    /// Returns whether a coordinate is on an axis of `count` samples, or at most `reach` samples beyond it.
+    /// Both ends are inclusive, because a pixel centred on the edge is half covered and thus valid (Grid.md).
+    /// With coordinates in degrees, rounding can put that centre on either side of the edge.
+    private static func isOnAxis(_ place: Double, on count: Int, reach: Double = edgeTolerance) -> Bool {
         place >= -reach && place <= Double(count) + reach
     }
 
-    /// The sample at a coordinate, the outermost one beside the axis. A number before or after them all where
-    /// the coordinate is out of reach or not finite.
-    private static func nearest(_ place: Double, of count: Int, reach: Double = edge) -> Int {
-        guard lies(place, on: count, reach: reach) else { return place < 0 ? -1 : count }
+    /// Returns the nearest sample, or −1 or `count` if the coordinate is out of reach or not finite.
+    private static func nearest(_ place: Double, of count: Int, reach: Double = edgeTolerance) -> Int {
+        guard isOnAxis(place, on: count, reach: reach) else { return place < 0 ? -1 : count }
         let sample = Int(place) < count ? Int(place) : count - 1
         return sample < 0 ? 0 : sample
     }
 
-    /// The class at a coordinate. Where bands do not end with a whole sample of the classification, it may
-    /// end before them.
+    /// Returns the nearest sample of a classification band. It allows one extra sample, because the coarser
+    /// classification may end slightly before the other bands.
     private static func nearestClass(_ place: Double, of count: Int) -> Int {
         nearest(place, of: count, reach: 1)
     }
@@ -393,25 +401,26 @@ final class BandSampler {
     {
         switch try place(window, in: grid) {
         case .aligned(let source):
-            let held = source.intersection(grid.window)
-            target.update(repeating: held == source ? 1 : 0, count: window.count)
-            guard held != source else { return held.count }
-            for row in held.y..<max(held.y, held.endY) {
-                (target + (row - source.y) * window.width + held.x - source.x).update(
-                    repeating: 1, count: held.width)
+            let inBounds = source.intersection(grid.window)
+            target.update(repeating: inBounds == source ? 1 : 0, count: window.count)
+            guard inBounds != source else { return inBounds.count }
+            for row in inBounds.y..<max(inBounds.y, inBounds.endY) {
+                (target + (row - source.y) * window.width + inBounds.x - source.x).update(
+                    repeating: 1, count: inBounds.width)
             }
-            return held.count
-        case .axis(let x, let y):
-            let columns = x.map { Self.lies($0, on: grid.columns) }
-            let rows = y.map { Self.lies($0, on: grid.rows) }
+            return inBounds.count
+        case .separable(let x, let y):
+            let columns = x.map { Self.isOnAxis($0, on: grid.columns) }
+            let rows = y.map { Self.isOnAxis($0, on: grid.rows) }
             for row in rows.indices {
                 for column in columns.indices {
                     target[row * window.width + column] = rows[row] && columns[column] ? 1 : 0
                 }
             }
             return rows.count(where: { $0 }) * columns.count(where: { $0 })
-        case .free(let xs, let ys):
-            return arb_mark_within(xs, ys, window.count, Self.extent(of: grid, grownBy: Self.edge), target)
+        case .reprojected(let xs, let ys):
+            return arb_mark_within(
+                xs, ys, window.count, Self.extent(of: grid, grownBy: Self.edgeTolerance), target)
         }
     }
 }

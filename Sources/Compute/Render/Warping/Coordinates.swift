@@ -1,12 +1,12 @@
+import Basics
 import CKernels
-import Mosaic
+import Projection
 
-/// Where the pixels of a window of the job grid lie in a source grid of another CRS.
+/// Computes where the pixels of an output window lie in a source grid with another CRS.
 ///
-/// PROJ is asked on a lattice of 32 pixels, fixed to the job grid, and between its nodes coordinates are
-/// interpolated; where that would be off by more than a fiftieth of a source pixel at the middle of a cell,
-/// every pixel is asked. So a pixel's coordinate depends on its place alone, not on the window, the task or
-/// the thread.
+/// PROJ transforms control points every 32 pixels of the output grid, and coordinates between them are
+/// interpolated. If the error at the centre of a cell exceeds a fiftieth of a source pixel, all its pixels
+/// are transformed exactly. So a coordinate does not depend on the window, the task or the thread.
 struct Coordinates {
     /// Side of a cell in job pixels.
     private static let cell = 32
@@ -31,9 +31,9 @@ struct Coordinates {
         let top = floorDivide(window.y, cell)
         let columns = floorDivide(window.endX - 1, cell) - left + 1
         let rows = floorDivide(window.endY - 1, cell) - top + 1
-        let nodes = try lattice(
+        let nodes = try controlPoints(
             left: left * cell, top: top * cell, columns: columns + 1, rows: rows + 1, shift: 0)
-        let middles = try lattice(
+        let middles = try controlPoints(
             left: left * cell, top: top * cell, columns: columns, rows: rows, shift: Double(cell) / 2)
         for row in 0..<rows {
             for column in 0..<columns {
@@ -45,7 +45,7 @@ struct Coordinates {
                 if quad.error(against: middles, at: row * columns + column) <= Self.tolerance {
                     interpolate(quad, square, part, window, xs, ys)
                 } else {
-                    try ask(part, window, xs, ys)
+                    try transformExactly(part, window, xs, ys)
                 }
             }
         }
@@ -92,7 +92,7 @@ struct Coordinates {
         }
     }
 
-    private func ask(
+    private func transformExactly(
         _ part: PixelWindow, _ window: PixelWindow, _ xs: UnsafeMutablePointer<Double>,
         _ ys: UnsafeMutablePointer<Double>
     ) throws {
@@ -106,7 +106,7 @@ struct Coordinates {
         }
     }
 
-    private func lattice(left: Int, top: Int, columns: Int, rows: Int, shift: Double) throws -> Points {
+    private func controlPoints(left: Int, top: Int, columns: Int, rows: Int, shift: Double) throws -> Points {
         var places: [(Double, Double)] = []
         places.reserveCapacity(columns * rows)
         for row in 0..<rows {
@@ -123,7 +123,7 @@ struct Coordinates {
         var x = places.map { job.originX + $0.0 * job.pixelWidth }
         var y = places.map { job.originY - $0.1 * job.pixelHeight }
         transform.transform(x: &x, y: &y)
-        transform.turn(&x, near: source.bounds.centre.x)
+        transform.wrapLongitudes(&x, near: source.bounds.centre.x)
         for index in x.indices {
             x[index] = (x[index] - source.originX) / source.pixelWidth
             y[index] = (source.originY - y[index]) / source.pixelHeight

@@ -1,17 +1,19 @@
+import Basics
 import CKernels
-import Mosaic
+import Formats
+import Plans
+import Requests
 
-/// A band as the warp samples it: itself, or its means over cells of `factor` × `factor` pixels when the
-/// job's pixels are that much coarser (Grid.md, Resampling).
+/// A source band as the input of resampling. If the output pixels are much coarser, the band is first
+/// averaged over cells of `factor` × `factor` pixels (Grid.md, Resampling).
 ///
-/// The cells begin on the job's lattice where the band's lattice allows, so that a plain 2 × 2 mean comes out
-/// exact.
+/// The cells are aligned with the output grid where possible, so that a plain 2 × 2 mean is exact.
 struct SampledBand: Sendable {
     let band: Band
     let factor: Int
-    /// The lattice of the cells; equal to the band's grid when `factor` is 1.
+    /// The pixel grid of the cells; equal to the band's grid when `factor` is 1.
     let grid: Grid
-    /// A tile that continues the band, with its mask and its place in the band's pixels.
+    /// An adjoining tile of the band, with its mask and its window in the band's pixels.
     private typealias Tile = (band: Band, mask: Band?, window: PixelWindow)
     private let neighbours: [Tile]
     /// Where the first cell begins in the band's pixels, 0 or negative.
@@ -19,47 +21,53 @@ struct SampledBand: Sendable {
     private let startY: Int
 
     /// - Parameters:
-    ///   - ratio: job pixel ÷ band pixel, the smaller of the two directions.
-    ///   - halvings: how often the band may be `halved` instead, and by what.
+    ///   - ratio: the size of a job pixel in band pixels, along the axis where it is smaller.
+    ///   - halvings: how many times the file can halve the resolution itself, by overviews or wavelet levels.
     init(
-        _ whole: Band, ratio: Double, job: Grid, resampling: Resampling,
+        _ original: Band, ratio: Double, job: Grid, resampling: Resampling,
         halvings: (times: Int, by: CoarserLevels)? = nil, adjoining: [(band: Band, mask: Band?)] = []
     ) {
         let cell = resampling == .nearest ? 1 : max(1, Int((ratio + 0.05).rounded(.down)))
-        let times = min(halvings?.times ?? 0, cell.trailingZeroBitCount)
-        let band = halvings.map { times > 0 ? whole.halved(times, by: $0.by) : whole } ?? whole
-        let factor = cell >> times
+        let halvingCount = min(halvings?.times ?? 0, cell.trailingZeroBitCount)
+        let band =
+            halvings.map { halvingCount > 0 ? original.halved(halvingCount, by: $0.by) : original }
+            ?? original
+        let factor = cell >> halvingCount
         self.band = band
         self.factor = factor
-        let own = band.grid
-        // The cells of adjoining tiles are those that one file of them all would have.
-        let tiling = factor > 1 && times == 0 ? band.tiling ?? own : own
-        let image = own.window(of: tiling) ?? own.window
-        let reach = own.window.widened(by: AdjoiningTiles.margin * factor).intersection(image)
+        let source = band.grid
+        // Adjoining tiles get the same cells as if they were one file.
+        let tiling = factor > 1 && halvingCount == 0 ? band.tiling ?? source : source
+        let image = source.window(of: tiling) ?? source.window
+        let extent = source.window.widened(by: AdjoiningTiles.margin * factor).intersection(image)
         neighbours =
-            tiling == own
-            ? [] : adjoining.compactMap { next, mask in own.window(of: next.grid).map { (next, mask, $0) } }
-        let phaseX = Self.phase((job.originX - tiling.originX) / own.pixelWidth, factor, job.crs == own.crs)
-        let phaseY = Self.phase((tiling.originY - job.originY) / own.pixelHeight, factor, job.crs == own.crs)
-        startX = reach.x - (reach.x - image.x - phaseX + factor) % factor
-        startY = reach.y - (reach.y - image.y - phaseY + factor) % factor
+            tiling == source
+            ? []
+            : adjoining.compactMap { next, mask in source.window(of: next.grid).map { (next, mask, $0) } }
+        let phaseX = Self.phase(
+            (job.originX - tiling.originX) / source.pixelWidth, factor, job.crs == source.crs)
+        let phaseY = Self.phase(
+            (tiling.originY - job.originY) / source.pixelHeight, factor, job.crs == source.crs)
+        startX = extent.x - (extent.x - image.x - phaseX + factor) % factor
+        startY = extent.y - (extent.y - image.y - phaseY + factor) % factor
         grid = Grid(
-            crs: own.crs, originX: own.originX + Double(startX) * own.pixelWidth,
-            originY: own.originY - Double(startY) * own.pixelHeight,
-            pixelWidth: own.pixelWidth * Double(factor),
-            pixelHeight: own.pixelHeight * Double(factor),
-            columns: (reach.endX - startX + factor - 1) / factor,
-            rows: (reach.endY - startY + factor - 1) / factor)
+            crs: source.crs, originX: source.originX + Double(startX) * source.pixelWidth,
+            originY: source.originY - Double(startY) * source.pixelHeight,
+            pixelWidth: source.pixelWidth * Double(factor),
+            pixelHeight: source.pixelHeight * Double(factor),
+            columns: (extent.endX - startX + factor - 1) / factor,
+            rows: (extent.endY - startY + factor - 1) / factor)
     }
 
+    /// Returns by how many samples the cells must be shifted to align with the job's grid, or 0 if none can.
     private static func phase(_ offset: Double, _ factor: Int, _ sameCRS: Bool) -> Int {
-        let whole = offset.rounded()
-        guard factor > 1, sameCRS, abs(offset) < 1e12, abs(offset - whole) < 1e-3 else { return 0 }
-        let rest = Int(whole) % factor
+        let nearest = offset.rounded()
+        guard factor > 1, sameCRS, abs(offset) < 1e12, abs(offset - nearest) < 1e-3 else { return 0 }
+        let rest = Int(nearest) % factor
         return rest < 0 ? rest + factor : rest
     }
 
-    /// The band's pixels in some cells, a few of them perhaps outside the band.
+    /// Returns the window of band pixels that some averaging cells cover. It may extend beyond the band.
     func samples(of cells: PixelWindow) -> PixelWindow {
         PixelWindow(
             x: cells.x * factor + startX, y: cells.y * factor + startY, width: cells.width * factor,
@@ -69,10 +77,10 @@ struct SampledBand: Sendable {
     /// Reads cells of `window` (inside `grid`) as float32 DN, NaN without data; rows are `stride` floats
     /// apart.
     ///
-    /// - Parameter hidden: no data to the cells, either; nil: all samples count.
+    /// - Parameter hidden: the masked samples to exclude from the means, if any.
     func read(
         _ window: PixelWindow, into target: UnsafeMutablePointer<Float>, stride: Int,
-        from reader: SourceReader, scratch: Scratch, without hidden: HiddenSamples?
+        from reader: SourceReader, scratch: Scratch, without hidden: SampleMask?
     ) throws {
         guard factor > 1 else {
             try reader.read(band, window, into: target, stride: stride)
@@ -84,29 +92,31 @@ struct SampledBand: Sendable {
             let rows = min(rowsAtOnce, window.height - first)
             let wanted = samples(
                 of: PixelWindow(x: window.x, y: window.y + first, width: window.width, height: rows))
-            let isJoined = !neighbours.isEmpty && !band.grid.window.contains(wanted)
-            let held = isJoined ? wanted : wanted.intersection(band.grid.window)
-            let pixels = scratch.floats(.reduction, atLeast: held.count)
-            func lay(_ tile: Band, at place: PixelWindow, hidden: HiddenSamples?) throws {
-                let part = held.intersection(place)
+            let needsNeighbours = !neighbours.isEmpty && !band.grid.window.contains(wanted)
+            let loaded = needsNeighbours ? wanted : wanted.intersection(band.grid.window)
+            let pixels = scratch.floats(.reduction, atLeast: loaded.count)
+            func readTile(_ tile: Band, at place: PixelWindow, hidden: SampleMask?) throws {
+                let part = loaded.intersection(place)
                 guard !part.isEmpty else { return }
                 let (start, source) = (
-                    pixels + (part.y - held.y) * held.width + part.x - held.x,
+                    pixels + (part.y - loaded.y) * loaded.width + part.x - loaded.x,
                     part.offset(x: -place.x, y: -place.y)
                 )
-                try reader.read(tile, source, into: start, stride: held.width)
-                try hidden?.blank(start, source, stride: held.width, of: tile, from: reader, scratch: scratch)
+                try reader.read(tile, source, into: start, stride: loaded.width)
+                try hidden?.blank(
+                    start, source, stride: loaded.width, of: tile, from: reader, scratch: scratch)
             }
-            if isJoined { pixels.update(repeating: .nan, count: held.count) }
-            for tile in neighbours.reversed() where isJoined {
-                try lay(tile.band, at: tile.window, hidden: tile.mask.flatMap { hidden?.continued(by: $0) })
+            if needsNeighbours { pixels.update(repeating: .nan, count: loaded.count) }
+            for tile in neighbours.reversed() where needsNeighbours {
+                try readTile(
+                    tile.band, at: tile.window, hidden: tile.mask.flatMap { hidden?.continued(by: $0) })
             }
-            try lay(band, at: band.grid.window, hidden: hidden)
+            try readTile(band, at: band.grid.window, hidden: hidden)
             arb_reduce(
-                pixels, held.width, Int32(held.width), Int32(held.height), Int32(wanted.x - held.x),
-                Int32(wanted.y - held.y), Int32(factor), target + first * stride, stride, Int32(window.width),
+                pixels, loaded.width, Int32(loaded.width), Int32(loaded.height), Int32(wanted.x - loaded.x),
+                Int32(wanted.y - loaded.y), Int32(factor), target + first * stride, stride,
+                Int32(window.width),
                 Int32(rows))
         }
     }
-
 }
