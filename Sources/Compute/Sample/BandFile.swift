@@ -1,11 +1,11 @@
+import Basics
 import CGDAL
+import Files
 import Foundation
-import Mosaic
-import Raster
 
-/// One band on its way to disk: filled strip by strip as a plain TIFF, then stored in the wanted format.
+/// Writes one band of a synthetic scene strip by strip to a plain TIFF, and converts it to the final format.
 ///
-/// Used by one thread at a time.
+/// It is not thread-safe.
 final class BandFile {
     let path: String
     private let grid: Grid
@@ -20,7 +20,7 @@ final class BandFile {
         let type = type
         try Self.checked(path) {
             let driver = GDALGetDriverByName("GTiff")
-            handle = withOptions(["TILED=YES", "BLOCKXSIZE=512", "BLOCKYSIZE=512", "BIGTIFF=IF_SAFER"]) {
+            handle = StringList.with(["TILED=YES", "BLOCKXSIZE=512", "BLOCKYSIZE=512", "BIGTIFF=IF_SAFER"]) {
                 GDALCreate(driver, path, Int32(grid.columns), Int32(grid.rows), 1, type, $0)
             }
             guard let handle else { return }
@@ -61,17 +61,17 @@ final class BandFile {
         try checked(destination) {
             guard let input = GDALOpen(source, GA_ReadOnly) else { return }
             defer { GDALClose(input) }
-            let output = withOptions(options) {
+            let output = StringList.with(options) {
                 GDALCreateCopy(GDALGetDriverByName(driver), destination, input, 0, $0, nil, nil)
             }
             GDALClose(output)
-            // The JPEG 2000 driver leaves its notes beside the file; products have none.
+            // The JPEG 2000 driver writes a sidecar file, which real products do not have.
             let notes = destination + ".aux.xml"
             if FileManager.default.fileExists(atPath: notes) { VSIUnlink(notes) }
         }
     }
 
-    /// Runs GDAL calls that write `path` and turns what GDAL says into a sentence.
+    /// Runs GDAL calls that write `path`, and throws any GDAL error as a `SampleError`.
     private static func checked(_ path: String, _ body: () throws -> Void) throws {
         guard let reason = try GDALRuntime.capturing(body).message else { return }
         let free = freeBytes(at: path)
@@ -91,14 +91,4 @@ final class BandFile {
             by: Int(clamping: status.f_frsize))
         return isTooMany ? .max : bytes
     }
-}
-
-/// Hands `body` a GDAL list of `KEY=value` options.
-private func withOptions<T>(
-    _ options: [String], _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?) -> T
-) -> T {
-    var list: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>?
-    for option in options { list = CSLAddString(list, option) }
-    defer { CSLDestroy(list) }
-    return body(list)
 }

@@ -1,10 +1,10 @@
+import Basics
 import Foundation
-import Mosaic
-import Raster
+import Projection
 
-/// One acquisition of one tile: its place, its date and its names.
+/// The position and date of a synthetic Sentinel-2 granule, which is one acquisition of one tile.
 struct Granule: Sendable {
-    /// 0 for the first acquisition; even ones show the western tile, odd ones the eastern.
+    /// The acquisition's number from 0. Even numbers show the western tile, and odd numbers the eastern.
     let index: Int
     /// Width and height in pixels of 10 m.
     let size: Int
@@ -13,16 +13,16 @@ struct Granule: Sendable {
     let originX: Int
     let originY: Int
     let acquired: Date
-    /// Where pixels of this granule lie in the land's coordinates.
+    /// Maps the granule's pixels to `Landscape` coordinates.
     private let placement: Placement
 
-    /// The westernmost granule has the corner of the real tile 33TWM, or of 33TYM before the next zone.
+    /// The western granule has the origin of the real tile 33TWM, or of 33TYM at the zone's edge for `warp`.
     init(_ index: Int, of options: SampleOptions) throws {
         self.index = index
         size = options.size
         let firstX = options.warp ? 699_960 : 499_980
         let firstY = 5_200_020
-        // The first system's tiles lie 100020 m apart and are 109800 m wide: 8.9 % overlap.
+        // Real tiles of one UTM zone are 100020 m apart and 109800 m wide, so they overlap by 8.9 %.
         let shift = (options.size * 10_002 / 10_980) / 2 * 2
         if index.isMultiple(of: 2) {
             (zone, originX, originY) = (33, firstX, firstY)
@@ -36,7 +36,7 @@ struct Granule: Sendable {
             (zone, originX, originY) = (33, firstX + shift * 10, firstY)
             placement = .shifted(shift)
         }
-        // 2024-07-10T09:50:31Z and every five days, as Sentinel-2A and 2B take turns.
+        // Acquisitions start at 2024-07-10T09:50:31Z and repeat every five days, alternating 2A and 2B.
         acquired = Date(timeIntervalSince1970: 1_720_605_031 + 432_000 * Double(index))
     }
 
@@ -71,8 +71,8 @@ struct Granule: Sendable {
         }
     }
 
-    /// How many pixels west of the corner the first node of the lattice lies, so that granules of one zone
-    /// interpolate between the same nodes.
+    /// The offset in pixels of the first `Lattice` point west of the granule's corner. It makes granules of
+    /// one UTM zone interpolate between the same points.
     var latticePhase: Int {
         switch placement {
         case .shifted(let shift): shift % Lattice.spacing
@@ -80,15 +80,15 @@ struct Granule: Sendable {
         }
     }
 
-    /// The edge of the swath (units of 10 m): both tiles lack a corner, the western one in the overlap, where
-    /// the eastern one sees the land.
+    /// Returns whether a position (units of 10 m) is inside the swath. Both tiles lack a corner. The western
+    /// tile's missing corner is in the overlap, where the eastern tile has data.
     @inline(__always)
     func sees(x: Float, y: Float) -> Bool {
         let side = Float(size)
         return isEastern ? x + 0.30 * y < 1.06 * side : x + 0.19 * y < 1.10 * side
     }
 
-    /// The corners of what the sensor saw, metres, counter-clockwise from the top left, closed.
+    /// The closed outline of the valid data in metres, counter-clockwise from the top left.
     var footprint: [(x: Double, y: Double)] {
         let side = Double(size)
         let (slope, reach) = isEastern ? (0.30, 1.06) : (0.19, 1.10)
@@ -99,10 +99,10 @@ struct Granule: Sendable {
     }
 }
 
-/// Where a granule of one UTM zone lies on the land, whose coordinates belong to another.
+/// Maps a granule's pixels to `Landscape` coordinates, which belong to another UTM zone.
 ///
-/// A lattice of points is projected once and rounded to 1/64 m, so that the last bits of PROJ's arithmetic
-/// leave no trace; between them the way is bilinear, which is off by less than half a metre.
+/// A mesh of points is projected once and rounded to 1/64 m, so that the last bits of PROJ's arithmetic have
+/// no effect. Bilinear interpolation between them is accurate to half a metre.
 struct WarpedPlacement: Sendable {
     let originX: Int
     let originY: Int
@@ -112,11 +112,11 @@ struct WarpedPlacement: Sendable {
 
     /// The eastern neighbour of a granule at `west`, `shift` pixels further east, as a raster of UTM `zone`.
     init(size: Int, shift: Int, west: (zone: Int, x: Int, y: Int), zone: Int) throws {
-        let here = CRS("EPSG:\(32_600 + zone)")
-        let there = CRS("EPSG:\(32_600 + west.zone)")
+        let granuleCRS = CRS("EPSG:\(32_600 + zone)")
+        let landscapeCRS = CRS("EPSG:\(32_600 + west.zone)")
         let half = Double(size) * 5
         guard
-            let centre = try CoordinateTransform(from: there, to: here).transform(
+            let centre = try CoordinateTransform(from: landscapeCRS, to: granuleCRS).transform(
                 x: Double(west.x + shift * 10) + half, y: Double(west.y) - half)
         else {
             throw SampleError(
@@ -133,7 +133,7 @@ struct WarpedPlacement: Sendable {
                 y.append(Double(originY) - Double(row) * spacing * 10)
             }
         }
-        try CoordinateTransform(from: here, to: there).transform(x: &x, y: &y)
+        try CoordinateTransform(from: granuleCRS, to: landscapeCRS).transform(x: &x, y: &y)
         nodes = zip(x, y).map { x, y in
             let metres = SIMD2((x * 64).rounded() / 64, (y * 64).rounded() / 64)
             return SIMD2(metres.x - Double(west.x), Double(west.y) - metres.y) / 10 + Landscape.origin

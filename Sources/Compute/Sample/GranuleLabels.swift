@@ -1,7 +1,7 @@
+import Basics
 import Foundation
-import Mosaic
 
-/// What is drawn in a granule, counted while it was drawn: the truth to check a mosaic against.
+/// The ground truth of a synthetic granule, saved as `labels.json`, against which a mosaic can be checked.
 struct GranuleLabels: Codable, Hashable, Sendable {
     /// Says who wrote the file; `--force` replaces only folders whose granules carry it.
     static let generator = "arbutus sample"
@@ -10,11 +10,11 @@ struct GranuleLabels: Codable, Hashable, Sendable {
     var version = ArbutusVersion.string
     var granule: String
     var seed: UInt32
-    /// Pixels of 20 m by SCL class, indexed by class 0 to 11; they sum to all pixels.
+    /// The counts of 20 m pixels in each scene classification (SCL) class, 0 to 11, covering all pixels.
     var sclPixels: [Int]
-    /// Shares of all pixels that are not nodata, 0 to 1, by name.
+    /// The fraction of the valid pixels in each class, by class name.
     var shares: [String: Double]
-    /// Percent of the pixels that are not nodata in classes 8, 9 and 10.
+    /// The percentage of the valid pixels in the cloud classes 8, 9 and 10.
     var cloudCover: Double
     var ndvi: IndexTruth
 

@@ -1,6 +1,6 @@
 import Foundation
 
-/// The names that ESA and Earth Search would give a granule.
+/// Generates the identifiers that ESA and Earth Search would give a synthetic Sentinel-2 granule.
 struct GranuleNames: Sendable {
     /// Military grid tile without the `T`: `33TWM`.
     let tile: String

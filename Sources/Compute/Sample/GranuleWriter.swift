@@ -1,9 +1,10 @@
+import Basics
+import Files
 import Foundation
-import Mosaic
-import Raster
-import Scenes
+import Products
+import Projection
 
-/// Draws one granule and writes its bands and metadata into a folder of its own.
+/// Renders one synthetic Sentinel-2 granule and writes its bands and metadata into a new folder.
 struct GranuleWriter {
     private let granule: Granule
     private let names: GranuleNames
@@ -23,25 +24,25 @@ struct GranuleWriter {
 
     /// - Returns: the name of the folder.
     func write(progress: (_ activity: String, _ share: Double) throws -> Void) throws -> String {
-        let home = "\(folder)/\(name)"
+        let destination = "\(folder)/\(name)"
         let raw = "\(folder)/.raw"
-        try makeFolder(home)
+        try makeFolder(destination)
         try makeFolder(raw)
         try progress("drawing", 0)
         let labels = try draw(into: raw) { try progress("drawing", $0 * 0.6) }
         try progress("encoding", 0.6)
         let footprint = try footprintInDegrees()
         let metadata = SafeDocuments(granule: granule, names: names, labels: labels, footprint: footprint)
-        try store(from: raw, home: home, metadata: metadata)
+        try store(from: raw, destination: destination, metadata: metadata)
         try remove(raw)
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        try write(encoder.encode(labels), to: "\(home)/labels.json")
+        try write(encoder.encode(labels), to: "\(destination)/labels.json")
         switch options.format {
         case .cog:
             let item = try SampleItem.json(granule, names: names, labels: labels, footprint: footprint)
-            try write(item, to: "\(home)/\(names.item).json")
-        case .safe: try writeSafe(metadata, home: home)
+            try write(item, to: "\(destination)/\(names.item).json")
+        case .safe: try writeSafe(metadata, destination: destination)
         }
         try progress("done", 1)
         return name
@@ -80,15 +81,15 @@ struct GranuleWriter {
     }
 
     /// Encodes the bands, each on its own thread; the bytes do not depend on how many there are.
-    private func store(from raw: String, home: String, metadata: SafeDocuments) throws {
+    private func store(from raw: String, destination: String, metadata: SafeDocuments) throws {
         let bands = SampleBand.allCases
         for band in bands where options.format == .safe {
             try makeFolder(
-                (("\(home)/\(metadata.imagePath(band))") as NSString).deletingLastPathComponent)
+                (("\(destination)/\(metadata.imagePath(band))") as NSString).deletingLastPathComponent)
         }
         let targets = bands.map { band in
             options.format == .cog
-                ? "\(home)/\(band.rawValue).tif" : "\(home)/\(metadata.imagePath(band)).jp2"
+                ? "\(destination)/\(band.rawValue).tif" : "\(destination)/\(metadata.imagePath(band)).jp2"
         }
         let format = options.format
         _ = try Parallel.map(bands.count) { index in
@@ -115,20 +116,20 @@ struct GranuleWriter {
         }
     }
 
-    private func writeSafe(_ metadata: SafeDocuments, home: String) throws {
+    private func writeSafe(_ metadata: SafeDocuments, destination: String) throws {
         let tile = "GRANULE/\(names.granuleFolder)/MTD_TL.xml"
-        try write(Data(metadata.product.utf8), to: "\(home)/MTD_MSIL2A.xml")
-        try write(Data(metadata.tile.utf8), to: "\(home)/\(tile)")
+        try write(Data(metadata.product.utf8), to: "\(destination)/MTD_MSIL2A.xml")
+        try write(Data(metadata.tile.utf8), to: "\(destination)/\(tile)")
         let paths = ["MTD_MSIL2A.xml", tile] + SampleBand.allCases.map { "\(metadata.imagePath($0)).jp2" }
         let files = try Parallel.map(paths.count) { index in
-            let path = "\(home)/\(paths[index])"
+            let path = "\(destination)/\(paths[index])"
             let sum = try ChecksumKind.sha3.ofFile(path)
             return (path: paths[index], bytes: VirtualFile.status(path)?.size ?? 0, sha3: sum)
         }
-        try write(Data(SafeDocuments.manifest(files).utf8), to: "\(home)/manifest.safe")
+        try write(Data(SafeDocuments.manifest(files).utf8), to: "\(destination)/manifest.safe")
     }
 
-    /// The corners of what the sensor saw as longitude and latitude, rounded to 1e-7 degrees (a centimetre).
+    /// Returns the footprint in longitude and latitude, rounded to 1e-7 degrees (a centimetre).
     private func footprintInDegrees() throws -> [(x: Double, y: Double)] {
         let transform = try CoordinateTransform(from: granule.crs, to: CRS("EPSG:4326"))
         return try granule.footprint.map { corner in

@@ -1,11 +1,10 @@
-/// The land that every granule of a sample shows: relief, rivers, lakes, soils and what grows, as functions
-/// of a position. Positions are in units of 10 m, counted from the first granule's corner and always
-/// positive.
+/// The procedural terrain that all synthetic granules show: relief, rivers, lakes, soils and vegetation as
+/// functions of position. Positions are in units of 10 m and are always positive.
 ///
 /// The large forms scale with the granule, so that one of 128 px and one of 10980 px both hold mountains, a
 /// plain and a river; fields, roads and the texture keep their real size.
 struct Landscape: Sendable {
-    /// Where the first granule's corner lies, so that no position is negative.
+    /// The coordinate of the first granule's corner, chosen so that no position is negative.
     static let origin = 16_384.0
 
     let size: Double
@@ -18,16 +17,16 @@ struct Landscape: Sendable {
 
     /// The slowly varying part of the land at one position; between positions it is interpolated.
     struct Relief {
-        /// 0 at the rivers to about 1 at the highest peaks.
+        /// The elevation, from 0 at the rivers to about 1 at the highest peaks.
         var elevation: Float
-        /// Signed river fields: zero along the bed. Divided by their slope they are distances in pixels.
+        /// These values are zero along the river bed. Divided by their slope, they are distances in pixels.
         var river: Float
         var brook: Float
-        /// Above zero in a lake.
+        /// This value is positive inside a lake.
         var lake: Float
-        /// Dry to moist, about −1 to 1.
+        /// The moisture, from about −1 (dry) to 1 (moist).
         var moisture: Float
-        /// Above zero in a town.
+        /// This value is positive inside a town.
         var town: Float
     }
 
@@ -58,7 +57,7 @@ struct Landscape: Sendable {
             town: Noise.fractal(x, y, wavelength: 260, finest: 12, gain: 0.6, seed: seed &+ 190) - 0.60)
     }
 
-    /// Draws straight lines out of their way, so that valleys wind.
+    /// Returns a displacement that makes valleys meander.
     private func bend(_ x: Double, _ y: Double, _ number: UInt32) -> Float {
         Noise.fractal(
             x, y, wavelength: size * 0.40, finest: size * 0.03, gain: 0.5, seed: seed &+ number)
@@ -68,7 +67,7 @@ struct Landscape: Sendable {
         0.5 * Noise.fractal(x, y, wavelength: size * 0.85, finest: size * 0.4, gain: 0.3, seed: seed &+ 50)
     }
 
-    /// A smooth wave of period 2 between −1 and 1, zero at whole numbers: two parabolas. `t` is positive.
+    /// A smooth wave of period 2 between −1 and 1, zero at integers: two parabolas. `t` is positive.
     private func wave(_ t: Double) -> Float {
         let u = Float(t - 2 * (t / 2).rounded(.down)) - 1
         return 4 * u * (1 - abs(u))

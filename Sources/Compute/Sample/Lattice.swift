@@ -1,9 +1,9 @@
-/// What varies slowly over a granule, sampled every few pixels; the lanes are named below.
+/// The slowly varying terrain and weather values at one point of a synthetic granule, one per SIMD lane.
 typealias Node = SIMD16<Float>
 
 extension Node {
     var elevation: Float { self[0] }
-    /// 1 on level ground, more on slopes towards the sun, less on those turned from it.
+    /// The illumination: 1 on level ground, more on slopes facing the sun, and less on the others.
     var light: Float { self[1] }
     /// Distances in pixels to the bed of the river and of the nearest brook; the sign tells the bank.
     var riverDistance: Float { self[2] }
@@ -14,11 +14,11 @@ extension Node {
     var cloud: Float { self[7] }
     var shading: Float { self[8] }
     var cirrus: Float { self[9] }
-    /// As `light`, on the tops of the clouds.
+    /// The illumination of the cloud tops, on the same scale as `light`.
     var cloudLight: Float { self[10] }
 }
 
-/// The nodes of a band of rows of a granule: one every `spacing` pixels, with what lies between interpolated.
+/// Samples terrain and weather every `spacing` pixels in a strip of a granule, and interpolates in between.
 struct Lattice {
     static let spacing = 4
 
@@ -27,7 +27,7 @@ struct Lattice {
     private let phase: Int
     private var nodes: [Node]
 
-    /// Nodes around the pixel rows `rows` (10 m) of a granule.
+    /// Samples the nodes that surround the given rows of 10 m pixels.
     init(_ granule: Granule, land: Landscape, sky: Sky, rows: Range<Int>) {
         let spacing = Self.spacing
         phase = granule.latticePhase
@@ -36,7 +36,7 @@ struct Lattice {
         let lastRow = rows.upperBound / spacing + 1
         let size = Float(granule.size)
 
-        // One more node on every side, for the slopes.
+        // Computing slopes needs one extra node on every side.
         let width = columns + 2
         var raw: [(relief: Landscape.Relief, weather: Sky.Weather)] = []
         raw.reserveCapacity(width * (lastRow - firstRow + 3))

@@ -1,10 +1,10 @@
-/// Smooth randomness as a pure function of a position and a seed.
+/// Procedural noise for synthetic scenes, as pure functions of a position and a seed.
 ///
 /// Everything is integer hashing and IEEE 754 additions, multiplications and divisions in a fixed order, so
 /// the same arguments give the same bits on every machine; no function of the C mathematics library takes
 /// part.
 enum Noise {
-    /// Mixes two lattice coordinates and a seed into 32 even bits (xor-shift and odd multipliers, in the
+    /// Hashes two lattice coordinates and a seed to 32 uniform bits (xor-shift and odd multipliers, in the
     /// manner of MurmurHash3's finaliser).
     @inline(__always)
     static func hash(_ x: Int32, _ y: Int32, _ seed: UInt32) -> UInt32 {
@@ -17,12 +17,6 @@ enum Noise {
         h = h &* 0xC2B2_AE35
         h ^= h >> 16
         return h
-    }
-
-    /// A number from 0 up to, but not including, 1 for a lattice point.
-    @inline(__always)
-    static func unit(_ x: Int32, _ y: Int32, _ seed: UInt32) -> Float {
-        Float(hash(x, y, seed) >> 8) * (1 / 16_777_216)
     }
 
     /// Gradient noise (K. Perlin, "Improving Noise", 2002) with unnormalised hashed gradients: about −0.7 to

@@ -1,17 +1,15 @@
-/// Fields of a farmed plain: districts with a direction of their own (a jittered Voronoi diagram), cut into
-/// rows and parcels with one crop each, hedges between parcels and roads between districts.
+/// Generates the farmland of synthetic scenes. Districts (a jittered Voronoi diagram) each have their own
+/// orientation and are cut into parcels of one crop. Hedges separate parcels, and roads separate districts.
 struct Parcels: Sendable {
     let seed: UInt32
 
     struct Parcel {
         var crop: Int
-        /// Evenly spread over the parcels, 0 to 1: growth, moisture, tint.
+        /// A uniform random value from 0 to 1 that varies the parcel's growth, moisture and tint.
         var vigour: Float
-        /// 0 to 1 along the rows of the crop, for a faint stripe.
-        var across: Float
-        /// On the border between two parcels of a district.
+        /// Whether the position is on a hedge between two parcels.
         var isHedge: Bool
-        /// On the border of the district.
+        /// Whether the position is on the road around the district.
         var isRoad: Bool
     }
 
@@ -41,7 +39,6 @@ struct Parcels: Sendable {
         let inColumn = along - Float(column) * width
         return Parcel(
             crop: Int(hash & 15), vigour: Float((hash >> 8) & 0xFFFF) * (1 / 65_535),
-            across: inRow / height,
             isHedge: (inRow < 0.9 && hash >> 30 == 0) || (inColumn < 0.7 && hash >> 31 == 0),
             isRoad: border < 0.75)
     }

@@ -1,8 +1,8 @@
+import Basics
 import Foundation
-import Mosaic
 
-/// The XML of a SAFE product, with the elements that readers of Sentinel-2 L2A look for (ESA, Sentinel-2
-/// Products Specification Document S2-PDGS-TAS-DI-PSD issue 14.9). All text in it is this program's own.
+/// Generates the XML of a synthetic SAFE product, with the elements that Sentinel-2 L2A readers need (ESA,
+/// Sentinel-2 Products Specification Document S2-PDGS-TAS-DI-PSD issue 14.9). It contains no external text.
 struct SafeDocuments {
     let granule: Granule
     let names: GranuleNames

@@ -1,4 +1,4 @@
-/// One band of a sample granule, by its Sentinel-2 name.
+/// A band of the synthetic granules that `arbutus sample` writes, under its Sentinel-2 name.
 enum SampleBand: String, CaseIterable, Sendable {
     case b02 = "B02"
     case b03 = "B03"
@@ -28,19 +28,6 @@ enum SampleBand: String, CaseIterable, Sendable {
         case .b08: ("nir", "NIR 1 (band 8) - 10m", 0.842, 0.145)
         case .b11: ("swir16", "SWIR 1 (band 11) - 20m", 1.61, 0.143)
         case .b12: ("swir22", "SWIR 2 (band 12) - 20m", 2.19, 0.242)
-        case .scl: nil
-        }
-    }
-
-    /// `band_id` in a product's metadata: its place among all thirteen bands.
-    var productID: Int? {
-        switch self {
-        case .b02: 1
-        case .b03: 2
-        case .b04: 3
-        case .b08: 7
-        case .b11: 11
-        case .b12: 12
         case .scl: nil
         }
     }

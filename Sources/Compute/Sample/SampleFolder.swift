@@ -1,42 +1,42 @@
+import Basics
 import Foundation
-import Raster
 
-/// The folder that gets a sample's granules: they are made in a hidden folder inside and moved out of it
-/// together. The folder itself keeps its place, so it may be a mount point or somebody's current one.
+/// The output folder of `arbutus sample`. Granules are written to a hidden subfolder and published together.
+/// The folder itself is never moved, so it may be a mount point or a working directory.
 ///
 /// One sample is made in a folder at a time: it is locked (flock(2)) as long as this object lives.
 final class SampleFolder {
     private let path: String
-    /// Whether we made it.
-    private let isOurs: Bool
-    private let folder: Int32
+    /// Whether this object created the folder.
+    private let wasCreated: Bool
+    private let descriptor: Int32
     private let work: String
-    /// Whether what lies in `work` is ours to remove.
+    /// Whether this object holds the lock, and so may remove the hidden subfolder `work`.
     private var isLocked = false
     private static let workName = ".sample.part"
 
-    /// - Parameter force: a sample that lies there is replaced.
+    /// - Parameter force: whether to replace an existing sample.
     /// - Throws: `SampleError` unless the folder can be written, nobody else makes a sample in it, and it is
     ///   empty or, with `force`, holds a sample and nothing else.
     init(_ path: String, force: Bool) throws {
         guard !path.isEmpty else { throw SampleError("--out is empty; use --out . for the current folder") }
         self.path = path
         work = "\(path)/\(Self.workName)"
-        isOurs = !FileManager.default.fileExists(atPath: path)
+        wasCreated = !FileManager.default.fileExists(atPath: path)
         do {
-            if isOurs {
+            if wasCreated {
                 try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
             }
         } catch {
             throw SampleError("cannot create \(path): \(error.localizedDescription); choose another --out")
         }
-        folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard folder >= 0 else {
+        descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard descriptor >= 0 else {
             let reason = errno == ENOTDIR ? "it is a file" : String(cString: strerror(errno))
             throw SampleError("cannot write to \(path): \(reason); choose another folder with --out")
         }
-        // From here on `deinit` runs, also after an error (a file system without locks keeps nobody out).
-        isLocked = flock(folder, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK
+        // From here on `deinit` runs even after an error. A file system without locks counts as locked.
+        isLocked = flock(descriptor, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK
         guard isLocked else {
             throw SampleError(
                 "another sample is being created in \(path); wait for it to finish, or choose another --out")
@@ -54,7 +54,7 @@ final class SampleFolder {
 
     /// Removes what was not published.
     deinit {
-        defer { close(folder) }
+        defer { close(descriptor) }
         guard isLocked else { return }
         do {
             try remove(work)
@@ -62,14 +62,14 @@ final class SampleFolder {
             FileHandle.standardError.write(
                 Data("could not remove \(work): \(error.localizedDescription)\n".utf8))
         }
-        // Fails, as it should, where granules lie.
-        if isOurs { rmdir(path) }
+        // `rmdir` fails, as intended, if granules were published.
+        if wasCreated { rmdir(path) }
     }
 
-    /// Where granules are made.
+    /// The hidden subfolder in which granules are written before they are published.
     var workPath: String { work }
 
-    /// Moves the granules into place; old ones go when all new ones are made.
+    /// Replaces any old granules by the finished new ones.
     func publish(_ granules: [String]) throws {
         do {
             let old = "\(work)/old"

@@ -1,9 +1,8 @@
+import Basics
 import Foundation
-import Mosaic
-import Raster
 
-/// The STAC item beside the bands of a granule, in the form that Earth Search gives
-/// (collection sentinel-2-l2a, v1) to an item whose offset is *not* yet applied.
+/// Generates the STAC item of a synthetic granule, in the form that Earth Search (collection sentinel-2-l2a,
+/// v1) uses for items whose reflectance offset is *not* yet applied.
 enum SampleItem {
     /// The item as JSON text. `footprint` is a closed ring of longitude and latitude.
     static func json(
@@ -39,10 +38,10 @@ enum SampleItem {
     private static func properties(
         _ granule: Granule, _ names: GranuleNames, _ labels: GranuleLabels
     ) -> [String: Any] {
-        let made = names.time(granule.acquired.addingTimeInterval(16_481))
+        let generationTime = names.time(granule.acquired.addingTimeInterval(16_481))
         return [
-            "datetime": names.time(granule.acquired.addingTimeInterval(495)), "created": made,
-            "updated": made,
+            "datetime": names.time(granule.acquired.addingTimeInterval(495)), "created": generationTime,
+            "updated": generationTime,
             "platform": "sentinel-2\(names.platform.suffix(1).lowercased())", "constellation": "sentinel-2",
             "instruments": ["msi"], "proj:epsg": 32_600 + granule.zone,
             "mgrs:utm_zone": names.zone, "mgrs:latitude_band": names.latitudeBand,
@@ -62,7 +61,7 @@ enum SampleItem {
             "s2:thin_cirrus_percentage": labels.percent(10),
             "s2:snow_ice_percentage": labels.percent(11),
             "s2:product_type": "S2MSI2A", "s2:processing_baseline": GranuleNames.baseline,
-            "s2:product_uri": names.product, "s2:generation_time": made,
+            "s2:product_uri": names.product, "s2:generation_time": generationTime,
             "s2:datatake_id": names.datatake, "s2:datatake_type": "INS-NOBS",
             "s2:datastrip_id": names.datastrip, "s2:granule_id": names.tileID, "s2:sequence": "0",
             "earthsearch:boa_offset_applied": false,

@@ -1,4 +1,4 @@
-/// How a sample's granules are stored.
+/// The file format of the synthetic Sentinel-2 granules that `arbutus sample` writes.
 public enum SampleFormat: String, CaseIterable, Codable, Sendable {
     /// A folder of cloud-optimised GeoTIFF bands with a STAC item, as Earth Search offers them.
     case cog
@@ -6,13 +6,13 @@ public enum SampleFormat: String, CaseIterable, Codable, Sendable {
     case safe
 }
 
-/// What `arbutus sample` writes.
+/// The options of `arbutus sample`.
 public struct SampleOptions: Hashable, Sendable {
     /// Width and height of a granule in pixels of 10 m: even, 64 to 10980 (a whole Sentinel-2 tile).
     public var size: Int
-    /// Acquisitions, five days apart, of two neighbouring tiles in turn; 1 to 12.
+    /// The number of acquisitions, 1 to 12. They are five days apart and alternate between two tiles.
     public var granules: Int
-    /// Another seed is another land with other weather.
+    /// The random seed for the terrain and the weather.
     public var seed: UInt32
     public var format: SampleFormat
     /// Puts the second tile into the next UTM zone, so that a mosaic of the two must warp one.
@@ -35,9 +35,9 @@ public struct SampleOptions: Hashable, Sendable {
         self.force = force
     }
 
-    /// Looks whether such granules can be.
+    /// Validates the options.
     ///
-    /// - Throws: `SampleError` for a size or a count that no sample can have.
+    /// - Throws: `SampleError` if the size or the number of granules is invalid.
     public func check() throws {
         guard (64...10_980).contains(size), size.isMultiple(of: 2) else {
             throw SampleError(
@@ -49,7 +49,7 @@ public struct SampleOptions: Hashable, Sendable {
     }
 }
 
-/// A sample that cannot be made, as a sentence: what failed, why, what to do.
+/// An error in creating a sample. Its message gives the cause and the remedy.
 public struct SampleError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 

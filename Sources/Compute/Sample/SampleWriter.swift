@@ -1,14 +1,12 @@
 import Foundation
-import Mosaic
-import Raster
 
-/// How far a sample is.
+/// The progress of `arbutus sample`, which writes synthetic Sentinel-2 granules.
 public struct SampleProgress: Hashable, Sendable {
-    /// The granule in work.
+    /// The name of the current granule.
     public let granule: String
-    /// What is done to it: `drawing`, `encoding`.
+    /// The current step, such as `drawing` or `encoding`.
     public let activity: String
-    /// Share of the whole sample, 0 to 1.
+    /// The completed fraction of the whole sample, from 0 to 1.
     public let share: Double
 }
 
@@ -43,7 +41,7 @@ public struct SampleWriter: Sendable {
         return granules.map { "\(options.outputFolder)/\($0)" }
     }
 
-    /// About 7 bytes a pixel are kept, and 10 more are needed while a granule is in work.
+    /// A granule takes about 7 bytes per pixel, and 10 more while it is being written.
     private func checkSpace(at path: String) throws {
         let pixels = options.size * options.size
         let needed = pixels * (7 * options.granules + 10)

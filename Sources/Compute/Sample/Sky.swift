@@ -1,9 +1,9 @@
-/// The weather of one acquisition: cumulus fields with their shadows, and cirrus. A function of a position,
-/// like `Landscape`, but different for each date.
+/// The procedural weather of one synthetic acquisition: cumulus clouds with their shadows, and cirrus. Like
+/// `Landscape` it is a function of position, but it differs for each date.
 struct Sky: Sendable {
     let size: Double
     let seed: UInt32
-    /// Added to the field that becomes cloud: more is cloudier.
+    /// A bias added to the cloud density. Larger values give more cloud.
     let amount: Float
 
     /// The sun is in the south-east, so shadows fall to the north-west (units of 10 m).
@@ -17,9 +17,9 @@ struct Sky: Sendable {
     }
 
     struct Weather {
-        /// Rises through 0 at a cloud's edge.
+        /// The cloud density, which is 0 at a cloud's edge and positive inside.
         var cloud: Float
-        /// The cloud that stands between this position and the sun.
+        /// The cloud density between this position and the sun.
         var shading: Float
         var cirrus: Float
     }

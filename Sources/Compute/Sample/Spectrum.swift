@@ -2,7 +2,7 @@
 /// `SampleBand.spectral` (the last two lanes are unused).
 typealias Spectrum = SIMD8<Float>
 
-/// Reflectances of what covers the land in July, rounded from published Sentinel-2 spectra of such covers.
+/// The reflectances of land cover types in July, rounded from published Sentinel-2 spectra.
 enum Cover {
     static let soil = make(0.075, 0.105, 0.145, 0.23, 0.31, 0.26)
     static let paleSoil = make(0.11, 0.145, 0.19, 0.27, 0.36, 0.31)
@@ -24,12 +24,12 @@ enum Cover {
     static let snow = make(0.86, 0.87, 0.86, 0.78, 0.10, 0.075)
     static let cloud = make(0.66, 0.65, 0.65, 0.68, 0.44, 0.33)
     static let cirrus = make(0.36, 0.35, 0.35, 0.38, 0.24, 0.18)
-    /// What sky light leaves in a cloud's shadow; the blue keeps most.
+    /// The fraction of light that remains in a cloud's shadow, which is highest for blue.
     static let shade = make(0.46, 0.42, 0.38, 0.34, 0.32, 0.30)
-    /// The same on slopes turned from the sun.
+    /// The fraction of light that remains on slopes facing away from the sun.
     static let skyLight = make(0.40, 0.34, 0.30, 0.26, 0.24, 0.22)
 
-    /// Crops of a plain's parcels; repeated ones are common.
+    /// The crops that parcels choose from. Common crops are listed several times.
     static let crops = [
         ripeWheat, maize, meadow, ripeWheat, beet, soil, maize, vineyard, meadow, maize, ripeWheat, meadow,
         paleSoil, maize, beet, fallow,

@@ -1,5 +1,5 @@
-/// What the sensor sees at one pixel: reflectance, and the class that Sen2Cor would write in SCL.
-struct Seen {
+/// One pixel of a synthetic scene: its reflectance, and the class that Sen2Cor would write in the SCL band.
+struct SyntheticPixel {
     var spectrum: Spectrum
     /// Scene classification, 2 to 11 (Clouds.md, Classes).
     var scl: UInt8
@@ -18,8 +18,8 @@ struct Surface: Sendable {
         riverWidth = min(26, max(2.2, Float(land.size) * 0.0036))
     }
 
-    /// The pixel at position (`x`, `y`), units of 10 m, where the lattice says `node`.
-    func seen(x: Double, y: Double, node: Node) -> Seen {
+    /// Returns the pixel at (`x`, `y`), in units of 10 m, given the terrain and weather there in `node`.
+    func pixel(x: Double, y: Double, node: Node) -> SyntheticPixel {
         let coarse = Noise.gradient(x * (1 / 6.3), y * (1 / 6.3), seed)
         let fine = Noise.gradient(x * (1 / 2.3), y * (1 / 2.3), seed &+ 1)
         let texture = coarse * 0.6 + fine * 0.5
@@ -77,7 +77,7 @@ struct Surface: Sendable {
         return Cover.town * (0.65 + 0.8 * Float(block >> 16) * (1 / 65_535))
     }
 
-    /// Covers `ground` where there is water; says how much of the pixel is.
+    /// Blends water into `ground` and returns the pixel's water fraction.
     private func water(_ node: Node, coarse: Float, into ground: inout Spectrum) -> Float {
         let half = riverWidth * (1 + 0.5 * coarse)
         let fromBed = abs(node.riverDistance)
@@ -94,10 +94,10 @@ struct Surface: Sendable {
         return wet
     }
 
-    /// Shadow, cirrus and cloud over the ground; `classify` names the ground where none of them hides it.
+    /// Applies shadow, cirrus and cloud. `classify` gives the class of unobscured ground.
     private func weather(
         _ node: Node, ground: Spectrum, coarse: Float, classify: (Spectrum) -> UInt8
-    ) -> Seen {
+    ) -> SyntheticPixel {
         let thickness = Noise.step(-0.01, 0.15, node.cloud + 0.035 * coarse)
         let shadow = Noise.step(0, 0.09, node.shading) * (1 - thickness)
         let veil = 0.5 * Noise.step(0, 0.55, node.cirrus)
@@ -114,6 +114,6 @@ struct Surface: Sendable {
             case thickness > 0.1: 7
             default: classify(ground)
             }
-        return Seen(spectrum: spectrum, scl: scl)
+        return SyntheticPixel(spectrum: spectrum, scl: scl)
     }
 }
