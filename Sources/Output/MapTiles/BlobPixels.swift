@@ -1,11 +1,15 @@
+public import Basics
 import Foundation
-public import Mosaic
+public import Plans
+import Platform
+import Requests
+import Writers
 
-/// A mosaic that is being made, read from the blobs of its tasks; tasks without one have no values yet.
-/// Levels beyond those that a blob holds are picked from the remnants. One thread at a time.
+/// Reads an unfinished mosaic from its task results (blobs). Unfinished tasks read as nodata, and coarse
+/// overviews are sampled from each blob's downsampled copy. It is not thread-safe.
 public final class BlobPixels: MosaicPixels {
     /// Gives access to a blob, on this node or another.
-    public struct Place {
+    public struct BlobAccess {
         let length: Int
         let read: (_ offset: Int, _ target: UnsafeMutableRawBufferPointer) throws -> Void
 
@@ -35,7 +39,7 @@ public final class BlobPixels: MosaicPixels {
     public let deepestLevel: Int
     private let plan: MosaicPlan
     private let index: Int
-    private let locate: (Int) -> Place?
+    private let locate: (Int) -> BlobAccess?
     private let levelCount: Int
     private let cells: [Int: Int]
     private let cellColumns: Int
@@ -47,9 +51,9 @@ public final class BlobPixels: MosaicPixels {
     private let bytes = ByteSink()
 
     /// - Parameters:
-    ///   - index: the place of the mosaic's index in the plan.
+    ///   - index: the output's position in the plan.
     ///   - locate: finds a task's blob; nil while there is none.
-    public init(plan: MosaicPlan, index: Int, locate: @escaping (Int) -> Place?) {
+    public init(plan: MosaicPlan, index: Int, locate: @escaping (Int) -> BlobAccess?) {
         (self.plan, self.index, self.locate) = (plan, index, locate)
         grid = plan.grid
         isTrueColour = plan.indices[index].isTrueColour
@@ -69,7 +73,7 @@ public final class BlobPixels: MosaicPixels {
 
     deinit { block.deallocate() }
 
-    /// Fills `target` with a window of a level; what has no value is NaN.
+    /// Fills `target` with a window of a level, with NaN for nodata.
     public func read(_ window: PixelWindow, level: Int, into target: UnsafeMutablePointer<Float>) throws {
         target.update(repeating: .nan, count: window.count)
         let edge = plan.taskEdge >> level
@@ -77,89 +81,89 @@ public final class BlobPixels: MosaicPixels {
         for row in window.y / edge...(window.endY - 1) / edge {
             for column in window.x / edge...(window.endX - 1) / edge {
                 guard column < cellColumns, let task = cells[row * cellColumns + column],
-                    let place = locate(task)
+                    let reader = locate(task)
                 else { continue }
                 let origin = (x: column * edge, y: row * edge)
-                try read(place, origin, window, level, into: target)
+                try read(reader, origin, window, level, into: target)
             }
         }
     }
 
     private func read(
-        _ place: Place, _ origin: (x: Int, y: Int), _ window: PixelWindow, _ level: Int,
+        _ reader: BlobAccess, _ origin: (x: Int, y: Int), _ window: PixelWindow, _ level: Int,
         into target: UnsafeMutablePointer<Float>
     ) throws {
-        let blob = try directory(place)
+        let blob = try directory(reader)
         guard blob.layers.indices.contains(index) else { return }
         let layer = blob.layers[index]
         guard level < levelCount else {
-            return try readRemnant(place, blob, layer, origin, window, level, into: target)
+            return try readRemnant(reader, blob, layer, origin, window, level, into: target)
         }
         let size = Blob.level(level, columns: blob.columns, rows: blob.rows)
         let side = FloatBlockCoder.side
         for (number, part) in layer.levels[level].enumerated() where part.length > 0 {
             let x = number % size.blocksAcross * side
             let y = number / size.blocksAcross * side
-            let own = PixelWindow(
+            let stored = PixelWindow(
                 x: origin.x + x, y: origin.y + y, width: min(side, size.columns - x),
                 height: min(side, size.rows - y))
-            let common = own.intersection(window)
+            let common = stored.intersection(window)
             guard !common.isEmpty else { continue }
-            try load(part, place)
+            try load(part, reader)
             try decodeBlock()
             for line in common.y..<common.endY {
                 (target + (line - window.y) * window.width + common.x - window.x).update(
-                    from: block + (line - own.y) * side + common.x - own.x, count: common.width)
+                    from: block + (line - stored.y) * side + common.x - stored.x, count: common.width)
             }
         }
     }
 
-    /// Decodes the bytes at hand to `block`.
+    /// Decodes the loaded bytes into `block`.
     private func decodeBlock() throws {
         guard isTrueColour else { return try coder.decode(bytes.bytes, into: block) }
         let pixels = colourCoder.block.baseAddress!
         try colourCoder.decode(bytes.bytes, into: pixels)
         for pixel in colourCoder.block.indices {
-            block[pixel] = ColourPicture.packed(pixels[pixel], isStretched: isStretched)
+            block[pixel] = ColourImage.packed(pixels[pixel], isStretched: isStretched)
         }
     }
 
     private func readRemnant(
-        _ place: Place, _ blob: Blob, _ layer: Blob.Layer, _ origin: (x: Int, y: Int),
+        _ reader: BlobAccess, _ blob: Blob, _ layer: Blob.Layer, _ origin: (x: Int, y: Int),
         _ window: PixelWindow, _ level: Int, into target: UnsafeMutablePointer<Float>
     ) throws {
         let size = Blob.level(levelCount, columns: blob.columns, rows: blob.rows)
         let pixelBytes = isTrueColour ? MemoryLayout<ColourPixel>.stride : 4
         guard layer.remnant.length == size.columns * size.rows * pixelBytes else { return }
-        try load(layer.remnant, place)
+        try load(layer.remnant, reader)
         let shift = level - levelCount
-        let own = PixelWindow(
+        let stored = PixelWindow(
             x: origin.x, y: origin.y, width: (size.columns + (1 << shift) - 1) >> shift,
             height: (size.rows + (1 << shift) - 1) >> shift)
-        let common = own.intersection(window)
+        let common = stored.intersection(window)
         guard !common.isEmpty else { return }
         let source = bytes.bytes.baseAddress!
         let pixels = source.assumingMemoryBound(to: Float.self)
         let colours = source.assumingMemoryBound(to: ColourPixel.self)
         for line in common.y..<common.endY {
-            let row = min(size.rows - 1, (line - own.y) << shift)
+            let row = min(size.rows - 1, (line - stored.y) << shift)
             for column in common.x..<common.endX {
-                let from = min(size.columns - 1, (column - own.x) << shift)
+                let from = min(size.columns - 1, (column - stored.x) << shift)
                 target[(line - window.y) * window.width + column - window.x] =
                     isTrueColour
-                    ? ColourPicture.packed(colours[row * size.columns + from], isStretched: isStretched)
+                    ? ColourImage.packed(colours[row * size.columns + from], isStretched: isStretched)
                     : pixels[row * size.columns + from]
             }
         }
     }
 
-    private func directory(_ place: Place) throws -> Blob {
-        let most = Blob.maxDirectoryBytes(of: plan)
-        try load(Blob.Part(offset: 0, length: min(most, place.length)), place)
-        return try Blob(parsing: bytes.bytes, byteCount: place.length)
+    private func directory(_ reader: BlobAccess) throws -> Blob {
+        let maxBytes = Blob.maxDirectoryBytes(of: plan)
+        try load(Blob.Part(offset: 0, length: min(maxBytes, reader.length)), reader)
+        return try Blob(parsing: bytes.bytes, byteCount: reader.length)
     }
 
-    private func load(_ part: Blob.Part, _ place: Place) throws {
-        try bytes.fill(part.length) { try place.read(part.offset, $0) }
+    private func load(_ part: Blob.Part, _ reader: BlobAccess) throws {
+        try bytes.fill(part.length) { try reader.read(part.offset, $0) }
     }
 }

@@ -1,61 +1,66 @@
+public import Basics
 import CGDAL
-public import Mosaic
+import Files
+import Projection
+import Writers
 
-/// A picture of somebody's own for web maps: PNG in EPSG:3857, cut to the box that it fills.
-public struct MapPicture: Sendable {
+/// A user's uploaded image as a web map overlay: a PNG in EPSG:3857, cropped to its bounding box.
+public struct MapImage: Sendable {
     public let png: [UInt8]
-    /// Where its corners are.
+    /// The bounding box in degrees.
     public let area: Area
 
     private static let webMercator = CRS("EPSG:3857")
-    /// Pixels at most: what a browser shows without trouble.
+    /// The largest pixel count that a browser displays without trouble.
     private static let maxPixels = 8e6
-    /// Where web maps end, in metres from the middle.
+    /// The distance from the origin to the edge of Web Mercator, in metres.
     private static let edge = MapTilePainter.halfWorld
 }
 
-extension MapPicture {
-    /// Hangs a picture between two corners, as web maps do.
+extension MapImage {
+    /// Stretches an image over a bounding box without reprojecting it, as web maps do.
     ///
     /// - Throws: `RasterError` when it cannot be read, or the corners lie outside of web maps.
-    public init(_ picture: UserPicture, between area: Area) throws {
-        defer { withExtendedLifetime(picture) {} }
+    public init(_ image: UserImage, between area: Area) throws {
+        defer { withExtendedLifetime(image) {} }
         guard abs(area.south) <= 85.06, abs(area.north) <= 85.06, area.south < area.north else {
-            throw RasterError("the corners of the picture are beyond 85° north or south; choose others")
+            throw RasterError(
+                "the corners of the image are beyond 85° north or south; choose corners nearer the equator")
         }
-        let (columns, rows) = picture.size
+        let (columns, rows) = image.size
         let scale = min(1, (Self.maxPixels / (Double(columns) * Double(rows))).squareRoot())
         let (width, height) = (Int(Double(columns) * scale), Int(Double(rows) * scale))
-        let pixels = try PicturePixels(picture.handle, columns: max(1, width), rows: max(1, height))
-        let png = try SmallPicture.png(columns: pixels.columns, rows: pixels.rows, planes: pixels.planes)
+        let pixels = try ImagePixels(image.handle, columns: max(1, width), rows: max(1, height))
+        let png = try SmallImage.png(columns: pixels.columns, rows: pixels.rows, planes: pixels.planes)
         self.init(png: png, area: area)
     }
 
-    /// Warps a picture that says where it lies.
+    /// Reprojects a georeferenced image.
     ///
-    /// - Throws: `RasterError` when it does not say so, or cannot be read.
-    public init(_ picture: UserPicture) throws {
-        // What GDAL makes of it here reads it to the end.
-        defer { withExtendedLifetime(picture) {} }
-        guard GDALGetSpatialRef(picture.handle) != nil || GDALGetGCPSpatialRef(picture.handle) != nil else {
+    /// - Throws: `RasterError` if the image is not georeferenced or cannot be read.
+    public init(_ image: UserImage) throws {
+        // The datasets derived below keep reading from the image.
+        defer { withExtendedLifetime(image) {} }
+        guard GDALGetSpatialRef(image.handle) != nil || GDALGetGCPSpatialRef(image.handle) != nil else {
             throw RasterError(
-                "the position of the picture is unknown; give two corners, or save it as a "
-                    + "GeoTIFF with a coordinate reference system. A photo goes to its place when you add "
-                    + "it on the page Data share")
+                "the position of the image is unknown; give two corners, or save it as a GeoTIFF with a "
+                    + "coordinate reference system. To place a photo by its location, add it on the Data "
+                    + "share page"
+            )
         }
-        let chosen = try Translation.run(picture.handle, Self.choice(of: picture))
-        defer { GDALClose(chosen) }
-        let frame = try Self.frame(of: chosen)
-        let warped = try Self.warp(chosen, into: frame, hasPalette: picture.hasPalette)
+        let selectedBands = try Translation.run(image.handle, Self.bandOptions(of: image))
+        defer { GDALClose(selectedBands) }
+        let frame = try Self.frame(of: selectedBands)
+        let warped = try Self.warp(selectedBands, into: frame, hasPalette: image.hasPalette)
         defer { GDALClose(warped) }
         let planes = try Self.colours(of: warped, frame)
         let bounds = Bounds(left: frame.left, bottom: frame.bottom, right: frame.right, top: frame.top)
         self.init(
-            png: try SmallPicture.png(columns: frame.columns, rows: frame.rows, planes: planes),
+            png: try SmallImage.png(columns: frame.columns, rows: frame.rows, planes: planes),
             area: try Area(covering: bounds, in: Self.webMercator))
     }
 
-    /// The picture's edges in metres, and its size.
+    /// The image's edges in metres, and its size.
     private struct Frame {
         var left: Double
         var bottom: Double
@@ -65,11 +70,11 @@ extension MapPicture {
         var rows = 1
     }
 
-    /// GDAL's options for what is shown of a raster: its colours, else its first band; what is opaque.
-    private static func choice(of picture: UserPicture) -> [String] {
-        if picture.hasPalette { return ["-of", "VRT", "-expand", "rgba"] }
-        let kinds = (1...picture.bandCount).map {
-            GDALGetRasterColorInterpretation(GDALGetRasterBand(picture.handle, Int32($0)))
+    /// Returns the GDAL options that select the RGB bands, or else the first band, and any alpha band.
+    private static func bandOptions(of image: UserImage) -> [String] {
+        if image.hasPalette { return ["-of", "VRT", "-expand", "rgba"] }
+        let kinds = (1...image.bandCount).map {
+            GDALGetRasterColorInterpretation(GDALGetRasterBand(image.handle, Int32($0)))
         }
         let colours = [GCI_RedBand, GCI_GreenBand, GCI_BlueBand].compactMap { kinds.firstIndex(of: $0) }
         var bands = colours.count == 3 ? colours : kinds.count >= 3 ? [0, 1, 2] : [0]
@@ -82,19 +87,21 @@ extension MapPicture {
         var edges = [Double](repeating: 0, count: 4)
         var (columns, rows): (Int32, Int32) = (0, 0)
         let outcome = GDALRuntime.capturing { () -> Bool in
-            let way = StringList.with(["DST_SRS=EPSG:3857"]) {
+            let transformer = StringList.with(["DST_SRS=EPSG:3857"]) {
                 GDALCreateGenImgProjTransformer2(dataset, nil, $0)
             }
-            guard let way else { return false }
-            defer { GDALDestroyGenImgProjTransformer(way) }
+            guard let transformer else { return false }
+            defer { GDALDestroyGenImgProjTransformer(transformer) }
             return GDALSuggestedWarpOutput2(
-                dataset, GDALGenImgProjTransform, way, &transform, &columns, &rows, &edges, 0) == CE_None
+                dataset, GDALGenImgProjTransform, transformer, &transform, &columns, &rows, &edges, 0)
+                == CE_None
         }
         guard outcome.value, edges.allSatisfy(\.isFinite) else {
             throw RasterError(
-                "the picture cannot be placed on a web map: "
-                    + "\((outcome.message ?? "no reason given").asReason); check its coordinate "
-                    + "reference system")
+                "the image cannot be placed on a web map: "
+                    + "\((outcome.message ?? "no reason given").asReason); check its coordinate reference "
+                    + "system"
+            )
         }
         var frame = Frame(
             left: max(edges[0], -edge), bottom: max(edges[1], -edge), right: min(edges[2], edge),
@@ -102,7 +109,7 @@ extension MapPicture {
         let (width, height) = (frame.right - frame.left, frame.top - frame.bottom)
         guard width > 0, height > 0, transform[1] > 0 else {
             throw RasterError(
-                "the picture is outside the area of web maps; check its coordinate reference system")
+                "the image is outside the area of web maps; check its coordinate reference system")
         }
         let pixel = max(transform[1], (width * height / maxPixels).squareRoot())
         frame.columns = max(1, min(Int(maxPixels), Int((width / pixel).rounded())))
@@ -126,16 +133,16 @@ extension MapPicture {
         guard let warped = outcome.value, outcome.message == nil else {
             if let warped = outcome.value { GDALClose(warped) }
             throw RasterError(
-                "the picture cannot be read: "
-                    + "\((outcome.message ?? "GDAL gave no reason").asReason); save it again, or "
-                    + "choose another")
+                "the image cannot be read: \((outcome.message ?? "GDAL gave no reason").asReason); save it "
+                    + "again, or choose another"
+            )
         }
         return warped
     }
 
     // MARK: Colours
 
-    /// Red, green, blue and opacity. Bytes are colours; other numbers may be anything and are stretched.
+    /// Returns the RGBA planes. Byte samples are used unchanged, and other types are stretched.
     private static func colours(of dataset: GDALDatasetH, _ frame: Frame) throws -> [UInt8] {
         let (count, bands) = (frame.columns * frame.rows, Int(GDALGetRasterCount(dataset)))
         var values = [Float](repeating: 0, count: count)
@@ -144,7 +151,7 @@ extension MapPicture {
             let result = GDALRasterIO(
                 GDALGetRasterBand(dataset, Int32(band)), GF_Read, 0, 0, width, height, &values, width, height,
                 GDT_Float32, 0, 0)
-            guard result == CE_None else { throw RasterError("the picture cannot be read; save it again") }
+            guard result == CE_None else { throw RasterError("the image cannot be read; save it again") }
         }
         var planes = [UInt8](repeating: 0, count: count * 4)
         try read(bands)
@@ -173,7 +180,7 @@ extension MapPicture {
         return planes
     }
 
-    /// Where most values lie: without the lowest and the highest fiftieth of a sample.
+    /// Returns the range from the 2nd to the 98th percentile of a sample.
     private static func range(of values: [Float], _ opacity: ArraySlice<UInt8>) -> ClosedRange<Float> {
         let step = max(1, values.count / 20_000)
         let sample = stride(from: 0, to: values.count, by: step).compactMap { pixel in
@@ -185,7 +192,7 @@ extension MapPicture {
     }
 }
 
-extension UserPicture {
-    /// Its pixels are numbers of colours.
+extension UserImage {
+    /// Whether the pixels are indices into a colour table.
     fileprivate var hasPalette: Bool { GDALGetRasterColorTable(GDALGetRasterBand(handle, 1)) != nil }
 }

@@ -1,15 +1,19 @@
+public import Basics
 import Foundation
-public import Mosaic
+import Platform
+import Projection
+public import Requests
+import Writers
 
-/// Paints web map tiles (XYZ, EPSG:3857, 256 × 256, palette PNG) from a mosaic's pixels. Its scratch memory
-/// and its ways between systems are reused; one thread at a time.
+/// Renders web map tiles (XYZ, EPSG:3857, 256 × 256, palette PNG) from a mosaic's pixels. It reuses its
+/// buffers and coordinate transforms, and is not thread-safe.
 public final class MapTilePainter {
     /// Pixels along a tile's side.
     public static let side = 256
     /// EPSG:3857: half of the equator's length in metres.
     static let halfWorld = 20_037_508.342789244
     private static let webMercator = CRS("EPSG:3857")
-    /// Cells of the lattice on which places are computed exactly; between its points they are interpolated.
+    /// The cells per side of the mesh whose points are reprojected exactly. The rest is interpolated.
     private static let cells = 16
 
     private var transforms: [CRS: CoordinateTransform] = [:]
@@ -20,22 +24,22 @@ public final class MapTilePainter {
 
     public init() {}
 
-    /// A tile as PNG.
+    /// Renders a tile as PNG.
     ///
     /// - Parameters:
-    ///   - row: counted from the north.
-    ///   - index: gives range and colours.
+    ///   - row: the tile's row, counted from the north.
+    ///   - index: the output whose range and colours are used.
     /// - Returns: the file's bytes; nil when no pixel of the tile has a value.
     /// - Throws: `RasterError` when pixels cannot be read.
     public func tile(
-        zoom: Int, column: Int, row: Int, of pixels: any MosaicPixels, index: SpectralIndex
+        zoom: Int, column: Int, row: Int, of pixels: any MosaicPixels, index: OutputLayer
     ) throws -> [UInt8]? {
         values.withUnsafeMutableBufferPointer { $0.update(repeating: .nan) }
         var isTouched = false
         let size = 2 * Self.halfWorld / Double(1 << zoom)
         let (left, top) = (Double(column) * size - Self.halfWorld, Self.halfWorld - Double(row) * size)
-        for lattice in try lattices(left, top, size, size, pixels.grid) {
-            isTouched = try fill(from: pixels, lattice) || isTouched
+        for mesh in try meshes(left, top, size, size, pixels.grid) {
+            isTouched = try fill(from: pixels, mesh) || isTouched
         }
         guard isTouched else { return nil }
         if index.isTrueColour { return try colourTile() }
@@ -45,29 +49,29 @@ public final class MapTilePainter {
         return try png(indices, index.palette)
     }
 
-    /// What a map shows in a box, as a sample of 256 × 256 values; NaN where it shows none.
+    /// Samples 256 × 256 values of the mosaic within a bounding box, with NaN for nodata.
     ///
-    /// - Parameter area: degrees.
+    /// - Parameter area: the bounding box in degrees.
     /// - Throws: `RasterError` when pixels cannot be read.
     public func sample(of pixels: any MosaicPixels, in area: Area) throws -> [Float] {
         values.withUnsafeMutableBufferPointer { $0.update(repeating: .nan) }
         func height(_ latitude: Double) -> Double {
-            // A web map ends there.
+            // Web Mercator ends at this latitude.
             let latitude = max(-85.06, min(85.06, latitude))
             return log(tan(.pi / 4 + latitude * .pi / 360)) / .pi * Self.halfWorld
         }
         let (left, top) = (area.west / 180 * Self.halfWorld, height(area.north))
         let right = area.unwrappedEast / 180 * Self.halfWorld
-        for lattice in try lattices(left, top, right - left, top - height(area.south), pixels.grid) {
-            _ = try fill(from: pixels, lattice)
+        for mesh in try meshes(left, top, right - left, top - height(area.south), pixels.grid) {
+            _ = try fill(from: pixels, mesh)
         }
         return values
     }
 
-    /// The tile of colours.
+    /// Encodes `values` as an RGB tile, or returns nil if it is empty.
     private func colourTile() throws -> [UInt8]? {
         guard values.contains(where: { !$0.isNaN }) else { return nil }
-        return try png(ColourPicture.unpacked(values), nil)
+        return try png(ColourImage.unpacked(values), nil)
     }
 
     /// A tile without any value.
@@ -76,14 +80,14 @@ public final class MapTilePainter {
         return try png(indices, Colormap.grey.palette)
     }
 
-    // MARK: Places
+    // MARK: Reprojection
 
-    /// Columns and rows of the grid at the lattice's points; NaN where the grid's system has no place.
-    private struct Lattice {
+    /// The mosaic's pixel coordinates at the mesh points, or NaN outside the domain of its CRS.
+    private struct Mesh {
         var x: [Double]
         var y: [Double]
 
-        /// Pixels of the grid for a pixel of the tile, at the tile's middle.
+        /// The number of mosaic pixels per tile pixel at the tile's centre.
         var scale: Double {
             let (side, middle) = (MapTilePainter.cells + 1, MapTilePainter.cells / 2)
             let at = middle * side + middle
@@ -94,11 +98,11 @@ public final class MapTilePainter {
         }
     }
 
-    /// The lattice of a box in metres; three for a grid in degrees, which may count on past 180° or begin at
-    /// 0°.
-    private func lattices(
+    /// Returns the mesh of a Web Mercator box. A grid in degrees gets three meshes, 360° apart, because its
+    /// longitudes may run past 180° or begin at 0°.
+    private func meshes(
         _ left: Double, _ top: Double, _ width: Double, _ height: Double, _ grid: Grid
-    ) throws -> [Lattice] {
+    ) throws -> [Mesh] {
         var (x, y): ([Double], [Double]) = ([], [])
         for down in 0...Self.cells {
             for across in 0...Self.cells {
@@ -109,9 +113,9 @@ public final class MapTilePainter {
         let transform = try transforms[grid.crs] ?? CoordinateTransform(from: Self.webMercator, to: grid.crs)
         transforms[grid.crs] = transform
         transform.transform(x: &x, y: &y)
-        return (transform.isTargetGeographic ? [0.0, 360, -360] : [0]).map { turn in
-            Lattice(
-                x: x.map { ($0 + turn - grid.originX) / grid.pixelWidth },
+        return (transform.isTargetGeographic ? [0.0, 360, -360] : [0]).map { shift in
+            Mesh(
+                x: x.map { ($0 + shift - grid.originX) / grid.pixelWidth },
                 y: y.map { (grid.originY - $0) / grid.pixelHeight })
         }
     }
@@ -121,15 +125,15 @@ public final class MapTilePainter {
     /// Fills `values` with the nearest pixels of the level that suits the tile, where there are any.
     ///
     /// - Returns: whether the tile touches the mosaic.
-    private func fill(from pixels: any MosaicPixels, _ lattice: Lattice) throws -> Bool {
-        let known = zip(lattice.x, lattice.y).filter { $0.0.isFinite && $0.1.isFinite }
-        guard let left = known.map(\.0).min(), let right = known.map(\.0).max(),
-            let top = known.map(\.1).min(), let bottom = known.map(\.1).max(),
+    private func fill(from pixels: any MosaicPixels, _ mesh: Mesh) throws -> Bool {
+        let finitePoints = zip(mesh.x, mesh.y).filter { $0.0.isFinite && $0.1.isFinite }
+        guard let left = finitePoints.map(\.0).min(), let right = finitePoints.map(\.0).max(),
+            let top = finitePoints.map(\.1).min(), let bottom = finitePoints.map(\.1).max(),
             right >= 0, bottom >= 0, left < Double(pixels.grid.columns), top < Double(pixels.grid.rows)
         else { return false }
         var level = 0
-        if lattice.scale.isFinite {
-            level = min(pixels.deepestLevel, max(0, Int((log2(max(1, lattice.scale)) + 0.3).rounded(.down))))
+        if mesh.scale.isFinite {
+            level = min(pixels.deepestLevel, max(0, Int((log2(max(1, mesh.scale)) + 0.3).rounded(.down))))
         }
         var window: PixelWindow
         repeat {
@@ -150,13 +154,13 @@ public final class MapTilePainter {
         let scratch = UnsafeMutablePointer<Float>.allocate(capacity: window.count)
         defer { scratch.deallocate() }
         try pixels.read(window, level: level, into: scratch)
-        pick(from: scratch, window, 1 / Double(1 << level), lattice)
+        sampleNearest(from: scratch, window, 1 / Double(1 << level), mesh)
         return true
     }
 
     /// Takes the pixel under the middle of each tile pixel.
-    private func pick(
-        from source: UnsafePointer<Float>, _ window: PixelWindow, _ factor: Double, _ lattice: Lattice
+    private func sampleNearest(
+        from source: UnsafePointer<Float>, _ window: PixelWindow, _ factor: Double, _ mesh: Mesh
     ) {
         let (side, cells) = (Self.side, Self.cells)
         let step = side / cells
@@ -166,10 +170,10 @@ public final class MapTilePainter {
                 for cellColumn in 0..<cells {
                     let at = cellRow * (cells + 1) + cellColumn
                     let below = at + cells + 1
-                    let startX = lattice.x[at] + (lattice.x[below] - lattice.x[at]) * v
-                    let endX = lattice.x[at + 1] + (lattice.x[below + 1] - lattice.x[at + 1]) * v
-                    let startY = lattice.y[at] + (lattice.y[below] - lattice.y[at]) * v
-                    let endY = lattice.y[at + 1] + (lattice.y[below + 1] - lattice.y[at + 1]) * v
+                    let startX = mesh.x[at] + (mesh.x[below] - mesh.x[at]) * v
+                    let endX = mesh.x[at + 1] + (mesh.x[below + 1] - mesh.x[at + 1]) * v
+                    let startY = mesh.y[at] + (mesh.y[below] - mesh.y[at]) * v
+                    let endY = mesh.y[at + 1] + (mesh.y[below + 1] - mesh.y[at + 1]) * v
                     for inside in 0..<step {
                         let u = (Double(inside) + 0.5) / Double(step)
                         let x = ((startX + (endX - startX) * u) * factor).rounded(.down) - Double(window.x)
@@ -187,7 +191,9 @@ public final class MapTilePainter {
 
     // MARK: PNG
 
-    /// - Parameter palette: nil: each pixel has three bytes, red, green and blue.
+    /// Encodes a tile as one strip. libpng would take nine times as long (Dependencies.md).
+    ///
+    /// - Parameter palette: the palette, or nil if each pixel has three bytes: red, green and blue.
     private func png(_ pixels: [UInt8], _ palette: Palette?) throws -> [UInt8] {
         sink.truncate()
         sink.append([0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A])

@@ -1,22 +1,25 @@
+public import Basics
 import CGDAL
-public import Mosaic
+import Files
+import Formats
+import Writers
 
-/// The float pixels of a mosaic at full resolution and halved again and again; of true colour, each pixel's
-/// colour as one number, 0xRRGGBB. One thread at a time.
+/// Reads a mosaic's pixels as floats, at full resolution or from an overview. True-colour pixels are packed
+/// as 0xRRGGBB. Implementations are not thread-safe.
 public protocol MosaicPixels: AnyObject {
     var grid: Grid { get }
-    /// The last level that can be read; a pixel of level n is 2ⁿ of the grid wide.
+    /// The coarsest level. A pixel of level n is 2ⁿ full-resolution pixels wide.
     var deepestLevel: Int { get }
-    /// Fills `target` (row by row, nothing between rows) with a window of a level, in pixels of that level;
-    /// what has no value is NaN.
+    /// Fills `target` with a window of a level, in pixels of that level. Rows are contiguous, and nodata is
+    /// NaN.
     ///
     /// - Throws: `RasterError` when the pixels cannot be read.
     func read(_ window: PixelWindow, level: Int, into target: UnsafeMutablePointer<Float>) throws
 }
 
 extension MosaicPixels {
-    /// All pixels of a level.
-    func window(ofLevel level: Int) -> PixelWindow {
+    /// Returns the window that covers a whole level.
+    package func window(ofLevel level: Int) -> PixelWindow {
         PixelWindow(
             x: 0, y: 0, width: max(1, (grid.columns + (1 << level) - 1) >> level),
             height: max(1, (grid.rows + (1 << level) - 1) >> level))
@@ -27,21 +30,22 @@ extension MosaicPixels {
 public final class CogPixels: MosaicPixels {
     public let grid: Grid
     private let dataset: Dataset
-    /// Full resolution first.
+    /// The first band at each level, starting with full resolution.
     private let bands: [GDALRasterBandH]
     private let isTrueColour, isStretched: Bool
 
     /// The coarsest overview.
     public var deepestLevel: Int { bands.count - 1 }
 
-    /// - Parameter grid: of the job that made the file.
-    /// - Throws: `RasterError` when the file is missing, or has other pixels than the grid.
+    /// - Parameter grid: the grid of the job that wrote the file.
+    /// - Throws: `RasterError` if the file is missing or its size differs from the grid's.
     public init(path: String, grid: Grid) throws {
         dataset = try Dataset(opening: path)
         guard dataset.size == (grid.columns, grid.rows) else {
             throw RasterError(
-                "\(path) has \(dataset.size.columns) × \(dataset.size.rows) pixels, but its job "
-                    + "\(grid.columns) × \(grid.rows); resume the job to write the file again")
+                "\(path) has \(dataset.size.columns) × \(dataset.size.rows) pixels, but its job has "
+                    + "\(grid.columns) × \(grid.rows); resume the job to write the file again"
+            )
         }
         let band = try dataset.band(1)
         isTrueColour = dataset.bandCount == 3
@@ -52,7 +56,7 @@ public final class CogPixels: MosaicPixels {
         self.grid = grid
     }
 
-    /// Fills `target` with a window of a level; what has no value is NaN.
+    /// Fills `target` with a window of a level, with NaN for nodata.
     public func read(_ window: PixelWindow, level: Int, into target: UnsafeMutablePointer<Float>) throws {
         let band = bands[level]
         let (width, height) = (Int(GDALGetRasterBandXSize(band)), Int(GDALGetRasterBandYSize(band)))
@@ -88,7 +92,7 @@ public final class CogPixels: MosaicPixels {
             guard result == CE_None else { return result }
         }
         for pixel in 0..<window.count {
-            target[pixel] = ColourPicture.packed(pixels[pixel], isStretched: isStretched)
+            target[pixel] = ColourImage.packed(pixels[pixel], isStretched: isStretched)
         }
         return CE_None
     }

@@ -1,10 +1,13 @@
+import Basics
 import CGDAL
+import Files
 import Foundation
+import Writers
 
-/// A picture that somebody uploaded. GDAL opens it as what its first bytes say and as nothing else: other
-/// formats name further files to be read.
-public final class UserPicture {
-    /// What such a picture may be.
+/// An image that a user uploaded. GDAL may open it only in the format detected from its first bytes, because
+/// other formats can refer to further files.
+public final class UserImage {
+    /// The accepted image formats.
     public enum Format: Sendable {
         case jpeg
         case png
@@ -19,9 +22,9 @@ public final class UserPicture {
         }
     }
 
-    /// Pixels at most: decoding more keeps a node busy for minutes.
+    /// The maximum pixel count. Decoding more would keep a node busy for minutes.
     private static let maxPixels = 4e9
-    /// Bytes of a stored block at most, which GDAL holds whole.
+    /// The maximum size of one block, which GDAL loads into memory at once.
     private static let maxBlockBytes = 0x1p28
 
     let handle: GDALDatasetH
@@ -38,21 +41,21 @@ public final class UserPicture {
         }
         guard let handle = opened.value else {
             let reason = (opened.message ?? "GDAL gave no reason").replacing(path, with: "the file").asReason
-            throw RasterError("the picture cannot be read: \(reason); save it again, or choose another")
+            throw RasterError("the image cannot be read: \(reason); save it again, or choose another")
         }
         self.handle = handle
         var (blockColumns, blockRows): (Int32, Int32) = (1, 1)
         guard let band = GDALGetRasterBand(handle, 1) else {
-            throw RasterError("the picture has no pixels; choose another")
+            throw RasterError("the image has no pixels; choose another")
         }
         GDALGetBlockSize(band, &blockColumns, &blockRows)
         let sample = Double(GDALGetDataTypeSizeBytes(GDALGetRasterDataType(band)))
         let block = Double(blockColumns) * Double(blockRows) * sample * Double(bandCount)
         guard Double(size.columns) * Double(size.rows) <= Self.maxPixels, block <= Self.maxBlockBytes else {
             throw RasterError(
-                "the picture is too large: \(size.columns) × \(size.rows) pixels in blocks of "
-                    + "\(blockColumns) × \(blockRows); reduce it, or write it in tiles "
-                    + "(gdal_translate -co TILED=YES)")
+                "the image is too large: \(size.columns) × \(size.rows) pixels in blocks of \(blockColumns) "
+                    + "× \(blockRows); reduce it, or write it in tiles (gdal_translate -co TILED=YES)"
+            )
         }
     }
 
@@ -65,32 +68,32 @@ public final class UserPicture {
 
     var bandCount: Int { Int(GDALGetRasterCount(handle)) }
 
-    // MARK: Small pictures
+    // MARK: Thumbnails
 
-    /// The picture at most `side` pixels wide and high, upright: JPEG, or PNG for one that may have holes.
+    /// Returns an upright thumbnail of at most `side` pixels per side: JPEG, or PNG if it may be transparent.
     ///
     /// - Throws: `RasterError` when the file is damaged.
-    public func small(side: Int) throws -> [UInt8] {
+    public func thumbnail(side: Int) throws -> [UInt8] {
         let scale = min(1, Double(side) / Double(max(size.columns, size.rows)))
         let columns = max(1, Int((Double(size.columns) * scale).rounded()))
         let rows = max(1, Int((Double(size.rows) * scale).rounded()))
         if format == .png, GDALGetRasterColorTable(GDALGetRasterBand(handle, 1)) != nil {
-            // With its palette, it takes a fifth of the bytes.
+            // Keep the palette, which makes the thumbnail a fifth of the size.
             let copy = try Translation.run(handle, ["-of", "MEM", "-outsize", "\(columns)", "\(rows)"])
             defer { GDALClose(copy) }
-            return try SmallPicture.write("PNG", copy)
+            return try SmallImage.write("PNG", copy)
         }
-        let pixels = try PicturePixels(handle, columns: columns, rows: rows)
+        let pixels = try ImagePixels(handle, columns: columns, rows: rows)
         guard format == .jpeg else {
-            return try SmallPicture.png(columns: columns, rows: rows, planes: pixels.planes)
+            return try SmallImage.png(columns: columns, rows: rows, planes: pixels.planes)
         }
         let orientation = GDALGetMetadataItem(handle, "EXIF_Orientation", nil).map { String(cString: $0) }
         return try pixels.turned(by: orientation.flatMap { Int($0) } ?? 1).jpeg()
     }
 }
 
-/// Red, green, blue and opacity of a picture in memory, one plane behind the other.
-struct PicturePixels {
+/// An image in memory, as consecutive red, green, blue and alpha planes.
+struct ImagePixels {
     let columns: Int
     let rows: Int
     var planes: [UInt8]
@@ -105,7 +108,7 @@ struct PicturePixels {
     init(_ dataset: GDALDatasetH, columns: Int, rows: Int) throws {
         var options = ["-of", "MEM", "-outsize", "\(columns)", "\(rows)", "-ot", "Byte"]
         let band = GDALGetRasterBand(dataset, 1)
-        // The middle of two numbers of a palette is another colour.
+        // Palette indices cannot be averaged.
         let hasPalette = GDALGetRasterColorTable(band) != nil
         options += hasPalette ? ["-expand", "rgba"] : ["-r", "average"]
         if GDALGetRasterDataType(band) != GDALByte { options += ["-scale", "0", "65535", "0", "255"] }
@@ -114,7 +117,7 @@ struct PicturePixels {
         (self.columns, self.rows) = (columns, rows)
         planes = [UInt8](repeating: 255, count: columns * rows * 4)
         let count = Int(GDALGetRasterCount(memory))
-        // Grey, grey and opacity, colours, colours and opacity.
+        // One to four bands mean grey, grey with alpha, RGB and RGBA.
         let bands = count < 3 ? [1, 1, 1] + (count == 2 ? [2] : []) : Array(1...min(4, count))
         for (plane, number) in bands.enumerated() { try read(memory, band: number, into: plane) }
     }
@@ -130,20 +133,20 @@ struct PicturePixels {
         }
         guard outcome.value == CE_None else {
             throw RasterError(
-                "the picture cannot be read: \((outcome.message ?? "GDAL gave no reason").asReason)")
+                "the image cannot be read: \((outcome.message ?? "GDAL gave no reason").asReason)")
         }
     }
 
-    /// The picture upright, as EXIF's number from 1 to 8 says how it lies (EXIF 2.32, section 4.6.4).
-    func turned(by orientation: Int) -> PicturePixels {
+    /// Returns the image upright, given its EXIF orientation from 1 to 8 (EXIF 2.32, section 4.6.4).
+    func turned(by orientation: Int) -> ImagePixels {
         guard (2...8).contains(orientation) else { return self }
-        let isLying = orientation >= 5
-        let (width, height) = isLying ? (rows, columns) : (columns, rows)
-        var turned = PicturePixels(
+        let isTransposed = orientation >= 5
+        let (width, height) = isTransposed ? (rows, columns) : (columns, rows)
+        var turned = ImagePixels(
             columns: width, rows: height, planes: [UInt8](repeating: 0, count: planes.count))
         for y in 0..<height {
             for x in 0..<width {
-                var (column, row) = isLying ? (y, x) : (x, y)
+                var (column, row) = isTransposed ? (y, x) : (x, y)
                 if [2, 3, 7, 8].contains(orientation) { column = columns - 1 - column }
                 if [3, 4, 6, 7].contains(orientation) { row = rows - 1 - row }
                 for plane in 0..<4 {
@@ -160,7 +163,7 @@ struct PicturePixels {
     /// - Throws: `RasterError` when GDAL cannot write JPEG.
     func jpeg() throws -> [UInt8] {
         var colours = Array(planes.prefix(columns * rows * 3))
-        return try SmallPicture.write("JPEG", columns: columns, rows: rows, bands: 3, planes: &colours)
+        return try SmallImage.write("JPEG", columns: columns, rows: rows, bands: 3, planes: &colours)
     }
 }
 
@@ -177,8 +180,9 @@ enum Translation {
         guard let result = outcome.value, outcome.message == nil else {
             if let result = outcome.value { GDALClose(result) }
             throw RasterError(
-                "the picture cannot be read: \((outcome.message ?? "GDAL gave no reason").asReason); save it "
-                    + "again, or choose another")
+                "the image cannot be read: \((outcome.message ?? "GDAL gave no reason").asReason); save it "
+                    + "again, or choose another"
+            )
         }
         return result
     }

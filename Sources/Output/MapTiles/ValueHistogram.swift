@@ -1,22 +1,22 @@
-/// How often the values of a part of a mosaic occur.
+/// A histogram of the pixel values in a part of a mosaic.
 public struct ValueHistogram: Codable, Hashable, Sendable {
     /// Where the first bar begins. One value in a thousand is smaller, and counts in the first bar.
     public let low: Double
     /// Where the last bar ends. One value in a thousand is greater, and counts in the last bar.
     public let high: Double
-    /// The height of each bar; none when there is no value.
+    /// The count of each bar. The list is empty if there are no values.
     public let counts: [Int]
-    /// The values below which two and 98 of a hundred lie: they make a picture with contrast.
+    /// The 2nd and 98th percentiles, which give a good contrast stretch.
     public let usual: [Double]
 
-    /// Bars of a histogram.
+    /// The number of bars.
     static let bars = 64
 
-    /// - Parameter sample: NaN counts for nothing.
+    /// - Parameter sample: the pixel values. NaN and infinite values are ignored.
     public init(_ sample: [Float]) {
         let values = sample.filter(\.isFinite).sorted()
-        func quantile(_ share: Double) -> Double {
-            Double(values[Int((Double(values.count - 1) * share).rounded())])
+        func quantile(_ fraction: Double) -> Double {
+            Double(values[Int((Double(values.count - 1) * fraction).rounded())])
         }
         guard !values.isEmpty else {
             (low, high, counts, usual) = (0, 0, [], [])
@@ -30,7 +30,7 @@ public struct ValueHistogram: Codable, Hashable, Sendable {
         var counts = [Int](repeating: 0, count: Self.bars)
         let scale = Double(Self.bars) / (high - low)
         for value in values {
-            // Single values may lie further out than a whole number reaches.
+            // Clamping comes first, because an outlier could overflow `Int`.
             let bar = max(0, min(Double(Self.bars - 1), (Double(value) - low) * scale))
             counts[Int(bar)] += 1
         }
