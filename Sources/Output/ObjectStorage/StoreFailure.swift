@@ -1,52 +1,63 @@
+import Basics
+import Files
 import Foundation
-import Raster
 
-/// Why a store does not take or give a file, as the end of a sentence: what is wrong, and what to do.
+/// An error from object storage. Its description completes an error message with the cause and the remedy.
 public struct StoreFailure: Error, Equatable, Sendable, CustomStringConvertible {
     public let description: String
 
-    /// A failure of another kind than the store's own.
+    /// Creates a failure that the storage service did not report itself.
     public init(_ description: String) { self.description = description }
 
-    /// - Parameter words: what GDAL said, with the answer of the store in it.
-    init(_ words: String, _ address: StoreAddress) {
+    /// - Parameters:
+    ///   - message: the reason that the store or GDAL gave.
+    ///   - isReadable: the store accepts the credentials for reading.
+    init(_ message: String, _ address: StoreAddress, isReadable: Bool = false) {
         let help = StoreHelp(address)
-        func says(_ any: String...) -> Bool {
-            any.contains { words.range(of: $0, options: .caseInsensitive) != nil }
+        func mentions(_ any: String...) -> Bool {
+            any.contains { message.range(of: $0, options: .caseInsensitive) != nil }
         }
-        if ReadRemedy.isPlain(words) {
-            self.init("the store does not speak TLS; set \(help.plain), or correct its address")
-        } else if says("HTTP request to an HTTPS", "HTTP request was sent to HTTPS") {
-            self.init("the store speaks TLS alone; remove \(help.plain)")
-        } else if says("certificate") {
+        if ReadRemedy.indicatesMissingTLS(message) {
+            self.init("the store does not support TLS; set \(help.plainHTTPSetting), or correct its URL")
+        } else if mentions("HTTP request to an HTTPS", "HTTP request was sent to HTTPS") {
+            self.init("the store requires TLS; remove \(help.plainHTTPSetting)")
+        } else if mentions("certificate") {
             self.init(
-                "the certificate of the store is not trusted; name that of its authority with "
-                    + "CURL_CA_BUNDLE=FILE")
-        } else if says("NoSuchBucket", "ContainerNotFound", "FilesystemNotFound", "bucket does not exist") {
-            self.init("there is no \(help.place) \(address.bucket); create it, or correct outputs.store")
-        } else if says("AccessDenied", "AuthorizationPermissionMismatch", "AuthorizationFailure") {
+                "the certificate of the store is not trusted; specify its CA certificate with "
+                    + "CURL_CA_BUNDLE=FILE"
+            )
+        } else if mentions("NoSuchBucket", "ContainerNotFound", "FilesystemNotFound", "bucket does not exist")
+        {
+            self.init("there is no \(help.bucketTerm) \(address.bucket); create it, or correct outputs.store")
+        } else if isReadable {
+            self.init(
+                "the store is reachable, but did not accept the file; grant \(help.permission), and check "
+                    + "that "
+                    + "the \(help.bucketTerm) \(address.bucket) exists and has free space"
+            )
+        } else if mentions("AccessDenied", "AuthorizationPermissionMismatch", "AuthorizationFailure") {
             self.init("the credentials lack a permission; grant \(help.permission)")
-        } else if says(
+        } else if mentions(
             "InvalidAccessKeyId", "SignatureDoesNotMatch", "AuthenticationFailed", "ExpiredToken",
             "InvalidToken")
         {
             self.init("the store rejected the credentials; check \(help.variables)")
-        } else if says("not defined", "no valid", "credentials not", "Missing", "not configured") {
+        } else if mentions("not defined", "no valid", "credentials not", "Missing", "not configured") {
             self.init("there are no credentials; set \(help.variables)")
-        } else if says("403", "Forbidden") {
+        } else if mentions("403", "Forbidden") {
             self.init(
                 "the store rejected the credentials; check \(help.variables), and that they have "
                     + help.permission)
         } else {
-            let reason = words.isEmpty ? "the connection broke" : Self.withoutCredentials(words).asReason
-            let isPlain = ProcessInfo.processInfo.environment["AWS_HTTPS"] != nil && address.kind == .s3
+            let reason = message.isEmpty ? "the connection broke" : Self.withoutCredentials(message).asReason
+            let isPlain = ProcessInfo.processInfo.environment["AWS_HTTPS"] != nil && address.store == .s3
             self.init(
                 "\(reason); check the connection to the store"
-                    + (isPlain ? ", and whether AWS_HTTPS fits it" : ""))
+                    + (isPlain ? ", and whether AWS_HTTPS matches its protocol" : ""))
         }
     }
 
-    /// The text without values of variables that hold credentials: stores repeat some in their answers.
+    /// Redacts the values of credential variables, which some stores echo in their responses.
     private static func withoutCredentials(_ text: String) -> String {
         let environment = ProcessInfo.processInfo.environment
         return StoreHelp.secret.compactMap { environment[$0] }.filter { !$0.isEmpty }.reduce(text) {
@@ -55,15 +66,15 @@ public struct StoreFailure: Error, Equatable, Sendable, CustomStringConvertible 
     }
 }
 
-/// What operators need for one kind of store.
+/// The terms, environment variables and permissions that error messages name for a storage service.
 private struct StoreHelp {
-    /// What the store calls the top of an address.
-    let place: String
+    /// The service's term for a bucket.
+    let bucketTerm: String
     let variables: String
     let permission: String
-    /// What makes GDAL speak plain HTTP to it.
-    var plain: String {
-        place == "bucket"
+    /// The setting that makes GDAL use plain HTTP.
+    var plainHTTPSetting: String {
+        bucketTerm == "bucket"
             ? "AWS_HTTPS=NO" : "DefaultEndpointsProtocol=http in AZURE_STORAGE_CONNECTION_STRING"
     }
 
@@ -74,23 +85,23 @@ private struct StoreHelp {
     ]
 
     init(_ address: StoreAddress) {
-        switch address.kind {
-        case .s3:
-            place = "bucket"
+        switch address.store {
+        case .s3, .oss, .swift:
+            bucketTerm = "bucket"
             variables = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE"
             permission = "s3:PutObject and s3:GetObject"
         case .azure, .dataLake:
-            place = address.kind == .azure ? "container" : "file system"
+            bucketTerm = address.store == .azure ? "container" : "file system"
             variables =
                 "AZURE_STORAGE_CONNECTION_STRING, or AZURE_STORAGE_ACCOUNT and AZURE_STORAGE_ACCESS_KEY"
             permission = "the role Storage Blob Data Contributor"
         case .google:
-            place = "bucket"
+            bucketTerm = "bucket"
             variables =
                 "GOOGLE_APPLICATION_CREDENTIALS, or GS_ACCESS_KEY_ID and GS_SECRET_ACCESS_KEY"
             permission = "the role Storage Object User"
-        case .folder:
-            (place, variables) = ("folder", "the node's user")
+        case nil:
+            (bucketTerm, variables) = ("folder", "the node's user")
             permission = "write permission for the node's user"
         }
     }

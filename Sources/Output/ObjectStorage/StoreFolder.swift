@@ -1,19 +1,20 @@
+import Basics
 import CGDAL
+import Files
 import Foundation
-import Raster
 
-/// Files in a `StoreAddress`, by way of GDAL. Calls wait for the network.
+/// Reads and writes the files under a `StoreAddress` through GDAL. Calls block on the network.
 public struct StoreFolder: Sendable {
     public let address: StoreAddress
 
-    /// Asks nobody yet.
+    /// Configures GDAL for the address without sending a request.
     public init(_ address: StoreAddress) {
         address.prepare()
         self.address = address
     }
 
-    /// The bytes that a file has by the store's own word; nil when it tells of none. That the store is away
-    /// is told by `put`.
+    /// Returns a file's size in bytes, or nil if the store reports no such file. An unreachable store also
+    /// yields nil, and `put` reports the error.
     public func size(of file: [String]) -> Int? {
         let path = address.path(of: file)
         VSICurlPartialClearCache(path)
@@ -21,7 +22,7 @@ public struct StoreFolder: Sendable {
         return status.flatMap { $0.isFolder ? nil : $0.size }
     }
 
-    /// Reads a file from its beginning to its end; `body` gets each piece, which is gone afterwards.
+    /// Streams a file to `body` in chunks, each of which is valid only during the call.
     ///
     /// - Throws: `RasterError` when it cannot be read; what `body` throws.
     public func forEachPiece(of file: [String], _ body: (UnsafeRawBufferPointer) throws -> Void) throws {
@@ -29,112 +30,127 @@ public struct StoreFolder: Sendable {
             of: address.path(of: file), called: address.address(of: file), bytes: 4 << 20, body)
     }
 
-    /// Copies a file from this disk. Under its name it is seen whole or not at all.
+    /// Uploads a local file atomically.
     ///
     /// - Parameters:
-    ///   - mark: tells this process from others that may copy the same file.
-    ///   - isWanted: asked now and then; false ends the copy.
+    ///   - mark: distinguishes this process from others that may upload the same file.
+    ///   - isWanted: is polled during the upload, and cancels it by returning false.
     /// - Throws: `StoreFailure`.
     public func put(
         _ source: String, as file: [String], mark: String, while isWanted: @escaping () -> Bool
     ) throws {
         let target = address.path(of: file)
-        // Data Lake and disks show a file from its first byte on: it gets its name when it is whole.
-        guard [.dataLake, .folder].contains(address.kind), let name = file.last else {
+        // Data Lake and disks expose partial files, so the upload uses a temporary name.
+        guard [.dataLake, nil].contains(address.store), let name = file.last else {
             return try send(source, to: target, isWanted)
         }
-        let part = address.path(of: file.dropLast() + [".\(name).\(mark)\(Self.partEnd)"])
-        if address.kind == .folder { VSIMkdirRecursive(address.path(of: file.dropLast()), 0o755) }
+        let part = address.path(of: file.dropLast() + [".\(name).\(mark)\(Self.temporarySuffix)"])
+        if address.store == nil { VSIMkdirRecursive(address.path(of: file.dropLast()), 0o755) }
         try send(source, to: part, isWanted)
-        let renamed = StoreAnswers.hearing { VSIRename(part, target) }
-        guard renamed.value == 0 else { throw StoreFailure(renamed.words, address) }
+        let renamed = GDALRuntime.capturing { VSIRename(part, target) }
+        guard renamed.value == 0 else { throw failure(at: target, renamed.message) }
     }
 
-    private static let partEnd = ".part"
+    private static let temporarySuffix = ".part"
 
-    /// Removes what copies that broke off left in a folder.
+    /// Removes the temporary files that interrupted uploads left in a folder.
     public func removeParts(in folder: [String]) {
-        guard [.dataLake, .folder].contains(address.kind) else { return }
+        guard [.dataLake, nil].contains(address.store) else { return }
         let path = address.path(of: folder)
         VSICurlPartialClearCache(path)
         _ = GDALRuntime.capturing {
             let names = VSIReadDirEx(path, 1000)
             defer { CSLDestroy(names) }
-            for name in StringList.strings(names) where name.hasPrefix(".") && name.hasSuffix(Self.partEnd) {
+            for name in StringList.strings(names)
+            where name.hasPrefix(".") && name.hasSuffix(Self.temporarySuffix) {
                 VSIUnlink("\(path)/\(name)")
             }
         }
     }
 
-    /// Bytes of a part. A file of several parts appears when the last one is there; of smaller ones GDAL
-    /// would make files that Azure shows while they grow.
+    /// The part size of multipart uploads, whose files appear only when complete. GDAL would upload smaller
+    /// files in a way that Azure exposes while they grow.
     private static let partBytes = 8 << 20
-    private static let azureBytes = 4 << 20
+    private static let smallAzurePartBytes = 4 << 20
 
     private func send(_ source: String, to target: String, _ isWanted: @escaping () -> Bool) throws {
         let size = VirtualFile.status(source)?.size ?? 0
-        let isSmall = address.kind == .azure && size > Self.azureBytes && size <= Self.partBytes
+        let needsSmallParts =
+            address.store == .azure && size > Self.smallAzurePartBytes && size <= Self.partBytes
         let options = [
             "SYNC_STRATEGY=OVERWRITE", "NUM_THREADS=4",
-            "CHUNK_SIZE=\(isSmall ? Self.azureBytes : max(Self.partBytes, size / 900))",
+            "CHUNK_SIZE=\(needsSmallParts ? Self.smallAzurePartBytes : max(Self.partBytes, size / 900))",
         ]
-        let asked = Unmanaged.passRetained(Question(isWanted))
-        defer { asked.release() }
-        let sent = StoreAnswers.hearing {
-            // Lets GDAL take parts of less than 8 MB, one after the other.
-            GDALRuntime.with("VSIS3_SIMULATE_THREADING", isSmall ? "YES" : "NO") {
+        let callback = Unmanaged.passRetained(ProgressCallback(isWanted))
+        defer { callback.release() }
+        let sent = GDALRuntime.capturing {
+            // This setting lets GDAL upload parts smaller than 8 MB, sequentially.
+            GDALRuntime.with("VSIS3_SIMULATE_THREADING", needsSmallParts ? "YES" : "NO") {
                 StringList.withConstant(options) { options in
                     VSISync(
                         source, target, options,
-                        { _, _, question in
-                            guard let question else { return 1 }
-                            return Unmanaged<Question>.fromOpaque(question).takeUnretainedValue().ask()
+                        { _, _, context in
+                            guard let context else { return 1 }
+                            return Unmanaged<ProgressCallback>.fromOpaque(context).takeUnretainedValue()
+                                .isWanted()
                                 ? 1 : 0
-                        }, asked.toOpaque(), nil)
+                        }, callback.toOpaque(), nil)
                 }
             }
         }
         guard sent.value == 1 else {
-            let isSilent = sent.words.hasSuffix(" failed")
-            throw StoreFailure((isSilent ? StoreAnswers.trouble(at: target) : nil) ?? sent.words, address)
+            throw failure(at: target, sent.message)
         }
     }
 
-    /// A question that GDAL carries through C.
-    private final class Question {
-        let ask: () -> Bool
-        init(_ ask: @escaping () -> Bool) { self.ask = ask }
+    /// GDAL reports only that a write failed, so a read of the same path finds the reason.
+    private func failure(at path: String, _ message: String?) -> StoreFailure {
+        guard address.store != nil else { return StoreFailure(message ?? "", address) }
+        let found = BucketFetch.probe(address.blobPath(for: path))
+        return StoreFailure(
+            found?.reason ?? "", address, isReadable: found == nil || found?.failure == .absent)
     }
 
-    /// An address under which a browser may read a file for a while; of Azure's files without what signs it.
+    /// Wraps the cancellation check, so that it can pass through GDAL's C progress callback.
+    private final class ProgressCallback {
+        let isWanted: () -> Bool
+        init(_ isWanted: @escaping () -> Bool) { self.isWanted = isWanted }
+    }
+
+    /// Returns a presigned URL from which a browser can read a file. Azure URLs are returned unsigned.
     ///
     /// - Throws: `StoreFailure` when the credentials cannot sign.
     public func link(to file: [String], seconds: Int) throws -> String {
-        // Both of Azure's services give the same files, and GDAL signs for one.
-        let path = address.path(of: file).replacing(/^\/vsiadls\//, with: "/vsiaz/")
-        let signed = StoreAnswers.hearing {
+        // Azure's Blob and Data Lake services serve the same files, but GDAL signs only Blob URLs.
+        let path = address.blobPath(for: address.path(of: file))
+        let signed = GDALRuntime.capturing {
             StringList.with(["EXPIRATION_DELAY=\(seconds)"]) { VSIGetSignedURL(path, $0) }
         }
         defer { VSIFree(signed.value) }
         guard let link = signed.value.map({ String(cString: $0) }) else {
-            throw StoreFailure(signed.words, address)
+            throw StoreFailure(signed.message ?? "no valid credentials", address)
         }
-        // GDAL's signature opens the whole container, or is the token that it was given.
+        // Drop GDAL's Azure signature: it grants access to the whole container, or is the configured token.
         return isAzure ? String(link.prefix { $0 != "?" }) : link
     }
 
     /// Whether links need a signature with `azureKey`.
-    public var isAzure: Bool { [.azure, .dataLake].contains(address.kind) }
+    public var isAzure: Bool { [.azure, .dataLake].contains(address.store) }
 
-    /// Azure's account and its key in Base64, which signs links; nil where the credentials are others.
+    /// The Azure account and its Base64 key for signing links, or nil for other kinds of credentials.
     public var azureKey: (account: String, key: String)? {
         func option(_ name: String) -> String? {
-            VSIGetPathSpecificOption("/vsiaz/\(address.bucket)", name, nil).map { String(cString: $0) }
+            VSIGetPathSpecificOption(Location(.bucket(.azure), address.bucket).path, name, nil).map {
+                String(cString: $0)
+            }
         }
-        let named = (option("AZURE_STORAGE_CONNECTION_STRING") ?? "").split(separator: ";").map { part in
+        let connectionSettings = (option("AZURE_STORAGE_CONNECTION_STRING") ?? "").split(separator: ";").map {
+            part in
             part.split(separator: "=", maxSplits: 1).map(String.init)
         }
-        func part(_ name: String) -> String? { named.first { $0.count == 2 && $0[0] == name }?[1] }
+        func part(_ name: String) -> String? {
+            connectionSettings.first { $0.count == 2 && $0[0] == name }?[1]
+        }
         guard let account = part("AccountName") ?? option("AZURE_STORAGE_ACCOUNT"),
             let key = part("AccountKey") ?? option("AZURE_STORAGE_ACCESS_KEY")
         else { return nil }
