@@ -1,13 +1,15 @@
-public import Mosaic
+public import Basics
+import MapTiles
+import Projection
 
-/// How much ground each class of a finished raster covers.
+/// Measures the ground area that each class of a finished categorical raster covers.
 public struct ClassAreas: Encodable, Sendable {
-    /// By the values of the classes.
+    /// The area of each class, keyed by its value.
     public private(set) var hectares: [String: Double] = [:]
-    /// False where an overview was counted.
+    /// Whether the full resolution was counted rather than an overview.
     public var isExact: Bool
 
-    /// They are counted while somebody waits.
+    /// Larger rasters are counted on an overview, because a user is waiting.
     private static let maxPixels = 1 << 27
 
     /// - Throws: `RasterError` when the file cannot be read.
@@ -16,12 +18,12 @@ public struct ClassAreas: Encodable, Sendable {
         let level =
             (0..<pixels.deepestLevel).first { pixels.window(ofLevel: $0).count <= Self.maxPixels }
             ?? pixels.deepestLevel
-        let (whole, edge) = (pixels.window(ofLevel: level), MosaicPlan.blockEdge)
+        let (whole, edge) = (pixels.window(ofLevel: level), Grid.blockEdge)
         var coarse = grid
         coarse.pixelWidth *= Double(1 << level)
         coarse.pixelHeight *= Double(1 << level)
         isExact = level == 0
-        let ground = try PixelAreas(whole, of: coarse)
+        let pixelAreas = try PixelAreas(whole, of: coarse)
         var values = [Float](repeating: 0, count: edge * edge)
         var areas = [Double](repeating: 0, count: edge * edge)
         var sums: [Int: Double] = [:]
@@ -29,12 +31,12 @@ public struct ClassAreas: Encodable, Sendable {
             for x in stride(from: 0, to: whole.width, by: edge) {
                 let block = PixelWindow(x: x, y: y, width: edge, height: edge).intersection(whole)
                 try pixels.read(block, level: level, into: &values)
-                ground.fill(block, into: &areas, stride: block.width)
+                pixelAreas.fill(block, into: &areas, stride: block.width)
                 var run = 0.0
-                for place in 0..<block.count {
-                    run += areas[place]
-                    guard place + 1 == block.count || values[place + 1] != values[place] else { continue }
-                    if let value = Int(exactly: values[place]) { sums[value, default: 0] += run }
+                for index in 0..<block.count {
+                    run += areas[index]
+                    guard index + 1 == block.count || values[index + 1] != values[index] else { continue }
+                    if let value = Int(exactly: values[index]) { sums[value, default: 0] += run }
                     run = 0
                 }
             }

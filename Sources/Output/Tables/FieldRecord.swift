@@ -1,27 +1,28 @@
-/// What the pixels of a field come to in one task: sums, and then its values in order (`arb_field_pack`).
+/// The partial zonal statistics of one field in one task. In the task's result, the record is followed by the
+/// field's sorted pixel values (`arb_field_pack`).
 public struct FieldRecord: Hashable, Sendable {
-    /// Bytes of the values behind the record.
+    /// The number of bytes that follow the record.
     public var length = 0
-    /// Whether the record is followed by formatted table cells instead of values.
-    var isFormatted = false
-    /// Pixels with a value, each by its share in the field.
+    /// Whether the record is followed by formatted CSV text instead of pixel values.
+    package var isFormatted = false
+    /// The number of valid pixels, each weighted by the fraction that the field covers.
     public var weight = 0.0
     public var mean = 0.0
     /// Sum of the weighted squared deviations from the mean.
     public var deviations = 0.0
-    /// Pixels that clouds or other classes hide.
+    /// The weighted number of pixels masked as clouds or other classes.
     public var masked = 0.0
-    /// Pixels that a scene covers, and that have no value for another reason.
+    /// The weighted number of pixels that a scene covers, but that are nodata without being masked.
     public var noData = 0.0
     public var minimum: Float = 0
     public var maximum: Float = 0
 
-    /// Bytes of a record itself.
+    /// The encoded size of a record, without its values.
     public static let byteCount = 52
     /// This bit of the stored length holds `isFormatted`.
     private static let formattedBit: UInt32 = 1 << 31
 
-    init(
+    package init(
         length: Int, weight: Double, mean: Double, deviations: Double, masked: Double, noData: Double,
         minimum: Float, maximum: Float
     ) {
@@ -34,12 +35,13 @@ public struct FieldRecord: Hashable, Sendable {
 
     /// Reads the first `byteCount` bytes.
     public init(_ bytes: UnsafeRawBufferPointer) {
-        func double(_ place: Int) -> Double {
+        func double(_ offset: Int) -> Double {
             Double(
-                bitPattern: UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: place, as: UInt64.self)))
+                bitPattern: UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+            )
         }
-        func word(_ place: Int) -> UInt32 {
-            UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: place, as: UInt32.self))
+        func word(_ offset: Int) -> UInt32 {
+            UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt32.self))
         }
         self.init(
             length: Int(word(0) & ~Self.formattedBit), weight: double(4), mean: double(12),
@@ -49,7 +51,7 @@ public struct FieldRecord: Hashable, Sendable {
         isFormatted = word(0) & Self.formattedBit != 0
     }
 
-    var bytes: [UInt8] {
+    package var bytes: [UInt8] {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(Self.byteCount)
         let first = UInt32(length) | (isFormatted ? Self.formattedBit : 0)

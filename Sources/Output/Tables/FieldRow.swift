@@ -1,20 +1,22 @@
-package import Mosaic
+import Basics
+package import Plans
+import Requests
 
-/// A row of a table.
+/// Formats the zonal statistics of one field as cells of a CSV row.
 package struct FieldRow {
     private static let quantiles = [0.1, 0.25, 0.5, 0.75, 0.9]
 
     private let sum: FieldSum
     private let area: Double
-    /// In the field's pixels.
+    /// The area of the field that no scene covers, in pixels.
     private let noScene: Double
 
     /// - Parameter area: the area of the field, in pixels.
     package init(_ sum: FieldSum, area: Double) {
         (self.sum, self.area) = (sum, area)
         let rest = area - sum.record.weight - sum.record.masked - sum.record.noData
-        // Below it there are only the rounding errors of the shares.
-        noScene = rest > (area < 0.01 ? 4 * FieldOutlines.leastShare(ofArea: area) : 1e-6 * area) ? rest : 0
+        // A smaller remainder is only the rounding error of the coverage fractions.
+        noScene = rest > (area < 0.01 ? 4 * FieldOutlines.minCoverage(ofArea: area) : 1e-6 * area) ? rest : 0
     }
 
     /// Adds the field's pixels to `counts`, which is indexed by `Reason`.
@@ -25,10 +27,10 @@ package struct FieldRow {
         counts[Int(Reason.outside.rawValue)] += noScene
     }
 
-    /// Appends the cells from `valid` to `no_scene`. The statistics of a field without a value are empty.
+    /// Appends the CSV columns `valid` to `no_scene`. Statistics are empty if no pixel is valid.
     package func appendStatistics(to text: inout [UInt8]) {
         if let cells = sum.formattedCells { return text.append(contentsOf: cells) }
-        TableCell.put(share(sum.record.weight), &text)
+        TableCell.put(fraction(sum.record.weight), &text)
         let record = sum.record
         if record.weight > 0 {
             TableCell.put(record.mean, &text)
@@ -36,7 +38,7 @@ package struct FieldRow {
             let start = text.count
             TableCell.put(Double(record.minimum), &text)
             if record.minimum == record.maximum {
-                // A point has one value in all these columns.
+                // If all values are equal, as for a point, the maximum and the quantiles repeat the minimum.
                 let cell = Array(text[start...])
                 for _ in 0...Self.quantiles.count { text += cell }
             } else {
@@ -44,19 +46,20 @@ package struct FieldRow {
                 for value in sum.quantiles(Self.quantiles) { TableCell.put(value, &text) }
             }
         } else {
-            text += ",,,,,,,,,".utf8
+            // The mean, standard deviation, minimum, maximum and quantiles are empty.
+            text += repeatElement(UInt8(ascii: ","), count: 4 + Self.quantiles.count)
         }
-        for pixels in [record.masked, record.noData, noScene] { TableCell.put(share(pixels), &text) }
+        for pixels in [record.masked, record.noData, noScene] { TableCell.put(fraction(pixels), &text) }
     }
 
-    private func share(_ pixels: Double) -> Double { area > 0 ? min(1, pixels / area) : 0 }
+    private func fraction(_ pixels: Double) -> Double { area > 0 ? min(1, pixels / area) : 0 }
 }
 
-/// Text as a cell of a table (RFC 4180).
+/// Formats text and numbers as CSV cells (RFC 4180).
 package enum TableCell {
-    /// The text quoted where that is needed, and such that no spreadsheet calculates it.
+    /// Quotes the text where needed, and escapes it so that spreadsheets do not evaluate it as a formula.
     package static func text(_ text: String) -> [UInt8] {
-        let text = CellText.guarded(text)
+        let text = CellText.escaped(text)
         guard text.utf8.contains(where: { [0x22, 0x2C, 0x0A, 0x0D].contains($0) }) else {
             return Array(text.utf8)
         }
@@ -68,9 +71,9 @@ package enum TableCell {
         titles.map(text).joined(separator: [0x2C]) + [0x0A]
     }
 
-    /// What kept columns are called: as in their file, with `_1` where a table has that name itself.
-    package static func titles(of kept: [FieldColumn], beside own: [String]) -> [String] {
-        var taken = Set(own)
+    /// Returns the titles of copied attribute columns, with a suffix such as `_1` where a name is taken.
+    package static func titles(of kept: [FieldColumn], beside reserved: [String]) -> [String] {
+        var taken = Set(reserved)
         return kept.map { column in
             var (title, number) = (column.name, 0)
             while !taken.insert(title).inserted {
@@ -80,7 +83,7 @@ package enum TableCell {
         }
     }
 
-    /// The cells of a field in kept columns, each behind a comma. Numbers stay numbers.
+    /// Formats a field's copied attributes, each after a comma. Numbers are not escaped.
     package static func values(of kept: [FieldColumn], in field: Int) -> [UInt8] {
         kept.flatMap { column in
             let value = column.values[field]
@@ -105,7 +108,7 @@ package enum TableCell {
         while places > 0, digits % 10 == 0 { (digits, places) = (digits / 10, places - 1) }
         if number < 0 { text.append(UInt8(ascii: "-")) }
         let start = text.count
-        // From the last digit to the first, with a zero before the point.
+        // Digits are written in reverse order, with at least one before the decimal point.
         while digits > 0 || places >= 0 {
             text.append(UInt8(ascii: "0") + UInt8(digits % 10))
             (digits, places) = (digits / 10, places - 1)

@@ -1,14 +1,14 @@
 import CKernels
 
-/// The records of a field, of all its tasks together.
+/// Merges the partial zonal statistics of one field from all tasks that touch it.
 public struct FieldSum {
-    /// All but the values.
+    /// The merged counts and moments.
     public private(set) var record = FieldRecord()
-    /// Empty without `AreaRules`.
+    /// The ground area, which is empty unless the job has `AreaRules`.
     public var ground = AreaSum()
-    /// The cells of the field's statistics, if one task covered the whole field and formatted them.
+    /// The field's statistics as CSV text, if one task covered the whole field and formatted them.
     private(set) var formattedCells: [UInt8]?
-    /// In order: a value, how many pixels have about that one, and the sum of their shares in the field.
+    /// A sorted histogram. Each entry has a value, its pixel count, and the sum of their coverage fractions.
     private var entries: [Entry] = []
 
     private struct Entry {
@@ -17,10 +17,10 @@ public struct FieldSum {
         let weight: Double
     }
 
-    /// No pixels yet.
+    /// Creates an empty sum.
     public init() {}
 
-    /// Adds a record and the values behind it.
+    /// Adds a record and the packed values that follow it.
     ///
     /// - Returns: false when they are damaged.
     public mutating func add(_ record: FieldRecord, _ packed: UnsafeRawBufferPointer) -> Bool {
@@ -31,14 +31,14 @@ public struct FieldSum {
             return entries.isEmpty
         }
         guard !packed.isEmpty else { return record.weight == 0 }
-        let room = packed.count / 2 + 1
-        let new = withUnsafeTemporaryAllocation(of: Float.self, capacity: room) { values in
-            withUnsafeTemporaryAllocation(of: UInt32.self, capacity: room) { counts in
-                withUnsafeTemporaryAllocation(of: Double.self, capacity: room) { weights -> [Entry]? in
+        let capacity = packed.count / 2 + 1
+        let new = withUnsafeTemporaryAllocation(of: Float.self, capacity: capacity) { values in
+            withUnsafeTemporaryAllocation(of: UInt32.self, capacity: capacity) { counts in
+                withUnsafeTemporaryAllocation(of: Double.self, capacity: capacity) { weights -> [Entry]? in
                     let found = arb_field_unpack(
                         packed.baseAddress!.assumingMemoryBound(to: UInt8.self), packed.count,
                         values.baseAddress!, counts.baseAddress!, weights.baseAddress!)
-                    guard (0..<room).contains(found) else { return nil }
+                    guard (0..<capacity).contains(found) else { return nil }
                     return (0..<found).map {
                         Entry(value: values[$0], count: counts[$0], weight: weights[$0])
                     }
@@ -50,7 +50,7 @@ public struct FieldSum {
         return true
     }
 
-    /// Both lists keep their order: the first and the last pixel of a bin stay at its ends.
+    /// Merges two sorted histograms. Entries of equal value keep their order, with those of `a` first.
     private static func merged(_ a: [Entry], _ b: [Entry]) -> [Entry] {
         var (merged, place) = ([Entry](), 0)
         merged.reserveCapacity(a.count + b.count)
@@ -64,27 +64,28 @@ public struct FieldSum {
         return merged + b[place...]
     }
 
-    /// The values below which these shares of the field lie, ascending.
+    /// Returns the weighted quantiles for fractions given in ascending order.
     ///
-    /// Between two pixels they run in a straight line, and a pixel's place depends on its weight and on how
-    /// many lie below it: n pixels of equal weight are (n − 1)⁻¹ apart, as for quantiles without weights.
+    /// Quantiles are interpolated linearly. A pixel's position depends on its weight and rank, such that n
+    /// pixels of equal weight are (n − 1)⁻¹ apart, as for unweighted quantiles.
     public func quantiles(_ shares: [Double]) -> [Double] {
         let count = Double(entries.reduce(0) { $0 + Int($1.count) })
         let total = entries.reduce(0) { $0 + $1.weight }
-        var (found, below, number) = ([Double](), 0.0, 0.0)
+        var (found, weightBelow, pixelsBelow) = ([Double](), 0.0, 0.0)
         var last = (value: Double(entries[0].value), place: 0.0)
         for entry in entries {
             let weight = entry.weight / Double(entry.count)
             let value = Double(entry.value)
-            let first = number * weight + (count - 1) * below
+            // Positions run from 0 to total · (count − 1). This is the position of the entry's first pixel.
+            let first = pixelsBelow * weight + (count - 1) * weightBelow
             while found.count < shares.count, shares[found.count] * total * (count - 1) <= first {
                 let place = shares[found.count] * total * (count - 1)
-                let way = first > last.place ? (place - last.place) / (first - last.place) : 1
-                found.append(last.value + way * (value - last.value))
+                let fraction = first > last.place ? (place - last.place) / (first - last.place) : 1
+                found.append(last.value + fraction * (value - last.value))
             }
-            number += Double(entry.count)
-            below += entry.weight
-            last = (value, (number - 1) * weight + (count - 1) * (below - weight))
+            pixelsBelow += Double(entry.count)
+            weightBelow += entry.weight
+            last = (value, (pixelsBelow - 1) * weight + (count - 1) * (weightBelow - weight))
             while found.count < shares.count, shares[found.count] * total * (count - 1) <= last.place {
                 found.append(value)
             }
