@@ -1,8 +1,9 @@
 import CKernels
+public import Platform
 
-/// A pixel as an output's GeoTIFF holds it.
+/// A pixel type that output GeoTIFFs can store and downsample for their overviews.
 public protocol OutputPixel: Sendable, BitwiseCopyable {
-    /// No data.
+    /// The nodata value.
     static var missing: Self { get }
 
     /// Whether none of `count` pixels has data.
@@ -16,9 +17,9 @@ public protocol OutputPixel: Sendable, BitwiseCopyable {
 }
 
 extension OutputPixel {
-    /// Halves the pixels of an output. Dates and classes have no mean: the first valid one of each 2 × 2
-    /// stays.
-    static func halve(
+    /// Downsamples by two. Discrete values, such as dates and classes, cannot be averaged, so the first valid
+    /// pixel of each 2 × 2 is kept.
+    package static func halve(
         _ pixels: UnsafePointer<Self>, isDiscrete: Bool, stride: Int, columns: Int, rows: Int,
         into target: UnsafeMutablePointer<Self>, stride targetStride: Int
     ) {
@@ -33,7 +34,7 @@ extension OutputPixel {
 }
 
 extension Float: OutputPixel {
-    /// NaN.
+    /// Float rasters use NaN as nodata.
     public static var missing: Float { .nan }
 
     /// Whether all are NaN.
@@ -41,7 +42,7 @@ extension Float: OutputPixel {
         arb_all_nan(pixels, count, count, 1) != 0
     }
 
-    /// Means in float32, added in a fixed order.
+    /// Averages in float32, adding in a fixed order.
     public static func halve(
         _ pixels: UnsafePointer<Float>, stride: Int, columns: Int, rows: Int,
         into target: UnsafeMutablePointer<Float>, stride targetStride: Int
@@ -51,16 +52,16 @@ extension Float: OutputPixel {
 }
 
 /// Encodes the blocks of an output's GeoTIFF: 512 x 512 pixels, compressed, between the size leader and the
-/// trailer of GDAL's COG layout. Reused for all blocks of a worker; one thread at a time.
+/// trailer of GDAL's COG layout. Reused for all blocks of a worker; not thread-safe.
 public protocol BlockCoder<Pixel>: AnyObject {
     associatedtype Pixel: OutputPixel
 
     init()
 
-    /// Appends the block of `rows` x `columns` pixels (1...512 each; rows are `stride` pixels apart) to
-    /// `sink`. What is missing to 512 x 512, right and below, has no data.
+    /// Appends a block of `rows` x `columns` pixels (1...512 each; rows are `stride` pixels apart) to `sink`.
+    /// A smaller block is padded to 512 x 512 with nodata on the right and at the bottom.
     ///
-    /// - Returns: the bytes appended, or nil, and nothing appended, when no pixel has data: a sparse block.
+    /// - Returns: the number of bytes appended, or nil for a sparse block (all nodata), which is not written.
     func encode(
         _ pixels: UnsafePointer<Pixel>, stride: Int, columns: Int, rows: Int, into sink: ByteSink
     ) -> Int?

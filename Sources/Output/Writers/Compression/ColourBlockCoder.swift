@@ -1,14 +1,15 @@
 import CKernels
+public import Platform
 
-/// Reflectance of red, green and blue in ten-thousandths; 0, 0, 0 is no data, and each sample of a pixel with
-/// data is at least 1, however dark the water is.
+/// A true-colour pixel, with red, green and blue reflectance in units of 0.0001. All zeros mean nodata, so
+/// each sample of a valid pixel is at least 1, even over dark water.
 public struct ColourPixel: OutputPixel, Hashable {
     public var red: UInt16
     public var green: UInt16
     public var blue: UInt16
 
     public static let missing = ColourPixel(red: 0, green: 0, blue: 0)
-    /// Of the file: reflectance = scale · sample.
+    /// The scale that the file declares: reflectance = scale · sample.
     public static let scale = 0.0001
 
     /// Whether the pixel has data.
@@ -18,7 +19,7 @@ public struct ColourPixel: OutputPixel, Hashable {
         (self.red, self.green, self.blue) = (red, green, blue)
     }
 
-    /// - Parameter reflectance: of red, green and blue; NaN for no data.
+    /// Converts reflectances to samples. A NaN in any channel makes the pixel nodata.
     init(reflectance red: Float, _ green: Float, _ blue: Float) {
         guard !(red + green + blue).isNaN else {
             self = .missing
@@ -27,7 +28,7 @@ public struct ColourPixel: OutputPixel, Hashable {
         self.init(red: Self.sample(red), green: Self.sample(green), blue: Self.sample(blue))
     }
 
-    /// Whether none has data.
+    /// Returns whether all pixels are nodata.
     public static func areMissing(_ pixels: UnsafePointer<ColourPixel>, count: Int) -> Bool {
         (0..<count).allSatisfy { !pixels[$0].isValid }
     }
@@ -36,7 +37,7 @@ public struct ColourPixel: OutputPixel, Hashable {
         UInt16(max(1, min(65_535, (reflectance * 10_000).rounded())))
     }
 
-    /// Means in whole numbers, halves rounded up: the same on every processor.
+    /// Averages with integers, rounding halves up, so that the result is the same on every processor.
     public static func halve(
         _ pixels: UnsafePointer<ColourPixel>, stride: Int, columns: Int, rows: Int,
         into target: UnsafeMutablePointer<ColourPixel>, stride targetStride: Int
@@ -79,7 +80,7 @@ public struct ColourPixel: OutputPixel, Hashable {
 }
 
 /// Encodes and decodes one block of a true-colour COG: 512 x 512 pixels of three uint16 side by side,
-/// predictor 2, zlib. One thread at a time.
+/// predictor 2, zlib. It is not thread-safe.
 public final class ColourBlockCoder: BlockCoder {
     private static let side = FloatBlockCoder.side
     private static let rowBytes = side * MemoryLayout<ColourPixel>.stride
@@ -87,8 +88,8 @@ public final class ColourBlockCoder: BlockCoder {
     private let deflater = Deflater(for: .zlibStream)
     private let inflater = Inflater()
     private let differences = UnsafeMutableBufferPointer<UInt16>.allocate(capacity: side * side * 3)
-    /// The pixels of a block at hand.
-    let block = UnsafeMutableBufferPointer<ColourPixel>.allocate(capacity: side * side)
+    /// A scratch buffer for the pixels of one block.
+    package let block = UnsafeMutableBufferPointer<ColourPixel>.allocate(capacity: side * side)
 
     public init() {}
 
@@ -117,7 +118,7 @@ public final class ColourBlockCoder: BlockCoder {
                 last = pixel
             }
             guard columns < side else { continue }
-            // Back to no data, which then repeats itself.
+            // This difference returns to nodata, and the zeros after it pad the row.
             target[3 * columns] = 0 &- last.red
             target[3 * columns + 1] = 0 &- last.green
             target[3 * columns + 2] = 0 &- last.blue

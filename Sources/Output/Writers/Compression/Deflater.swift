@@ -1,15 +1,16 @@
 import CISAL
 import CKernels
+import Platform
 
-/// Compresses whole buffers (RFC 1951): what TIFF's predictors and PNG's filters leave of noisy pixels. Its
-/// memory is reused. One thread at a time.
+/// A deflate compressor (RFC 1951) for noisy pixels after TIFF prediction or PNG filtering. It reuses its
+/// memory and is not thread-safe.
 ///
-/// The only matches are runs, values that repeat the one before; all else is Huffman-coded as it is. Measured
-/// on W-full: float32 blocks are as small as by ISA-L's search for matches (-0.2 % NDVI, +0.3 % NDSI) and
-/// filtered palette planes 10 to 15 % smaller, in a third of the time. Whole numbers alone decide, so the
-/// bytes are the same on every processor.
+/// The only matches are runs of a repeated value; everything else is Huffman-coded as literals. On the W-full
+/// benchmark, float32 blocks are as small as with ISA-L's match search (-0.2 % NDVI, +0.3 % NDSI) and
+/// filtered palette planes 10 to 15 % smaller, in a third of the time. Only integer arithmetic is used, so
+/// the bytes are the same on every processor.
 final class Deflater {
-    /// What the bytes are for: it fixes the wrapper and the end.
+    /// The kind of stream, which determines its header and ending.
     enum Purpose {
         /// A zlib stream (RFC 1950).
         case zlibStream
@@ -18,11 +19,11 @@ final class Deflater {
         case pngPart
     }
 
-    /// Bytes that share a Huffman code: those of a float32 block. More codes gain a thousandth.
+    /// The bytes per Huffman code, equal to one float32 COG block. More codes would save only 0.1 %.
     private static let blockBytes = 1 << 20
-    /// In a block of this size or more, a fourth of the literals says how often each comes.
+    /// In blocks of at least this size, symbol frequencies are estimated from a quarter of the literals.
     private static let sampledBytes = 1 << 16
-    /// A block of type 0 holds no more (RFC 1951, 3.2.4).
+    /// The maximum size of an uncompressed block (RFC 1951, 3.2.4).
     private static let storedBytes = 65_535
 
     private let purpose: Purpose
@@ -33,13 +34,13 @@ final class Deflater {
 
     deinit { runs.deallocate() }
 
-    /// The most bytes that `count` bytes can become, and room to find out that they would be more: no code
-    /// has more than `ARB_LONGEST_CODE` bits, no header 350 bytes.
+    /// Returns the buffer size for compressing `count` bytes, including attempts that expand them. No code
+    /// exceeds `ARB_LONGEST_CODE` bits, and no header 350 bytes.
     static func bound(_ count: Int) -> Int { 2 * count + 1024 * (count / blockBytes + 1) }
 
     /// Appends the compressed form of `input` to `sink` and returns its length.
     ///
-    /// - Parameter valueBytes: of the values that `input` is made of, 1 or 2: what a run repeats.
+    /// - Parameter valueBytes: the size of one input value, 1 or 2, which is the unit that a run repeats.
     func compress(_ input: UnsafeRawBufferPointer, valueBytes: Int = 1, into sink: ByteSink) -> Int {
         precondition(1...2 ~= valueBytes, "deflate of values of \(valueBytes) bytes")
         let start = sink.reserve(Self.bound(input.count)).assumingMemoryBound(to: UInt8.self)
@@ -52,7 +53,7 @@ final class Deflater {
         }
         switch purpose {
         case .zlibStream:
-            // A fixed code's end of block: the stream of nothing.
+            // An empty stream consists of one fixed-code block with only the end symbol.
             if input.isEmpty { arb_put(&writer, 0b011, 10) }
             Self.align(&writer)
             let bytes = input.baseAddress?.assumingMemoryBound(to: UInt8.self)
@@ -66,7 +67,7 @@ final class Deflater {
         return written
     }
 
-    /// A block with a code of its own, or the bytes as they are when that is shorter.
+    /// Appends a dynamic Huffman block, or an uncompressed block if that is shorter.
     private func append(
         _ block: UnsafeRawBufferPointer, _ distance: Int, isLast: Bool, to writer: inout arb_bit_writer
     ) {
@@ -76,7 +77,7 @@ final class Deflater {
         let sampling = block.count < Self.sampledBytes ? 1 : 4
         let runCount = arb_deflate_scan(bytes, block.count, distance, sampling, runs, &frequencies)
         if sampling > 1 {
-            // Any may be among the others.
+            // Every literal needs a code, because the sample may have missed it.
             for literal in 0..<256 { frequencies[literal] += 1 }
         }
         frequencies[256] = 1
@@ -92,7 +93,7 @@ final class Deflater {
         }
     }
 
-    /// Blocks of type 0; one even for no bytes.
+    /// Appends uncompressed blocks, at least one even for empty input.
     private static func store(
         _ block: UnsafeRawBufferPointer, isLast: Bool, to writer: inout arb_bit_writer
     ) {
@@ -109,7 +110,7 @@ final class Deflater {
         } while done < block.count
     }
 
-    /// Fills up the byte at hand with zeros.
+    /// Pads the current byte with zero bits.
     private static func align(_ writer: inout arb_bit_writer) {
         if writer.count > 0 { arb_put(&writer, 0, 8 - writer.count) }
     }

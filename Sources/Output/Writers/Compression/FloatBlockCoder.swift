@@ -1,7 +1,8 @@
 import CKernels
+public import Platform
 
 /// Encodes and decodes one block of a float32 COG: 512 x 512 pixels, predictor 3, zlib, between the size
-/// leader and the trailer of GDAL's COG layout. Reused for all blocks of a worker; one thread at a time.
+/// leader and the trailer of GDAL's COG layout. Reused for all blocks of a worker; not thread-safe.
 public final class FloatBlockCoder {
     /// Columns and rows of a block.
     public static let side = 512
@@ -24,11 +25,12 @@ public final class FloatBlockCoder {
         shuffled.deallocate()
     }
 
-    /// Appends the block of `rows` x `columns` pixels (1...512 each; rows are `stride` pixels apart) to
-    /// `sink`: payload length as 4 bytes little endian, payload, and the payload's last 4 bytes once more.
-    /// What is missing to 512 x 512, right and below, is NaN. Every NaN is stored as 0x7FC00000.
+    /// Appends a block of `rows` x `columns` pixels (1...512 each; rows are `stride` pixels apart) to `sink`:
+    /// payload length as 4 bytes little endian, payload, and the payload's last 4 bytes once more. A smaller
+    /// block is padded to 512 x 512 with NaN on the right and at the bottom. Every NaN is stored as
+    /// 0x7FC00000.
     ///
-    /// - Returns: the bytes appended, or nil, and nothing appended, when every pixel is NaN: a sparse block.
+    /// - Returns: the number of bytes appended, or nil for a sparse block (all NaN), which is not written.
     public func encode(
         _ pixels: UnsafePointer<Float>, stride: Int, columns: Int = side, rows: Int = side,
         into sink: ByteSink

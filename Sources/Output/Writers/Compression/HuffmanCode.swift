@@ -1,15 +1,15 @@
-/// A prefix code of bounded length: the lengths that suit how often symbols come (D. A. Huffman, 1952), and
-/// the canonical codes that follow from them (RFC 1951, 3.2.2).
+/// A length-limited Huffman code. It derives code lengths from symbol frequencies (D. A. Huffman, 1952), and
+/// canonical codes from the lengths (RFC 1951, 3.2.2).
 struct HuffmanCode {
-    /// Bits of each symbol's code; 0 for one that never comes.
+    /// The code length of each symbol in bits, or 0 for an unused symbol.
     private(set) var lengths: [UInt8]
 
     /// - Parameters:
-    ///   - frequencies: of each symbol; fewer than 2¹⁶ symbols.
-    ///   - limit: bits of a code at most, enough for as many symbols as come; 15 at most.
+    ///   - frequencies: the count of each symbol, for fewer than 2¹⁶ symbols.
+    ///   - limit: the maximum code length, at most 15. It must allow a code for every used symbol.
     init(frequencies: [UInt32], limit: Int) {
         lengths = [UInt8](repeating: 0, count: frequencies.count)
-        // Rarest first; of equals the first symbol first, so that equal frequencies give equal codes.
+        // Sorting by frequency and then by symbol makes the code deterministic.
         var symbols = frequencies.indices.filter { frequencies[$0] > 0 }
             .map { UInt64(frequencies[$0]) << 16 | UInt64($0) }
         symbols.sort()
@@ -25,7 +25,7 @@ struct HuffmanCode {
         }
     }
 
-    /// How many leaves of Huffman's tree lie at each depth; those below `limit` are counted there.
+    /// Counts the leaves of the Huffman tree at each depth. Deeper leaves are counted at `limit`.
     ///
     /// - Parameter weights: two or more, ascending: then the inner nodes come out ascending as well, and the
     ///   two lightest are always at the heads of two queues.
@@ -55,23 +55,23 @@ struct HuffmanCode {
         return counts
     }
 
-    /// Makes room for the leaves that were lifted to the limit: while they are too many for a tree, one at
-    /// the limit becomes the brother of the deepest above it.
+    /// Restores a valid tree after depths were clamped. While there are too many leaves, one at the limit
+    /// becomes the sibling of the deepest leaf above it.
     private static func shorten(_ counts: inout [Int]) {
         let limit = counts.count - 1
-        var taken = (1...limit).reduce(0) { $0 + counts[$1] << (limit - $1) }
-        while taken > 1 << limit {
+        var codeSpace = (1...limit).reduce(0) { $0 + counts[$1] << (limit - $1) }
+        while codeSpace > 1 << limit {
             var above = limit - 1
             while counts[above] == 0 { above -= 1 }
             counts[above] -= 1
             counts[above + 1] += 2
             counts[limit] -= 1
-            taken -= 1
+            codeSpace -= 1
         }
     }
 
-    /// Each symbol's code as `arb_deflate_emit` takes it: the number of its bits in the low 8 bits, its bits
-    /// above, the first lowest; 0 for a symbol without one.
+    /// Returns each symbol's code in the format of `arb_deflate_emit`: the length in the low 8 bits, and
+    /// above them the code with its first bit lowest. An unused symbol gets 0.
     func entries() -> [UInt32] {
         var next = [UInt32](repeating: 0, count: 17)
         for length in lengths where length > 0 { next[Int(length) + 1] += 1 }
@@ -86,7 +86,7 @@ struct HuffmanCode {
 }
 
 extension UInt16 {
-    /// The same bits from the other end.
+    /// The value with its bits in reverse order.
     fileprivate var bitReversed: UInt16 {
         var value = self
         value = value >> 1 & 0x5555 | (value & 0x5555) << 1

@@ -1,6 +1,6 @@
-/// Overviews: each level is the 2 × 2 mean of the valid pixels of the one below (Outputs.md, GeoTIFF).
+/// Computes COG overviews, each the 2 × 2 mean of the valid pixels one level below (Outputs.md, GeoTIFF).
 public enum Overview {
-    /// `rows` × `columns` pixels halved, odd edges rounded up.
+    /// Downsamples `rows` × `columns` pixels by two, rounding odd sizes up.
     public static func halved<Pixel: OutputPixel>(
         _ pixels: [Pixel], columns: Int, rows: Int, isDiscrete: Bool = false
     ) -> (pixels: [Pixel], columns: Int, rows: Int) {

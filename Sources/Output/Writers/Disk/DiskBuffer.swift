@@ -1,10 +1,10 @@
 import CKernels
 import Foundation
 
-/// Memory from which a file can be written past the system's cache, in large pages where it fills them.
-/// `@unchecked` stands for its owner's rule: one thread fills it, then one writes it.
+/// An aligned buffer for direct I/O, backed by huge pages if it is large enough. `@unchecked` is safe as long
+/// as one thread fills it and only then one thread writes it.
 package final class DiskBuffer: @unchecked Sendable {
-    /// One large page, which goes to the disk in one piece.
+    /// The size of one huge page, which is written to disk in one piece.
     package static let largeBytes = Int(ARB_LARGE_PAGE)
 
     package let bytes: UnsafeMutableRawBufferPointer

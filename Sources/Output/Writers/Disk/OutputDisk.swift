@@ -2,20 +2,19 @@ import CKernels
 import Foundation
 import Synchronization
 
-/// A file's way to its disk, past the system's cache of files where the file system can.
+/// Writes a file sequentially, optionally with direct I/O, which bypasses the page cache.
 package final class OutputDisk: Sendable {
-    /// What places, lengths and memory are a multiple of when a write goes past the system's cache (open(2),
-    /// O_DIRECT): no disk has larger blocks.
+    /// The alignment of offsets, lengths and buffers for direct I/O (open(2), O_DIRECT). No disk has larger
+    /// blocks.
     static let blockBytes = 4096
-    /// A disk may keep what went past the system's cache in one of its own. Told to bring much of it to
-    /// safety (fsync(2)) it takes a second and more, in which whoever reads from it waits: so it is told each
-    /// time that this much has gathered.
-    private static let maxUnsafeBytes = 1 << 26
+    /// The file is synced after this many bytes. A disk may hold direct writes in its own cache, and flushing
+    /// a large amount (fsync(2)) blocks its readers for a second or more.
+    private static let maxUnsyncedBytes = 1 << 26
 
     private struct State {
         var bypassesCache: Bool
-        /// Bytes that went past the system's cache since the disk was told to bring them to safety.
-        var unsafeBytes = 0
+        /// The bytes written with direct I/O since the last sync.
+        var unsyncedBytes = 0
     }
 
     private let file: OutputFile
@@ -26,34 +25,34 @@ package final class OutputDisk: Sendable {
         state = Mutex(State(bypassesCache: bypassingCache && arb_bypass_cache(file.descriptor, 1) == 0))
     }
 
-    /// Writes the piece that comes next.
+    /// Writes the next chunk of the file.
     ///
-    /// - Returns: 0, or the system's reason.
-    package func write(_ bytes: UnsafeRawBufferPointer, at place: Int) -> Int32 {
+    /// - Returns: 0, or the `errno` code.
+    package func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> Int32 {
         state.withLock { state in
             if bytes.count % Self.blockBytes != 0 { useCache(&state) }
             var code = file.put(
-                bytes, at: place, pieceBytes: state.bypassesCache ? .max : Int(ARB_CACHED_WRITE))
+                bytes, at: offset, pieceBytes: state.bypassesCache ? .max : Int(ARB_CACHED_WRITE))
             if code == EINVAL && state.bypassesCache {
-                // Some file systems take the flag and refuse the write.
+                // Some file systems accept `O_DIRECT` but reject the write, so fall back to the page cache.
                 useCache(&state)
-                code = file.put(bytes, at: place)
+                code = file.put(bytes, at: offset)
             }
-            return code == 0 ? hurry(&state, bytes.count, at: place) : code
+            return code == 0 ? writeBack(&state, bytes.count, at: offset) : code
         }
     }
 
-    /// Sees to it that the file's end finds little left to be written.
+    /// Flushes data early, so that little remains for the final sync.
     ///
-    /// - Returns: 0, or the system's reason.
-    private func hurry(_ state: inout State, _ count: Int, at place: Int) -> Int32 {
+    /// - Returns: 0, or the `errno` code.
+    private func writeBack(_ state: inout State, _ count: Int, at offset: Int) -> Int32 {
         guard state.bypassesCache else {
-            arb_start_write_back(file.descriptor, Int64(place), Int64(count))
+            arb_start_write_back(file.descriptor, Int64(offset), Int64(count))
             return 0
         }
-        state.unsafeBytes += count
-        guard state.unsafeBytes >= Self.maxUnsafeBytes else { return 0 }
-        state.unsafeBytes = 0
+        state.unsyncedBytes += count
+        guard state.unsyncedBytes >= Self.maxUnsyncedBytes else { return 0 }
+        state.unsyncedBytes = 0
         return fdatasync(file.descriptor) == 0 ? 0 : errno
     }
 

@@ -1,9 +1,10 @@
+import Basics
 import Foundation
 
-/// A file being written through a descriptor that someone else opened. Every failure is a
-/// sentence with the path and the system's reason.
+/// Writes to a file descriptor that the caller opened, and reports failures with the path, the cause and a
+/// remedy.
 public struct OutputFile: Sendable {
-    /// What messages call the file: the output's own name, not that of its temporary form.
+    /// The path shown in error messages, which is the final name rather than the temporary one.
     public let path: String
     public let descriptor: Int32
 
@@ -21,9 +22,9 @@ public struct OutputFile: Sendable {
         if code != 0 { throw failure(code) }
     }
 
-    /// As `write`.
+    /// Writes all of `bytes` at `offset`, with at most `pieceBytes` per system call.
     ///
-    /// - Returns: 0, or the system's reason.
+    /// - Returns: 0, or the `errno` code.
     func put(_ bytes: UnsafeRawBufferPointer, at offset: Int, pieceBytes: Int = .max) -> Int32 {
         var done = 0
         while done < bytes.count {
@@ -36,7 +37,7 @@ public struct OutputFile: Sendable {
         return 0
     }
 
-    /// The sentence for a write that failed.
+    /// Returns the error for a write that failed with an `errno` code.
     func failure(_ code: Int32) -> RasterError {
         let remedy =
             switch code {
@@ -44,8 +45,8 @@ public struct OutputFile: Sendable {
             case EFBIG: "choose a folder on a file system that supports larger files"
             default: "check the disk, or choose another folder with `out`"
             }
-        return RasterError("cannot write \(path): \(Self.words(code)); \(remedy)")
+        return RasterError("cannot write \(path): \(Self.errorText(code)); \(remedy)")
     }
 
-    static func words(_ code: Int32) -> String { String(cString: strerror(code)) }
+    static func errorText(_ code: Int32) -> String { String(cString: strerror(code)) }
 }

@@ -1,46 +1,56 @@
+import Basics
 import Foundation
-public import Mosaic
+public import Plans
+public import Requests
 
-/// A task's result as bytes: for each index the compressed COG blocks of all levels that the task holds
-/// whole, its palette and reason planes, statistics of each block, and the remnant from which the coordinator
-/// makes the levels above (Outputs.md, From blobs to files). A pure function of the task's description.
+/// The binary format of a task's result, which depends only on the task's description. For each output it
+/// holds the compressed COG blocks that lie within the task, PNG palette indices, the reasons for missing
+/// pixels, block statistics, and a downsampled copy (the remnant) from which the coarser overviews are built
+/// (Outputs.md, From blobs to files).
 ///
 /// Layout, little endian: magic, sizes, one directory for each index, then the parts that directories point
 /// at, each in the order of the directory. All offsets count from the blob's first byte.
 public struct Blob: Hashable, Sendable {
-    /// A run of bytes inside the blob; empty when what it would hold is left out.
+    /// A byte range within the blob. It is empty if its content is omitted.
     public struct Part: Hashable, Sendable {
         public var offset: Int
         public var length: Int
 
+        package init(offset: Int, length: Int) {
+            self.offset = offset
+            self.length = length
+        }
+
         public static let none = Part(offset: 0, length: 0)
     }
 
-    /// A plane of one block (rows × columns as the block): compressed, or one value everywhere.
+    /// One integer per pixel of a block, either compressed or constant.
     public enum Plane: Hashable, Sendable {
         case constant(UInt16)
         case compressed(Part)
     }
 
-    /// The part of a blob about one index.
+    /// The directory of one output.
     public struct Layer: Hashable, Sendable {
         /// `levels[n]` holds the framed blocks of overview n (0 is full resolution), row by row; `none` where
         /// a block has no valid pixel.
         public var levels: [[Part]] = []
-        /// For each row of blocks its palette indices, rows × task width bytes as they are; `none` where all
+        /// The uncompressed palette indices of each row of blocks (rows × task width bytes), or `none` if all
         /// are 0.
         public var palette: [Part] = []
-        /// Reason of each pixel, one plane a block.
+        /// The `Reason` why each pixel is valid or missing, as one plane per block.
         public var reasons: [Plane] = []
         /// Scene number of each pixel, one plane a block; empty unless the job asked for provenance.
         public var scenes: [Plane] = []
-        /// Of each block.
+        /// The statistics of each block.
         public var statistics: [PixelStatistics] = []
-        /// Over the whole task, without the pixels that the clip leaves out.
+        /// The task's pixel counts by reason, excluding pixels outside the clip.
         public var counts = ReasonCounts()
-        /// Float32 pixels of the first level that the task does not hold whole, row by row; `none` where all
-        /// are NaN.
+        /// The Float32 pixels, row by row, of the first overview whose blocks span several tasks, or `none`
+        /// if all are NaN.
         public var remnant = Part.none
+
+        package init() {}
     }
 
     /// Size of the task in pixels.
@@ -49,16 +59,23 @@ public struct Blob: Hashable, Sendable {
     /// Side of a full task: 512 · 2ⁿ; the blob holds levels 0 to n.
     public var taskEdge: Int
     public var layers: [Layer]
-    /// Of a job that makes tables: for each index the numbers of the task's fields (`FieldRecord`), and no
-    /// layers.
+    /// The `FieldRecord`s of each output. Only zonal statistics have them, in place of layers.
     public var fields: [Part] = []
+
+    package init(columns: Int, rows: Int, taskEdge: Int, layers: [Layer], fields: [Part] = []) {
+        self.columns = columns
+        self.rows = rows
+        self.taskEdge = taskEdge
+        self.layers = layers
+        self.fields = fields
+    }
 
     static let magic = Array("ARBLOB1\n".utf8)
 
-    /// Levels that a task of this edge holds whole, full resolution included.
+    /// Returns the number of levels, including full resolution, whose blocks lie within one task.
     public static func levelCount(taskEdge: Int) -> Int {
         var (edge, count) = (taskEdge, 1)
-        while edge > MosaicPlan.blockEdge { (edge, count) = (edge / 2, count + 1) }
+        while edge > Grid.blockEdge { (edge, count) = (edge / 2, count + 1) }
         return count
     }
 
@@ -85,8 +102,11 @@ extension Blob {
             }
     }
 
-    /// Bytes that header and directories take; known before the parts are.
-    static func directoryBytes(indices: Int, columns: Int, rows: Int, taskEdge: Int, provenance: Bool) -> Int
+    /// Returns the size of the header and directories, which is known before the parts are written. A count
+    /// takes 8 bytes, a `Part` 12, a `Plane` 16 and a block's statistics 32. The header has five 4-byte
+    /// sizes.
+    package static func directoryBytes(indices: Int, columns: Int, rows: Int, taskEdge: Int, provenance: Bool)
+        -> Int
     {
         let blocks = level(0, columns: columns, rows: rows)
         var layer = ReasonCounts().counts.count * 8 + 12
@@ -106,11 +126,11 @@ extension Blob {
 
     static let fieldMagic = Array("ARFIELD\n".utf8)
 
-    /// Bytes before the numbers of fields.
-    static func fieldDirectoryBytes(indices: Int) -> Int { fieldMagic.count + 5 * 4 + indices * 12 }
+    /// Returns the size of the header and directory that precede the field records.
+    package static func fieldDirectoryBytes(indices: Int) -> Int { fieldMagic.count + 5 * 4 + indices * 12 }
 
     /// Header and directories as bytes.
-    var directory: [UInt8] {
+    package var directory: [UInt8] {
         var out = fields.isEmpty ? Self.magic : Self.fieldMagic
         let provenance = layers.contains { !$0.scenes.isEmpty }
         for value in [max(layers.count, fields.count), columns, rows, taskEdge, provenance ? 1 : 0] {
@@ -140,20 +160,20 @@ extension Blob {
     /// - Parameters:
     ///   - bytes: the blob's beginning; `directoryBytes` of it are enough.
     ///   - byteCount: the blob's length; every part must lie inside it.
-    /// - Throws: `RasterError` when the bytes are no blob or point outside it.
+    /// - Throws: `RasterError` if the bytes are not a blob or point outside it.
     public init(parsing bytes: UnsafeRawBufferPointer, byteCount: Int) throws {
         var reader = LittleEndianReader(bytes, limit: byteCount)
         let magic = try reader.bytes(Self.magic.count)
         let hasFields = magic == Self.fieldMagic
         guard magic == Self.magic || hasFields else {
-            throw RasterError("a result does not start with the expected bytes")
+            throw RasterError("a task result does not start with the expected bytes")
         }
         let indices = Int(try reader.uint32())
         columns = Int(try reader.uint32())
         rows = Int(try reader.uint32())
         taskEdge = Int(try reader.uint32())
         let provenance = try reader.uint32() != 0
-        guard (1...SpectralIndex.maximumCount + SpectralIndex.maxLets).contains(indices),
+        guard (1...OutputLayer.maximumCount + OutputLayer.maxLets).contains(indices),
             (512...65_536).contains(taskEdge),
             taskEdge.nonzeroBitCount == 1, (1...taskEdge).contains(columns), (1...taskEdge).contains(rows)
         else {
@@ -188,7 +208,7 @@ extension Blob {
 private struct LittleEndianReader {
     private let source: UnsafeRawBufferPointer
     private let limit: Int
-    private var place = 0
+    private var position = 0
 
     init(_ source: UnsafeRawBufferPointer, limit: Int) {
         self.source = source
@@ -196,28 +216,34 @@ private struct LittleEndianReader {
     }
 
     mutating func bytes(_ count: Int) throws -> [UInt8] {
-        guard place + count <= source.count else { throw RasterError("a result ends inside its directory") }
-        defer { place += count }
-        return [UInt8](source[place..<place + count])
+        guard position + count <= source.count else {
+            throw RasterError("a task result is truncated in its block index")
+        }
+        defer { position += count }
+        return [UInt8](source[position..<position + count])
     }
 
     mutating func uint32() throws -> UInt32 {
-        guard place + 4 <= source.count else { throw RasterError("a result ends inside its directory") }
-        defer { place += 4 }
-        return UInt32(littleEndian: source.loadUnaligned(fromByteOffset: place, as: UInt32.self))
+        guard position + 4 <= source.count else {
+            throw RasterError("a task result is truncated in its block index")
+        }
+        defer { position += 4 }
+        return UInt32(littleEndian: source.loadUnaligned(fromByteOffset: position, as: UInt32.self))
     }
 
     mutating func uint64() throws -> UInt64 {
-        guard place + 8 <= source.count else { throw RasterError("a result ends inside its directory") }
-        defer { place += 8 }
-        return UInt64(littleEndian: source.loadUnaligned(fromByteOffset: place, as: UInt64.self))
+        guard position + 8 <= source.count else {
+            throw RasterError("a task result is truncated in its block index")
+        }
+        defer { position += 8 }
+        return UInt64(littleEndian: source.loadUnaligned(fromByteOffset: position, as: UInt64.self))
     }
 
     mutating func part() throws -> Blob.Part {
         let offset = try uint64()
         let length = Int(try uint32())
         guard offset <= UInt64(limit), length <= limit - Int(offset) else {
-            throw RasterError("a result's directory points outside the result")
+            throw RasterError("the block index of a task result points beyond its end")
         }
         return Blob.Part(offset: Int(offset), length: length)
     }
@@ -228,7 +254,7 @@ private struct LittleEndianReader {
         return part.length > 0 ? .compressed(part) : .constant(UInt16(truncatingIfNeeded: constant))
     }
 
-    /// Counts that sum to `pixels` at most.
+    /// Reads pixel counts, whose sum must not exceed `pixels`.
     mutating func counts(of pixels: Int) throws -> ReasonCounts {
         var counts = ReasonCounts()
         for reason in Reason.allCases { counts[reason] = try count(atMost: pixels - counts.total) }
@@ -244,7 +270,9 @@ private struct LittleEndianReader {
 
     private mutating func count(atMost limit: Int) throws -> Int {
         let count = try uint64()
-        guard count <= UInt64(limit) else { throw RasterError("a result counts more pixels than it has") }
+        guard count <= UInt64(limit) else {
+            throw RasterError("a task result reports more pixels than it contains")
+        }
         return Int(count)
     }
 }

@@ -1,13 +1,13 @@
-public import Mosaic
+public import Basics
 
-/// What a COG says about itself besides its pixels.
+/// The georeferencing and metadata of a Cloud Optimized GeoTIFF (COG) that is to be written.
 public struct CogImage: Sendable {
-    /// CRS, place and size of the full resolution.
+    /// The CRS, origin and size at full resolution.
     public var grid: Grid
     /// The band's description: `ndvi`.
     public var bandName: String
-    /// Metadata of the file, in the order in which it is written. Never a time, a node, a host or a path:
-    /// equal mosaics are equal bytes.
+    /// The metadata items in file order. They never include a run time, node, host or path, so that equal
+    /// mosaics have equal bytes.
     public var items: [(key: String, value: String)]
     /// Statistics of all valid pixels; nil to leave them out.
     public var statistics: PixelStatistics?
@@ -62,17 +62,17 @@ public struct CogImage: Sendable {
     /// GDAL's names for band statistics, in the order in which GDAL writes them.
     private var statisticsItems: [(String, String)] {
         guard let statistics, statistics.count > 0 else { return [] }
-        let share = 100 * Double(statistics.count) / Double(grid.columns * grid.rows)
+        let percent = 100 * Double(statistics.count) / Double(grid.columns * grid.rows)
         return [
             ("STATISTICS_MAXIMUM", "\(statistics.maximum)"), ("STATISTICS_MEAN", "\(statistics.mean)"),
             ("STATISTICS_MINIMUM", "\(statistics.minimum)"),
             ("STATISTICS_STDDEV", "\(statistics.standardDeviation)"),
-            ("STATISTICS_VALID_PERCENT", "\((share * 100).rounded() / 100)"),
+            ("STATISTICS_VALID_PERCENT", "\((percent * 100).rounded() / 100)"),
         ]
     }
 }
 
-/// Text for XML 1.0: what a file or a user wrote cannot end an element or an attribute.
+/// Escapes untrusted text for XML 1.0, so that it cannot end an element or an attribute.
 enum XML {
     /// `text` with the five markup characters as entities and without the characters that XML cannot hold.
     static func escaped(_ text: String) -> String {

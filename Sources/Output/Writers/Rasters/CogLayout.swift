@@ -29,7 +29,7 @@ public struct CogLayout: Hashable, Sendable {
 }
 
 /// Says where a framed block (leader, payload, trailer) can be read.
-public struct BlockPlace: Sendable {
+public struct BlockLocation: Sendable {
     /// The source of a block's bytes.
     public enum Source: Sendable {
         case file(descriptor: Int32, offset: Int)
@@ -38,7 +38,7 @@ public struct BlockPlace: Sendable {
     }
 
     public let source: Source
-    /// With leader and trailer, as `FloatBlockCoder.encode` returned it.
+    /// The length in bytes, including leader and trailer, as `FloatBlockCoder.encode` returned it.
     public let length: Int
 
     public init(fileDescriptor: Int32, offset: Int, length: Int) {

@@ -1,10 +1,11 @@
-import Mosaic
+import Basics
+import Projection
 
-/// Where everything in the file will stand, decided before the first byte is written.
+/// Computes the header, TIFF directories and block offsets of a COG before its first byte is written.
 struct CogPlan {
-    /// What GDAL reads behind the file header; a reader of another kind skips it.
-    private static let ghost: [UInt8] = {
-        let promises = """
+    /// GDAL's "ghost area", which follows the file header and declares the layout. Other readers skip it.
+    private static let ghostArea: [UInt8] = {
+        let declarations = """
             LAYOUT=IFDS_BEFORE_DATA
             BLOCK_ORDER=ROW_MAJOR
             BLOCK_LEADER=SIZE_AS_UINT4
@@ -12,32 +13,32 @@ struct CogPlan {
             KNOWN_INCOMPATIBLE_EDITION=NO
             \u{20}
             """
-        let digits = String(promises.utf8.count)
+        let digits = String(declarations.utf8.count)
         let size = String(repeating: "0", count: 6 - digits.count) + digits
-        return Array("GDAL_STRUCTURAL_METADATA_SIZE=\(size) bytes\n\(promises)".utf8)
+        return Array("GDAL_STRUCTURAL_METADATA_SIZE=\(size) bytes\n\(declarations)".utf8)
     }()
 
-    /// Per level, row by row; nil for sparse blocks.
-    let places: [[BlockPlace?]]
-    let big: Bool
+    /// The source of each block, by level and in row-major order. Sparse blocks are nil.
+    let places: [[BlockLocation?]]
+    let big: Bool  // Whether the file is a BigTIFF.
     private let layout: CogLayout
     /// Tags of the first directory that do not depend on offsets.
-    private let description: [TiffTag]
+    private let descriptiveTags: [TiffTag]
     private let isTrueColour: Bool
 
-    init(_ image: CogImage, place: (Int, Int, Int) throws -> BlockPlace?) throws {
+    init(_ image: CogImage, place: (Int, Int, Int) throws -> BlockLocation?) throws {
         let (columns, rows) = (image.grid.columns, image.grid.rows)
         guard min(columns, rows) >= 1, max(columns, rows) <= Int(Int32.max) else {
             throw RasterError(
-                "a TIFF cannot have \(columns) x \(rows) pixels; the limit is 2147483647 a "
-                    + "side. Choose another area or `resolution`")
+                "a TIFF cannot have \(columns) x \(rows) pixels; the limit is 2147483647 pixels a side. "
+                    + "Choose another area or `resolution`")
         }
         let layout = CogLayout(columns: columns, rows: rows)
         self.layout = layout
         isTrueColour = image.isTrueColour
-        description = try Self.description(of: image)
+        descriptiveTags = try Self.descriptiveTags(of: image)
         places = try layout.levels.enumerated().map { number, level in
-            var blocks: [BlockPlace?] = []
+            var blocks: [BlockLocation?] = []
             blocks.reserveCapacity(level.blockCount)
             for row in 0..<level.blocksDown {
                 for column in 0..<level.blocksAcross { blocks.append(try place(number, row, column)) }
@@ -46,28 +47,28 @@ struct CogPlan {
         }
         let data = places.joined().reduce(0) { $0 + ($1?.length ?? 0) }
         let classic = Self.directories(
-            layout, places, description, isTrueColour, big: false, dataStart: nil)
+            layout, places, descriptiveTags, isTrueColour, big: false, dataStart: nil)
         let head = Self.firstDirectory(big: false) + classic.reduce(0) { $0 + $1.byteCount }
         big = head + data > Int(UInt32.max)
     }
 
     /// The offset of the first directory: behind the file header and the ghost area, on a multiple of 8.
     private static func firstDirectory(big: Bool) -> Int {
-        ((big ? 16 : 8) + ghost.count + 7) & ~7
+        ((big ? 16 : 8) + ghostArea.count + 7) & ~7
     }
 
     /// Header, ghost area and all directories with their values.
     func header() -> [UInt8] {
         let draft = Self.directories(
-            layout, places, description, isTrueColour, big: big, dataStart: nil)
+            layout, places, descriptiveTags, isTrueColour, big: big, dataStart: nil)
         var bytes: [UInt8] = big ? [0x49, 0x49, 43, 0, 8, 0, 0, 0] : [0x49, 0x49, 42, 0]
         let first = Self.firstDirectory(big: big)
         bytes += big ? TiffTag.packed([UInt64(first)]) : TiffTag.packed([UInt32(first)])
-        bytes += Self.ghost
+        bytes += Self.ghostArea
         bytes += [UInt8](repeating: 0, count: first - bytes.count)
         let dataStart = first + draft.reduce(0) { $0 + $1.byteCount }
         let final = Self.directories(
-            layout, places, description, isTrueColour, big: big, dataStart: dataStart)
+            layout, places, descriptiveTags, isTrueColour, big: big, dataStart: dataStart)
         for (number, directory) in final.enumerated() {
             let next = number + 1 < final.count ? bytes.count + directory.byteCount : 0
             bytes += directory.bytes(at: bytes.count, next: next)
@@ -78,7 +79,7 @@ struct CogPlan {
     /// The directories of all levels, full resolution first; without `dataStart` the offsets are zeros and
     /// only the sizes are right.
     private static func directories(
-        _ layout: CogLayout, _ places: [[BlockPlace?]], _ description: [TiffTag], _ isTrueColour: Bool,
+        _ layout: CogLayout, _ places: [[BlockLocation?]], _ descriptiveTags: [TiffTag], _ isTrueColour: Bool,
         big: Bool, dataStart: Int?
     ) -> [TiffDirectory] {
         var next = dataStart
@@ -95,15 +96,17 @@ struct CogPlan {
             }
             let counts = places[number].map { UInt32($0.map { $0.length - FloatBlockCoder.frame } ?? 0) }
             var tags = imageTags(layout.levels[number], isOverview: number > 0, isTrueColour)
-            tags.append(.offsets(324, offsets, big: big))
-            tags.append(.long(325, counts))
-            return TiffDirectory(number == 0 ? tags + description : tags, big: big)
+            tags.append(.offsets(324, offsets, big: big))  // TileOffsets
+            tags.append(.long(325, counts))  // TileByteCounts
+            return TiffDirectory(number == 0 ? tags + descriptiveTags : tags, big: big)
         }
         return reversed.reversed()
     }
 
-    /// Size, format and nodata of one level (TIFF 6.0 tag numbers; 42113 is GDAL_NODATA): one band of floats
-    /// with predictor 3, or red, green and blue of 16 bits side by side with predictor 2.
+    /// Returns the tags of one level: one band of floats with predictor 3, or interleaved 16-bit RGB with
+    /// predictor 2. The tags are 254 subfile type, 256 and 257 size, 258 bits, 259 compression, 262
+    /// photometric, 277 samples, 284 planar layout, 317 predictor, 322 and 323 tile size, 339 sample format,
+    /// 42113 nodata.
     private static func imageTags(
         _ level: CogLayout.Level, isOverview: Bool, _ isTrueColour: Bool
     ) -> [TiffTag] {
@@ -124,9 +127,9 @@ struct CogPlan {
         ] + samples
     }
 
-    /// Place (33550 ModelPixelScale, 33922 ModelTiepoint, GeoKeys), time (306) and metadata (42112) of the
-    /// image.
-    private static func description(of image: CogImage) throws -> [TiffTag] {
+    /// Returns the tags for georeferencing (33550 ModelPixelScale, 33922 ModelTiepoint, GeoKeys), time (306)
+    /// and metadata (42112).
+    private static func descriptiveTags(of image: CogImage) throws -> [TiffTag] {
         let grid = image.grid
         return try [
             .double(33550, [grid.pixelWidth, grid.pixelHeight, 0]),

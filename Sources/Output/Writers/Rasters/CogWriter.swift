@@ -1,15 +1,13 @@
-import Mosaic
-
 /// Puts a COG together from blocks that are compressed already: header and directories, then the blocks of
 /// the smallest overview first and of the full resolution last, row by row. No pixel is decoded.
 ///
-/// The layout is GDAL's (https://gdal.org/drivers/raster/cog.html, "File format details"): the ghost area
-/// behind the header promises this order and the frame around each block.
+/// The layout is GDAL's (https://gdal.org/drivers/raster/cog.html, "File format details"). Its "ghost area"
+/// after the header declares this order, and the leader and trailer that frame each block.
 public enum CogWriter {
     /// Receives all remote blocks in file order, and returns the function that delivers them in that order.
     public typealias RemoteBlocks = ([(task: Int, part: Blob.Part)]) -> (Blob.Part, Int) throws -> [UInt8]
 
-    /// Appends the whole file to `file`, which holds nothing before; who called finishes it.
+    /// Writes the COG to the empty `file`, which the caller must finish.
     ///
     /// - Parameters:
     ///   - place: the framed block at level, block row and block column; nil for one without a valid pixel.
@@ -21,7 +19,7 @@ public enum CogWriter {
     @discardableResult
     public static func write(
         _ image: CogImage, to file: OutputWriter,
-        place: (_ level: Int, _ row: Int, _ column: Int) throws -> BlockPlace?,
+        place: (_ level: Int, _ row: Int, _ column: Int) throws -> BlockLocation?,
         progress: (_ bytes: Int) throws -> Void = { _ in }, remote: RemoteBlocks? = nil
     ) throws -> Int {
         let plan = try CogPlan(image, place: place)
@@ -45,5 +43,4 @@ public enum CogWriter {
         }
         return file.byteCount
     }
-
 }

@@ -1,16 +1,18 @@
+import Basics
 import CGDAL
+import Files
 import Foundation
 
-/// A file that shows the rasters of several others as one (GDAL's VRT).
+/// Writes a GDAL virtual raster (VRT), which presents several raster files as one.
 public enum JoinedRaster {
-    /// Joins rasters of one coordinate system and pixel size. Files in the folder of the new one, or below
-    /// it, may move together with it.
+    /// Joins rasters that have the same CRS and pixel size. Files in or below the VRT's folder get relative
+    /// paths, so they can be moved with it.
     ///
-    /// - Parameter bounds: left, bottom, right and top; nil: those of the files together.
+    /// - Parameter bounds: left, bottom, right and top, or nil for the union of the files.
     /// - Throws: `RasterError` with GDAL's reason.
     public static func write(_ files: [String], to path: String, bounds: [Double]? = nil) throws {
         let extent = bounds.map { ["-te"] + $0.map { "\($0)" } } ?? []
-        let made = GDALRuntime.capturing { () -> Bool in
+        let outcome = GDALRuntime.capturing { () -> Bool in
             let options = StringList.with(extent) { GDALBuildVRTOptionsNew($0, nil) }
             defer { GDALBuildVRTOptionsFree(options) }
             let joined = StringList.withConstant(files) {
@@ -18,8 +20,8 @@ public enum JoinedRaster {
             }
             return joined.map { GDALClose($0) } != nil
         }
-        guard made.value, made.complaints.isEmpty, FileManager.default.fileExists(atPath: path) else {
-            let reason = made.complaints.first.map { ": \($0.words.asReason)" } ?? ""
+        guard outcome.value, outcome.errors.isEmpty, FileManager.default.fileExists(atPath: path) else {
+            let reason = outcome.errors.first.map { ": \($0.text.asReason)" } ?? ""
             throw RasterError("cannot write \(path)\(reason)")
         }
     }

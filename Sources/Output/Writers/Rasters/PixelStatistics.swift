@@ -1,7 +1,7 @@
 import CKernels
 
-/// Sums over the valid (not NaN) pixels of a block, and of a mosaic when added up in block order: float64
-/// addition is not associative, so the order is part of the result (Indices.md, Arithmetic).
+/// Summary statistics of the valid (not NaN) pixels of a block or mosaic. Blocks must be merged in block
+/// order, because float64 addition is not associative (Indices.md, Arithmetic).
 public struct PixelStatistics: Codable, Hashable, Sendable {
     /// Valid pixels. When 0, all other numbers are 0 too.
     public var count: Int
@@ -36,8 +36,8 @@ public struct PixelStatistics: Codable, Hashable, Sendable {
     /// Population standard deviation; 0 when there is no valid pixel.
     public var standardDeviation: Double { count == 0 ? 0 : (deviations / Double(count)).squareRoot() }
 
-    /// The deviations of both from their common mean follow from the two means (Chan, Golub, LeVeque 1983,
-    /// equation 2.1b): the difference of two large sums would lose the digits of a small spread.
+    /// Merges statistics using the two means (Chan, Golub, LeVeque 1983, equation 2.1b). Subtracting two
+    /// large sums would lose the precision of a small variance.
     public static func += (a: inout PixelStatistics, b: PixelStatistics) {
         guard b.count > 0 else { return }
         guard a.count > 0 else {

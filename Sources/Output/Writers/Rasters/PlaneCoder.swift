@@ -1,9 +1,10 @@
 import CKernels
 import Foundation
-import Mosaic
+package import Platform
+package import Requests
 
-/// Packs planes of reasons and scenes, which are mostly one value: a constant, or a zlib stream. One thread
-/// at a time.
+/// Encodes a block's per-pixel `Reason` codes or scene numbers, which are mostly uniform, as a constant or a
+/// zlib stream. It is not thread-safe.
 public final class PlaneCoder {
     private let deflater = Deflater(for: .zlibStream)
     private let inflater = Inflater()
@@ -11,7 +12,7 @@ public final class PlaneCoder {
     public init() {}
 
     /// Appends `count` values to `sink` unless they are all the same.
-    func encode<Value: FixedWidthInteger & UnsignedInteger>(
+    package func encode<Value: FixedWidthInteger & UnsignedInteger>(
         _ plane: UnsafePointer<Value>, count: Int, to sink: ByteSink
     ) -> Blob.Plane {
         let size = MemoryLayout<Value>.size
@@ -25,7 +26,7 @@ public final class PlaneCoder {
     }
 
     /// Adds the number of pixels of each reason.
-    func count(_ reasons: UnsafePointer<UInt8>, count: Int, into counts: inout ReasonCounts) {
+    package func count(_ reasons: UnsafePointer<UInt8>, count: Int, into counts: inout ReasonCounts) {
         if memcmp(reasons, reasons + 1, count - 1) == 0 {
             counts.counts[Int(reasons[0])] += count
             return

@@ -1,11 +1,13 @@
+import Basics
 import CISAL
 import CKernels
-import Mosaic
+public import Platform
+package import Requests
 
 /// A strip of a PNG as a complete IDAT chunk: rows filtered and compressed on their own, so that the
-/// strips of one picture can be made by many threads and joined without touching their pixels (Outputs.md).
+/// strips of one image can be made by many threads and joined without touching their pixels (Outputs.md).
 public struct PngStrip: Codable, Hashable, Sendable {
-    /// Rows of a full strip; the last one of a picture may have fewer.
+    /// Rows of a full strip; the last one of an image may have fewer.
     public static let rows = 512
 
     /// Adler-32 (RFC 1950) of the filtered rows, on its own.
@@ -16,10 +18,10 @@ public struct PngStrip: Codable, Hashable, Sendable {
     public var chunkLength: Int
 }
 
-/// Makes `PngStrip`s; its memory is reused. One thread at a time.
+/// Makes `PngStrip`s; its memory is reused. It is not thread-safe.
 public final class PngStripEncoder {
-    /// Filtered bytes that are compressed in one piece: they stay in the processor's cache between filter and
-    /// deflate. Part of what decides the bytes.
+    /// Rows are compressed in chunks of this size, which stay in the CPU cache between filtering and deflate.
+    /// Changing it changes the output bytes.
     private static let pieceBytes = 1 << 20
 
     private let deflater = Deflater(for: .pngPart)
@@ -27,8 +29,8 @@ public final class PngStripEncoder {
 
     public init() {}
 
-    /// Appends the IDAT chunk of `rows` x `columns` bytes, whose rows are `stride` bytes apart, to `sink`:
-    /// first row filtered with Sub, the others with Up. Of colours, the first row is not filtered.
+    /// Appends the IDAT chunk of `rows` x `columns` bytes, whose rows are `stride` bytes apart, to `sink`.
+    /// The first row uses the Sub filter, or none in an RGB image, and the other rows use Up.
     ///
     /// - Parameter pixelBytes: 1 for palette indices, 3 for red, green and blue.
     /// - Throws: `RasterError` when the chunk would pass PNG's limit of 2³¹ − 1 bytes.
@@ -53,7 +55,7 @@ public final class PngStripEncoder {
             let above = first > 0 ? indices + (first - 1) * stride : nil
             arb_png_filter(indices + first * stride, stride, columns, min(piece, rows - first), above, target)
             if above == nil, pixelBytes > 1 {
-                // Sub would take the byte of another colour.
+                // Use no filter, because the kernel's Sub filter would subtract a byte of another channel.
                 target[0] = 0
                 (target + 1).update(from: indices, count: columns)
             }
@@ -67,7 +69,7 @@ public final class PngStripEncoder {
 }
 
 /// PNG chunks (PNG specification, section 5.3): length, type, data, CRC-32 of type and data.
-enum PngChunk {
+package enum PngChunk {
     /// Fills in the length of the chunk that begins at `start` and appends its CRC.
     static func close(_ sink: ByteSink, from start: Int) {
         sink.patch(bigEndian: UInt32(sink.count - start - 8), at: start)
@@ -76,9 +78,9 @@ enum PngChunk {
         sink.append(withUnsafeBytes(of: sum.value.bigEndian) { [UInt8]($0) })
     }
 
-    /// The chunks before the pixels: 8 bits a sample, no interlace, and a palette whose first entry is
-    /// transparent; or colours, of which black is.
-    static func appendHead(columns: Int, rows: Int, _ palette: Palette?, to sink: ByteSink) {
+    /// Appends the chunks that precede the pixels of an 8-bit, non-interlaced image. The first palette entry
+    /// is transparent, or black in an RGB image.
+    package static func appendHead(columns: Int, rows: Int, _ palette: Palette?, to sink: ByteSink) {
         let size = [columns, rows].flatMap { side in
             withUnsafeBytes(of: UInt32(side).bigEndian) { [UInt8]($0) }
         }
@@ -90,8 +92,8 @@ enum PngChunk {
         append("IDAT", [0x78, 0x9C], to: sink)
     }
 
-    /// A whole chunk.
-    static func append(_ type: String, _ data: [UInt8], to sink: ByteSink) {
+    /// Appends a complete chunk.
+    package static func append(_ type: String, _ data: [UInt8], to sink: ByteSink) {
         let start = sink.count
         sink.append([0, 0, 0, 0] + Array(type.utf8) + data)
         close(sink, from: start)

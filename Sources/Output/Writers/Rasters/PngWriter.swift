@@ -1,8 +1,10 @@
-public import Mosaic
+import Basics
+import Platform
+public import Requests
 
-/// Joins strips to an 8-bit PNG, with a palette or with colours: signature, IHDR, PLTE for a palette, tRNS,
-/// then IDAT chunks whose data together is one zlib stream (header, the strips in order, an empty last block
-/// and the checksum), IEND.
+/// Writes an 8-bit palette or RGB PNG from separately compressed strips. The file has the signature, IHDR,
+/// PLTE for a palette, tRNS, IDAT chunks and IEND. The IDAT chunks form one zlib stream: its header, the
+/// strips in order, an empty final block and the checksum.
 public struct PngWriter: Sendable {
     /// The strip that comes next, from 0.
     public private(set) var nextStrip = 0
@@ -12,14 +14,14 @@ public struct PngWriter: Sendable {
     private let rows: Int
     private var adler = Adler32()
 
-    /// Appends the chunks before the pixels to `file`, which holds nothing before; who called finishes it.
+    /// Writes the header chunks to the empty `file`, which the caller must finish.
     ///
-    /// - Parameter palette: nil: each pixel has red, green and blue, and black is transparent.
+    /// - Parameter palette: the palette, or nil for an RGB image in which black is transparent.
     /// - Throws: `RasterError` when PNG cannot hold the size (2³¹ − 1 pixels a side) or the disk is full.
     public init(to file: OutputWriter, columns: Int, rows: Int, palette: Palette?) throws {
         guard min(columns, rows) >= 1, max(columns, rows) <= Int(Int32.max) else {
             throw RasterError(
-                "a PNG cannot have \(columns) x \(rows) pixels; the limit is 2147483647 a side. "
+                "a PNG cannot have \(columns) x \(rows) pixels; the limit is 2147483647 pixels a side. "
                     + "Choose a coarser `resolution` or `png=false`")
         }
         self.file = file
@@ -31,7 +33,7 @@ public struct PngWriter: Sendable {
         try file.append(sink.bytes)
     }
 
-    /// Strips that the picture needs.
+    /// Strips that the image needs.
     public var stripCount: Int { (rows + PngStrip.rows - 1) / PngStrip.rows }
 
     /// Rows of strip `number`, from 0.
@@ -71,19 +73,21 @@ public struct PngWriter: Sendable {
     }
 }
 
-/// The Adler-32 checksum of pieces joined together, from the checksums of the pieces (RFC 1950, section 9:
-/// two sums modulo 65,521, the second one of all states of the first).
-struct Adler32: Equatable, Sendable {
+/// Combines the Adler-32 checksums of consecutive pieces into the checksum of the whole (RFC 1950, section
+/// 9). Adler-32 is two sums modulo 65,521, of which the second adds up all intermediate values of the first.
+package struct Adler32: Equatable, Sendable {
     private static let modulus = 65_521
 
     /// The checksum so far; 1 for nothing.
-    private(set) var value: UInt32 = 1
+    package private(set) var value: UInt32 = 1
+
+    package init() {}
 
     /// Adds a piece of `length` bytes whose own checksum is `checksum`.
     ///
-    /// Behind bytes with the sums (a, b) a piece's own sums (c, d), which began at (1, 0), become (a + c − 1,
-    /// b + d + length · (a − 1)): each of its `length` states of the first sum is larger by a − 1.
-    mutating func append(_ checksum: UInt32, length: Int) {
+    /// If the preceding bytes have the sums (a, b), and the piece has (c, d) starting from (1, 0), the result
+    /// is (a + c − 1, b + d + length · (a − 1)), because each intermediate first sum is larger by a − 1.
+    package mutating func append(_ checksum: UInt32, length: Int) {
         let modulus = Self.modulus
         let (a, b) = (Int(value & 0xFFFF), Int(value >> 16))
         let (c, d) = (Int(checksum & 0xFFFF), Int(checksum >> 16))

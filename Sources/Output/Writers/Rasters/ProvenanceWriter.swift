@@ -1,17 +1,20 @@
+public import Basics
 import CGDAL
-public import Mosaic
+import Files
+import Projection
+import Requests
 
-/// Writes `provenance.tif`: for each index three uint16 bands: the scene of each pixel (its number in the
-/// plan from 1; how many scenes under `mean`, `median`, `quartile` and `count`; 0 without a value), its date
-/// (days since 1970-01-01; 0 unknown) and its `Reason`. Tiled, deflate, by GDAL's own driver. One thread at a
-/// time.
+/// Writes `provenance.tif` as a tiled, deflate-compressed GeoTIFF through GDAL. Each output has three uint16
+/// bands: the pixel's scene (numbered from 1 in plan order; the scene count for `mean`, `median`, `quartile`
+/// and `count`; 0 for nodata), its date (days since 1970-01-01; 0 if unknown) and its `Reason`. It is not
+/// thread-safe.
 public final class ProvenanceWriter {
     private let path: String
     private var handle: GDALDatasetH?
 
     /// - Parameters:
-    ///   - path: of the file to make; an older one is replaced.
-    ///   - called: what messages call the file.
+    ///   - path: the file to create or replace.
+    ///   - called: the file's name in error messages.
     ///   - scenes: names in plan order, kept as metadata.
     /// - Throws: `RasterError` when it cannot be made.
     public init(path: String, called: String, grid: Grid, indices: [String], scenes: [String]) throws {
@@ -51,8 +54,8 @@ public final class ProvenanceWriter {
 
     deinit { if let handle { GDALClose(handle) } }
 
-    /// A reason's number in the file. 0 is `outside`: blocks where no scene lies, and so no task, are left
-    /// out of the file, and read as 0.
+    /// Returns the code of a `Reason` in the file. `outside` is 0, because blocks that no scene covers have
+    /// no task, are omitted from the file, and read as 0.
     public static func number(of reason: UInt8) -> UInt16 {
         switch Reason(rawValue: reason) {
         case .outside: 0
@@ -72,7 +75,7 @@ public final class ProvenanceWriter {
                 GDALGetRasterBand(handle, Int32(band)), GF_Write, Int32(window.x), Int32(window.y),
                 Int32(window.width), Int32(window.height), &values, Int32(window.width), Int32(window.height),
                 GDT_UInt16, 0, 0)
-            // GDAL's cache is that of the process: the order of blocks in the file would follow other jobs.
+            // GDAL's cache is process-wide, so without a flush the block order would depend on other jobs.
             return written == CE_None ? GDALFlushRasterCache(GDALGetRasterBand(handle, Int32(band))) : written
         }
         try check(outcome.value == CE_None ? outcome.message : outcome.message ?? "GDAL gave no reason")

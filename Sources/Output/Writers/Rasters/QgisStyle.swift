@@ -1,16 +1,16 @@
-public import Mosaic
+public import Requests
 
-/// The `.qml` beside a COG: QGIS 3 opens the file with the same colours as the PNG, between the same values.
-/// It gives the PNG this style, too, whose samples therefore have a scale (`WorldFile.auxiliaryXML`).
+/// Generates a COG's `.qml` style file, with which QGIS 3 shows the same colours and range as the PNG. QGIS
+/// also applies it to the PNG, which therefore declares a scale (`WorldFile.auxiliaryXML`).
 public enum QgisStyle {
     /// The reflectance that true colour shows as white.
     static let brightest = 0.25
 
-    /// Bands 1 to 3 as red, green and blue, about as bright as the PNG, which has a curve.
+    /// The RGB style for bands 1 to 3. Its linear stretch approximates the PNG's tone curve.
     public static let trueColour = colours(from: 0, to: brightest)
 
     /// The style that suits an output.
-    public static func xml(of index: SpectralIndex) -> String {
+    public static func xml(of index: OutputLayer) -> String {
         if index.isStretched == true { return colours(from: index.range.low, to: index.range.high) }
         if index.isTrueColour {
             return index.channels == nil ? trueColour : colours(from: 0, to: 2 * brightest)
@@ -112,7 +112,7 @@ public enum QgisStyle {
         return range.low + position * (range.high - range.low)
     }
 
-    /// Four decimals at most, for the legend.
+    /// Formats a legend label with at most four decimals.
     private static func shortLabel(_ value: Double) -> String {
         guard abs(value) < 1e12 else { return "\(value)" }
         return WorldFile.decimal((value * 10_000).rounded() / 10_000)

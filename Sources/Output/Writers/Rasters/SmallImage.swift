@@ -1,17 +1,33 @@
-import CGDAL
+import Basics
+package import CGDAL
+import CPNG
+import Files
 import Foundation
 
-/// A picture that fits in memory, as PNG by GDAL.
-public enum SmallPicture {
-    /// - Parameter planes: red, green, blue and opacity, one behind the other, row by row.
-    /// - Throws: `RasterError` when GDAL cannot write PNG.
+/// Encodes previews and thumbnails in memory. libpng writes RGBA pixels, and GDAL writes JPEG and copies of
+/// its datasets.
+public enum SmallImage {
+    /// - Parameter planes: the red, green, blue and alpha planes in sequence, each in row-major order.
+    /// - Throws: `RasterError` when libpng fails.
     public static func png(columns: Int, rows: Int, planes: [UInt8]) throws -> [UInt8] {
-        var planes = planes
-        return try write("PNG", columns: columns, rows: rows, bands: 4, planes: &planes)
+        let count = columns * rows
+        precondition(planes.count == 4 * count)
+        var pixels = planes
+        for index in pixels.indices { pixels[index] = planes[index % 4 * count + index / 4] }
+        var image = png_image()
+        (image.version, image.format) = (UInt32(PNG_IMAGE_VERSION), arb_png_rgba)
+        (image.width, image.height) = (UInt32(columns), UInt32(rows))
+        var length = arb_png_max_bytes(&image)
+        var file = [UInt8](repeating: 0, count: length)
+        guard png_image_write_to_memory(&image, &file, &length, 0, pixels, 0, nil) != 0 else {
+            let message = withUnsafeBytes(of: image.message) { Array($0.prefix { $0 != 0 }) }
+            throw RasterError("cannot write a PNG: \(String(decoding: message, as: UTF8.self))")
+        }
+        return Array(file[..<length])
     }
 
     /// - Parameter format: GDAL's short name.
-    static func write(
+    package static func write(
         _ format: String, columns: Int, rows: Int, bands: Int, planes: inout [UInt8]
     ) throws -> [UInt8] {
         precondition(planes.count == columns * rows * bands)
@@ -33,7 +49,7 @@ public enum SmallPicture {
     }
 
     /// The bytes of a dataset's copy in another format.
-    static func write(_ format: String, _ dataset: GDALDatasetH) throws -> [UInt8] {
+    package static func write(_ format: String, _ dataset: GDALDatasetH) throws -> [UInt8] {
         let path = "/vsimem/arbutus-picture-\(UUID().uuidString)"
         defer { VSIUnlink(path) }
         let outcome = GDALRuntime.capturing { () -> [UInt8]? in

@@ -1,6 +1,8 @@
-public import Mosaic
+public import Basics
+import Projection
+public import Requests
 
-/// The side-car files that give a PNG its place on the earth.
+/// Generates the sidecar files that georeference a PNG.
 public enum WorldFile {
     /// The six lines of a `.pgw` in the order A D B E C F: pixel width, two rotations (0), minus pixel
     /// height, then x and y of the *centre* of the first pixel. Decimal digits without an exponent, exact to
@@ -16,15 +18,15 @@ public enum WorldFile {
     /// The `.png.aux.xml` of GDAL's persistent auxiliary metadata: the CRS as WKT. Coordinates are x, y
     /// whatever the CRS says about its axes, as in every world file.
     ///
-    /// - Parameter index: what the picture shows. Its samples then have a scale that makes them values again:
-    ///   QGIS draws the picture with the style that `QgisStyle` makes for the COG of the same name.
+    /// - Parameter index: the output that the image shows. It adds a scale from samples to values, because
+    ///   QGIS draws the image with the style that `QgisStyle` makes for the COG of the same name.
     /// - Throws: `RasterError` when the CRS is unknown.
-    public static func auxiliaryXML(for crs: CRS, of index: SpectralIndex? = nil) throws -> String {
+    public static func auxiliaryXML(for crs: CRS, of index: OutputLayer? = nil) throws -> String {
         "<PAMDataset>\n  <SRS>\(XML.escaped(try GeoKeys.wkt(of: crs)))</SRS>\n"
             + (index.map(bands) ?? "") + "</PAMDataset>\n"
     }
 
-    private static func bands(of index: SpectralIndex) -> String {
+    private static func bands(of index: OutputLayer) -> String {
         var (count, offset, scale) = (3, 0.0, QgisStyle.brightest / 255)
         if let first = index.legend.first {
             (count, offset, scale) = (1, Double(first.member.value - first.entry), 1)
