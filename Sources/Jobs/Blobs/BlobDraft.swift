@@ -1,26 +1,26 @@
 import CKernels
 import Foundation
 
-/// A blob's file that has neither digest nor name yet. A process killed now leaves no blob, but a temporary
-/// file that `BlobStore.collect` removes.
+/// A blob in a temporary file that has not yet been hashed and renamed. If the process is killed,
+/// `BlobStore.collect` later removes the file.
 public struct BlobDraft: Sendable {
     let key: ContentHash
-    /// Where the blob will lie.
+    /// The final path of the blob.
     let path: String
-    /// Where it lies.
-    let part: String
-    /// Open for reading and writing.
+    /// The path of the temporary file.
+    let temporaryPath: String
+    /// The temporary file, open for reading and writing.
     let descriptor: Int32
     private(set) var length = 0
     var counters = TaskCounters()
 
-    /// - Returns: 0, or the system's reason.
+    /// Appends bytes. Returns 0 on success, or else `errno`.
     mutating func take(_ bytes: UnsafeRawBufferPointer) -> Int32 {
         var done = 0
         while done < bytes.count {
-            let place = off_t(BlobStore.Entry.headBytes + length + done)
+            let offset = off_t(BlobStore.Entry.headBytes + length + done)
             let piece = min(bytes.count - done, Int(ARB_CACHED_WRITE))
-            let count = pwrite(descriptor, bytes.baseAddress! + done, piece, place)
+            let count = pwrite(descriptor, bytes.baseAddress! + done, piece, offset)
             if count < 0, errno == EINTR { continue }
             guard count > 0 else { return errno }
             done += count
@@ -31,20 +31,20 @@ public struct BlobDraft: Sendable {
 }
 
 extension BlobStore {
-    /// Keeps a blob, pinned once more; an older one under the same key is replaced.
+    /// Stores and pins a blob, replacing any older one with the same key.
     ///
     /// - Throws: `StoreError` when the disk is full or fails; then nothing is kept or pinned.
     public func put(
         _ key: ContentHash, _ blob: UnsafeRawBufferPointer, counters: TaskCounters = TaskCounters()
     ) throws -> Entry {
         let digest = ContentHash(of: blob)
-        return try name(draft(key, blob, counters: counters), digest)
+        return try commit(draft(key, blob, counters: counters), digest)
     }
 
-    /// Keeps a blob that comes in pieces, if it is the one that `digest` names; as `put` otherwise.
+    /// Stores and pins a blob that arrives in pieces, if it matches `digest`.
     ///
-    /// - Parameter giveAll: hands over the blob's file, including its head, in pieces.
-    /// - Returns: nil when the pieces are not that blob; then nothing is kept or pinned.
+    /// - Parameter giveAll: passes the blob's file, including its header, to a callback in pieces.
+    /// - Returns: nil if the pieces do not match the digest; then nothing is stored or pinned.
     /// - Throws: `StoreError`, and what `giveAll` throws.
     public func put(
         _ key: ContentHash, digest: ContentHash,
@@ -55,9 +55,9 @@ extension BlobStore {
         var head: [UInt8] = []
         do {
             try giveAll { bytes in
-                let ofHead = bytes.prefix(Entry.headBytes - head.count)
-                head += ofHead
-                let piece = UnsafeRawBufferPointer(rebasing: bytes[ofHead.count...])
+                let headerBytes = bytes.prefix(Entry.headBytes - head.count)
+                head += headerBytes
+                let piece = UnsafeRawBufferPointer(rebasing: bytes[headerBytes.count...])
                 hasher.update(piece)
                 try take(piece, into: &draft)
             }
@@ -70,12 +70,12 @@ extension BlobStore {
             return nil
         }
         draft.counters = counters
-        return try name(draft, digest)
+        return try commit(draft, digest)
     }
 
-    /// Writes a blob's file, pinned once more; `keep` or `drop` it soon.
+    /// Writes a blob to a temporary file and pins its key. The caller must `keep` or `drop` the draft soon.
     ///
-    /// - Throws: `StoreError` as `put`.
+    /// - Throws: `StoreError` if the disk is full or fails.
     public func draft(
         _ key: ContentHash, _ blob: UnsafeRawBufferPointer, counters: TaskCounters = TaskCounters()
     ) throws -> BlobDraft {
@@ -89,13 +89,13 @@ extension BlobStore {
         return draft
     }
 
-    /// Hashes up to four drafts side by side, in less than half the time that they take one after the other,
-    /// and makes blobs of them. Nobody else writes to a draft: its name is this process's own.
+    /// Stores up to four drafts as blobs. Hashing them together takes less than half the time of hashing them
+    /// one by one. No other process writes to a draft, because its name is unique.
     ///
-    /// - Throws: `StoreError` as `put`; then none of them is pinned, and some may be kept.
+    /// - Throws: `StoreError` if the disk is full or fails; then none is pinned, but some may be stored.
     public func keep(_ drafts: [BlobDraft]) throws -> [Entry] {
-        let digests = FileHashes.side(
-            by: drafts.map {
+        let digests = FileHashes.hashes(
+            of: drafts.map {
                 FileHashes.Part(file: $0.descriptor, start: Entry.headBytes, length: $0.length)
             })
         guard let digests else {
@@ -105,7 +105,7 @@ extension BlobStore {
         }
         var entries: [Entry] = []
         for (draft, digest) in zip(drafts, digests) {
-            do { entries.append(try name(draft, digest)) } catch {
+            do { entries.append(try commit(draft, digest)) } catch {
                 for entry in entries { unpin(entry.key) }
                 for rest in drafts[(entries.count + 1)...] { drop(rest) }
                 throw error
@@ -117,7 +117,7 @@ extension BlobStore {
     /// Removes a draft that is not wanted.
     public func drop(_ draft: BlobDraft) {
         close(draft.descriptor)
-        unlink(draft.part)
+        unlink(draft.temporaryPath)
         unpin(draft.key)
     }
 
@@ -125,15 +125,16 @@ extension BlobStore {
         pin(key)
         let path = path(of: key)
         let folder = String(path[..<path.lastIndex(of: "/")!])
-        let part = "\(folder)/.\(key).\(getpid()).\(UInt32.random(in: 0 ... .max)).part"
-        let isThere = mkdir(folder, 0o755) == 0 || errno == EEXIST
-        let file = isThere ? Foundation.open(part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o644) : -1
+        let temporaryPath = "\(folder)/.\(key).\(getpid()).\(UInt32.random(in: 0 ... .max)).part"
+        let hasFolder = mkdir(folder, 0o755) == 0 || errno == EEXIST
+        let file =
+            hasFolder ? Foundation.open(temporaryPath, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0o644) : -1
         guard file >= 0 else {
             let error = failure(path, errno)
             unpin(key)
             throw error
         }
-        return BlobDraft(key: key, path: path, part: part, descriptor: file)
+        return BlobDraft(key: key, path: path, temporaryPath: temporaryPath, descriptor: file)
     }
 
     private func take(_ bytes: UnsafeRawBufferPointer, into draft: inout BlobDraft) throws {
@@ -141,11 +142,11 @@ extension BlobStore {
         if code != 0 { throw failure(draft.path, code) }
     }
 
-    /// Makes a draft a blob.
-    private func name(_ draft: BlobDraft, _ digest: ContentHash) throws -> Entry {
+    /// Writes a draft's header and renames its file to the final path.
+    private func commit(_ draft: BlobDraft, _ digest: ContentHash) throws -> Entry {
         let head = BlobHead(digest: digest, length: draft.length, counters: draft.counters).bytes
         guard pwrite(draft.descriptor, head, head.count, 0) == head.count,
-            rename(draft.part, draft.path) == 0
+            rename(draft.temporaryPath, draft.path) == 0
         else {
             let error = failure(draft.path, errno)
             drop(draft)

@@ -1,7 +1,7 @@
-/// The 64 bytes before a stored blob: magic (8), digest (32), length (8, little endian) and counters (16).
+/// The 64-byte header of a stored blob: magic (8), digest (32), length (8, little endian) and counters (16).
 /// Releases up to 0.5.0 wrote zeros for the counters.
 public struct BlobHead: Hashable, Sendable {
-    /// The size of a head in bytes.
+    /// The size of a header in bytes.
     public static let byteCount = 64
     private static let magic = Array("ARBTILE1".utf8)
 
@@ -13,7 +13,7 @@ public struct BlobHead: Hashable, Sendable {
         (self.digest, self.length, self.counters) = (digest, length, counters)
     }
 
-    /// Parses the start of a blob's file. Returns nil if the bytes are not a head.
+    /// Parses the start of a blob's file. Returns nil if the header is invalid.
     public init?(_ bytes: [UInt8]) {
         guard bytes.count >= Self.byteCount, bytes.starts(with: Self.magic) else { return nil }
         func number(_ range: Range<Int>) -> Int { bytes[range].reversed().reduce(0) { $0 << 8 | Int($1) } }

@@ -1,17 +1,17 @@
 import Foundation
 import Synchronization
 
-/// Blobs on disk under the hash of what made them, bounded in size, the ones used longest ago forgotten
-/// first.
+/// A disk cache of task results (blobs), keyed by the hash of their inputs. When it exceeds its size limit,
+/// the least recently used blobs are evicted.
 ///
-/// A file is the blob behind a head of 64 bytes that holds its digest. It appears under its name complete or
-/// not at all (temporary file, rename), so a process killed at any moment leaves a store that can be used.
-/// What a live job needs is pinned; pinned bytes stand outside the bound (Jobs.md, No room).
+/// Each file has a 64-byte header with the digest, followed by the blob. It is written to a temporary file
+/// and renamed, so a killed process leaves a usable store. Blobs of running jobs are pinned, and do not count
+/// towards the limit (Jobs.md, No room).
 ///
-/// Several processes may share a folder: they see each other's blobs, and none removes what another that is
-/// at work there has used since it began.
+/// Several processes may share a folder and see each other's blobs. None removes a blob that another active
+/// process has used since it started.
 public final class BlobStore: Sendable {
-    /// A blob's place on disk.
+    /// The location and metadata of a stored blob.
     public struct Entry: Hashable, Sendable {
         public let key: ContentHash
         /// BLAKE2b-256 of the blob.
@@ -19,18 +19,18 @@ public final class BlobStore: Sendable {
         public let path: String
         /// Where the blob begins in the file.
         public static let headBytes = BlobHead.byteCount
-        /// Bytes of the blob without the head.
+        /// The size of the blob without its header.
         public let length: Int
         public let counters: TaskCounters
     }
 
-    /// What `store size` prints.
+    /// The disk usage that `arbutus store size` prints.
     public struct Usage: Hashable, Codable, Sendable {
         public var blobs: Int
-        /// Bytes on disk, heads included.
+        /// The bytes on disk, including headers.
         public var bytes: Int
         public var limit: Int
-        /// Those of the bytes that are pieces of servers' files.
+        /// The part of `bytes` that cached downloads take.
         public var downloadBytes = 0
     }
 
@@ -40,27 +40,28 @@ public final class BlobStore: Sendable {
 
     private struct State {
         var pinned: [ContentHash: Pin] = [:]
-        /// There while something is pinned.
-        var live: LiveMark?
+        /// The lock file, which exists while any blob is pinned.
+        var lockFile: StoreLockFile?
     }
 
     private struct Pin {
         var count = 0
-        /// The file as this process hashed it last.
+        /// The file's stamp when this process last verified its digest.
         var verified: FileStamp?
     }
 
-    /// A store that is looked at and not changed, as another user's.
+    /// Opens a store for inspection only, such as that of another user.
     public init(reading folder: String) {
         self.folder = folder
-        limit = Self.usualLimit(folder)
+        limit = Self.defaultLimit(folder)
     }
 
-    private static func usualLimit(_ folder: String) -> Int { min(20_000_000_000, freeBytes(folder) / 10) }
+    private static func defaultLimit(_ folder: String) -> Int { min(20_000_000_000, freeBytes(folder) / 10) }
 
     /// Opens the store in `folder`, which is made when it is missing.
     ///
-    /// - Parameter limit: bytes; nil: 20 GB or a tenth of the free disk, the smaller (Commands.md).
+    /// - Parameter limit: the size limit in bytes. The default is 20 GB or a tenth of the free disk space,
+    ///   whichever is smaller (Commands.md).
     /// - Throws: `StoreError` when the folder cannot be made or written.
     public init(folder: String, limit: Int? = nil) throws {
         self.folder = folder
@@ -69,23 +70,25 @@ public final class BlobStore: Sendable {
                 atPath: folder + "/tasks", withIntermediateDirectories: true)
         } catch {
             throw StoreError(
-                "cannot create the cache folder \(folder): \(Self.words(errno)); choose another with `store`")
+                "cannot create the cache folder \(folder): \(Self.errorMessage(errno)); "
+                    + "choose another with `store`"
+            )
         }
         guard access(folder + "/tasks", W_OK) == 0 else {
             throw StoreError(
-                "cannot write to the cache folder \(folder): \(Self.words(errno)); choose "
+                "cannot write to the cache folder \(folder): \(Self.errorMessage(errno)); choose "
                     + "another with `store`")
         }
-        self.limit = limit ?? Self.usualLimit(folder)
+        self.limit = limit ?? Self.defaultLimit(folder)
     }
 
-    /// The blob under `key`, when it is there and whole.
+    /// Returns the blob for `key` if it exists and is intact.
     ///
-    /// - Parameter verify: hash the blob and compare; one that does not match is removed. A pinned one that
-    ///   this process hashed, and that nobody wrote since, is not hashed again.
+    /// - Parameter verify: checks the blob's digest, and removes the blob if it does not match. A pinned blob
+    ///   is not hashed again if this process has verified it and its file is unchanged.
     public func find(_ key: ContentHash, verify: Bool = true) -> Entry? {
         let path = path(of: key)
-        // O_NONBLOCK: a pipe in a blob's place is no reason to wait.
+        // O_NONBLOCK avoids hanging if the path is a named pipe.
         let file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
         guard file >= 0 else { return nil }
         defer { close(file) }
@@ -111,26 +114,27 @@ public final class BlobStore: Sendable {
         guard file >= 0 else {
             let remedy =
                 errno == EMFILE || errno == ENFILE
-                ? "allow one per task of the job (ulimit -Hn), and run it again"
-                : "run the job again to compute it anew"
-            throw StoreError("cannot read the cached result \(entry.path): \(Self.words(errno)); \(remedy)")
+                ? "raise the limit (ulimit -Hn) to one open file per task, and run the job again"
+                : "run the job again to recompute it"
+            throw StoreError(
+                "cannot read the cached result \(entry.path): \(Self.errorMessage(errno)); \(remedy)")
         }
         return file
     }
 
-    /// Keeps `key` from being forgotten until it is unpinned as often.
+    /// Protects a blob from eviction until a matching call of `unpin`.
     public func pin(_ key: ContentHash) {
         let isFirst = state.withLock { state in
-            if state.pinned.isEmpty { state.live = LiveMark(in: folder) }
+            if state.pinned.isEmpty { state.lockFile = StoreLockFile(in: folder) }
             state.pinned[key, default: Pin()].count += 1
             return state.pinned[key]?.count == 1
         }
-        // Other processes leave alone what was used since the mark, and this one may get to the blob much
+        // Other processes spare only files newer than our lock file, and we may not read this one until much
         // later.
         if isFirst { utimensat(AT_FDCWD, path(of: key), nil, 0) }
     }
 
-    /// Remembers that a pinned blob's file, as it is now, is what its digest says.
+    /// Records that a pinned blob's file currently matches its digest.
     func verified(_ key: ContentHash, _ file: Int32) {
         let stamp = FileStamp(marking: file)
         state.withLock { $0.pinned[key]?.verified = stamp }
@@ -141,23 +145,25 @@ public final class BlobStore: Sendable {
         state.withLock { state in
             guard let pin = state.pinned[key] else { return }
             if pin.count > 1 { state.pinned[key]?.count -= 1 } else { state.pinned[key] = nil }
-            if state.pinned.isEmpty { state.live = nil }
+            if state.pinned.isEmpty { state.lockFile = nil }
         }
     }
 
-    /// Takes one pin away and removes the blob: for what has no use beyond this process.
+    /// Unpins and removes a blob that has no use beyond this process.
     public func forget(_ key: ContentHash) {
         unpin(key)
         remove(key)
     }
 
-    /// Removes blobs that this process does not need, nor another that is at work here.
+    /// Removes these blobs, unless this or another active process needs them.
     public func removeUnused(_ keys: Set<ContentHash>) {
-        let (pinned, own) = state.withLock { (Set($0.pinned.keys), $0.live) }
-        let othersBegan = LiveMark.oldest(in: folder, besides: own) ?? .infinity
+        let (pinned, lockFile) = state.withLock { (Set($0.pinned.keys), $0.lockFile) }
+        let otherProcessesStart = StoreLockFile.oldest(in: folder, besides: lockFile) ?? .infinity
         for key in keys.subtracting(pinned) {
-            var facts = stat()
-            guard stat(path(of: key), &facts) == 0, facts.st_mtim.inSeconds < othersBegan else { continue }
+            var status = stat()
+            guard stat(path(of: key), &status) == 0, status.st_mtim.inSeconds < otherProcessesStart else {
+                continue
+            }
             remove(key)
         }
     }
@@ -166,9 +172,9 @@ public final class BlobStore: Sendable {
     public func remove(_ key: ContentHash) { unlink(path(of: key)) }
 
     private func head(of file: Int32, key: ContentHash, path: String) -> Entry? {
-        var (bytes, facts) = ([UInt8](repeating: 0, count: Entry.headBytes), stat())
+        var (bytes, status) = ([UInt8](repeating: 0, count: Entry.headBytes), stat())
         guard pread(file, &bytes, bytes.count, 0) == bytes.count, let head = BlobHead(bytes),
-            fstat(file, &facts) == 0, facts.st_size == head.length + Entry.headBytes
+            fstat(file, &status) == 0, status.st_size == head.length + Entry.headBytes
         else { return nil }
         return Entry(key: key, digest: head.digest, path: path, length: head.length, counters: head.counters)
     }
@@ -177,13 +183,13 @@ public final class BlobStore: Sendable {
         let hasher = ContentHasher()
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 20, alignment: 64)
         defer { buffer.deallocate() }
-        var place = 0
-        while place < entry.length {
-            let wanted = min(buffer.count, entry.length - place)
-            let found = pread(file, buffer.baseAddress!, wanted, off_t(Entry.headBytes + place))
+        var offset = 0
+        while offset < entry.length {
+            let wanted = min(buffer.count, entry.length - offset)
+            let found = pread(file, buffer.baseAddress!, wanted, off_t(Entry.headBytes + offset))
             guard found > 0 else { return nil }
             hasher.update(UnsafeRawBufferPointer(rebasing: buffer[..<found]))
-            place += found
+            offset += found
         }
         return hasher.finish()
     }
@@ -204,32 +210,32 @@ public final class BlobStore: Sendable {
             : code == EMFILE || code == ENFILE
                 ? "raise the limit (ulimit -n), or use fewer `threads`"
                 : "check the disk, or choose another folder with `store`"
-        return StoreError("cannot write the cached result \(path): \(Self.words(code)); \(remedy)")
+        return StoreError("cannot write the cached result \(path): \(Self.errorMessage(code)); \(remedy)")
     }
 
     /// Whether there is a store in `folder`.
     public static func exists(in folder: String) -> Bool { access(folder + "/tasks", F_OK) == 0 }
 
     static func freeBytes(_ folder: String) -> Int {
-        var facts = statvfs()
-        guard statvfs(folder, &facts) == 0 else { return 0 }
+        var status = statvfs()
+        guard statvfs(folder, &status) == 0 else { return 0 }
         return Int(
-            clamping: UInt64(facts.f_bavail).multipliedReportingOverflow(by: UInt64(facts.f_frsize))
+            clamping: UInt64(status.f_bavail).multipliedReportingOverflow(by: UInt64(status.f_frsize))
                 .partialValue)
     }
 
-    static func words(_ code: Int32) -> String { String(cString: strerror(code)) }
+    static func errorMessage(_ code: Int32) -> String { String(cString: strerror(code)) }
 }
 
 extension BlobStore {
-    private struct Listed {
+    private struct StoredFile {
         let path: String
         let key: ContentHash?
         let bytes: Int
         let lastUse: Double
     }
 
-    /// Counts what lies in the store.
+    /// Measures the disk usage of the store.
     public func usage() -> Usage {
         let all = list()
         let downloads = DownloadFolder(store: folder).bytes
@@ -238,23 +244,23 @@ extension BlobStore {
             downloadBytes: downloads)
     }
 
-    /// Forgets the blobs used longest ago until those that nobody needs fit in the limit, and temporary files
-    /// left by dead processes for over an hour. Pinned blobs are needed, and what other processes used since
-    /// they began to work here. Downloads get the room that the blobs leave.
+    /// Evicts the least recently used blobs until the unneeded ones fit the limit, and removes temporary
+    /// files older than an hour. A blob is needed if it is pinned, or if another active process may have used
+    /// it. Downloads get the space that the blobs leave.
     ///
-    /// - Parameter everything: forget all that nobody needs.
+    /// - Parameter everything: evicts all unneeded blobs and downloads.
     /// - Returns: bytes freed.
     @discardableResult
     public func collect(everything: Bool = false) -> Int {
-        let (pinned, own) = state.withLock { (Set($0.pinned.keys), $0.live) }
-        let othersBegan = LiveMark.oldest(in: folder, besides: own) ?? .infinity
+        let (pinned, lockFile) = state.withLock { (Set($0.pinned.keys), $0.lockFile) }
+        let otherProcessesStart = StoreLockFile.oldest(in: folder, besides: lockFile) ?? .infinity
         let now = Date().timeIntervalSince1970
-        var (free, kept, isFull) = (0, 0, false)
+        var (freedBytes, keptBytes, isFull) = (0, 0, false)
         for item in list().sorted(by: { $0.lastUse > $1.lastUse }) {
             if let key = item.key {
-                if pinned.contains(key) || item.lastUse >= othersBegan { continue }
-                if !everything && kept + item.bytes <= limit {
-                    kept += item.bytes
+                if pinned.contains(key) || item.lastUse >= otherProcessesStart { continue }
+                if !everything && keptBytes + item.bytes <= limit {
+                    keptBytes += item.bytes
                     continue
                 }
                 isFull = true
@@ -262,15 +268,16 @@ extension BlobStore {
                 continue
             }
             // Somebody may have begun to use it since it was listed.
-            var facts = stat()
-            guard stat(item.path, &facts) == 0, facts.st_mtim.inSeconds < now else { continue }
-            if unlink(item.path) == 0 { free += item.bytes }
+            var status = stat()
+            guard stat(item.path, &status) == 0, status.st_mtim.inSeconds < now else { continue }
+            if unlink(item.path) == 0 { freedBytes += item.bytes }
         }
-        // Another job of this process may come back to what it has read lately.
-        let lately = everything || pinned.isEmpty ? .infinity : now - 600
-        let room = everything || isFull ? 0 : limit - kept
-        return free
-            + DownloadFolder(store: folder).trim(to: { _ in room }, keepingSince: min(othersBegan, lately))
+        // Recent downloads are kept while another job of this process runs, as it may read them again.
+        let recentSince = everything || pinned.isEmpty ? .infinity : now - 600
+        let downloadLimit = everything || isFull ? 0 : limit - keptBytes
+        return freedBytes
+            + DownloadFolder(store: folder).trim(
+                to: { _ in downloadLimit }, keepingSince: min(otherProcessesStart, recentSince))
     }
 
     /// Removes all downloads, to make room for results.
@@ -280,27 +287,29 @@ extension BlobStore {
         DownloadFolder(store: folder).trim(to: { _ in 0 }, keepingSince: .infinity)
     }
 
-    /// Blobs and their temporary files; files of others, whom a slip of `store` brought here, are not ours
-    /// to remove.
-    private func list() -> [Listed] {
+    /// Lists blobs and their temporary files. Other files are skipped, so that a mistyped `store` folder
+    /// loses nothing.
+    private func list() -> [StoredFile] {
         let root = folder + "/tasks"
         let manager = FileManager.default
-        var found: [Listed] = []
+        var found: [StoredFile] = []
         // A folder that vanished while it was listed holds nothing.
-        for branch in ((try? manager.contentsOfDirectory(atPath: root)) ?? []).sorted() {
-            for name in ((try? manager.contentsOfDirectory(atPath: "\(root)/\(branch)")) ?? [])
+        for subfolder in ((try? manager.contentsOfDirectory(atPath: root)) ?? []).sorted() {
+            for name in ((try? manager.contentsOfDirectory(atPath: "\(root)/\(subfolder)")) ?? [])
                 .sorted()
             {
-                let path = "\(root)/\(branch)/\(name)"
-                var facts = stat()
-                guard stat(path, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else { continue }
+                let path = "\(root)/\(subfolder)/\(name)"
+                var status = stat()
+                guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { continue }
                 let stem =
                     name.hasPrefix(".") && name.hasSuffix(".part") ? name.dropFirst().prefix(64) : name[...]
-                guard ContentHash(hexadecimal: String(stem)) != nil, stem.hasPrefix(branch) else { continue }
+                guard ContentHash(hexadecimal: String(stem)) != nil, stem.hasPrefix(subfolder) else {
+                    continue
+                }
                 found.append(
-                    Listed(
-                        path: path, key: ContentHash(hexadecimal: name), bytes: Int(facts.st_size),
-                        lastUse: facts.st_mtim.inSeconds))
+                    StoredFile(
+                        path: path, key: ContentHash(hexadecimal: name), bytes: Int(status.st_size),
+                        lastUse: status.st_mtim.inSeconds))
             }
         }
         return found

@@ -1,6 +1,6 @@
 import CKernels
 
-/// BLAKE2b-256 (RFC 7693): what names tasks and proves blobs.
+/// A BLAKE2b-256 hash (RFC 7693), used as the key of a task and as the checksum of a blob.
 public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
     /// 32 bytes.
     public let bytes: [UInt8]
@@ -22,12 +22,12 @@ public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
 
     public init(of data: [UInt8]) { self = data.withUnsafeBytes { ContentHash(of: $0) } }
 
-    /// The hash of a message whose last block is in.
+    /// Extracts the hash from a finalised BLAKE2b state.
     init(ended message: arb_hash) {
         self.init(bytes: withUnsafeBytes(of: message.words) { Array($0.prefix(Self.byteCount)) })
     }
 
-    /// A name that nothing has: for blobs that are kept for a while and never found by content.
+    /// Returns a random key, for temporary blobs that are never looked up by content.
     public static func random() -> ContentHash {
         ContentHash(bytes: (0..<byteCount).map { _ in UInt8.random(in: 0 ... .max) })
     }
@@ -35,9 +35,9 @@ public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
     /// 64 hexadecimal digits.
     public var description: String {
         String(unsafeUninitializedCapacity: 2 * Self.byteCount) { text in
-            for place in text.indices.prefix(2 * Self.byteCount) {
-                let digit = place.isMultiple(of: 2) ? bytes[place / 2] >> 4 : bytes[place / 2] & 15
-                text[place] = digit + (digit < 10 ? 0x30 : 0x57)
+            for index in text.indices.prefix(2 * Self.byteCount) {
+                let digit = index.isMultiple(of: 2) ? bytes[index / 2] >> 4 : bytes[index / 2] & 15
+                text[index] = digit + (digit < 10 ? 0x30 : 0x57)
             }
             return 2 * Self.byteCount
         }
@@ -47,25 +47,25 @@ public struct ContentHash: Hashable, Sendable, CustomStringConvertible {
     public init?(hexadecimal text: some StringProtocol) {
         guard text.utf8.count == 2 * Self.byteCount else { return nil }
         var bytes = [UInt8](repeating: 0, count: Self.byteCount)
-        for (place, letter) in text.utf8.enumerated() {
+        for (index, letter) in text.utf8.enumerated() {
             let isDigit = (0x30...0x39).contains(letter)
             guard isDigit || (0x61...0x66).contains(letter | 0x20) else { return nil }
-            bytes[place / 2] = bytes[place / 2] << 4 | (isDigit ? letter - 0x30 : (letter | 0x20) - 0x57)
+            bytes[index / 2] = bytes[index / 2] << 4 | (isDigit ? letter - 0x30 : (letter | 0x20) - 0x57)
         }
         self.bytes = bytes
     }
 }
 
-/// BLAKE2b-256 over pieces, as they pass by. One thread at a time.
+/// Computes a BLAKE2b-256 hash incrementally. It is not thread-safe.
 public final class ContentHasher {
     private static let block = Int(ARB_HASH_BLOCK)
     private var message = arb_hash_begin(UInt32(ContentHash.byteCount))
-    /// Up to a block that may be the last one, which is hashed in another way.
+    /// Up to one block is held back, because the last block is hashed differently.
     private var rest: [UInt8] = []
 
     public init() {}
 
-    /// Takes the next piece.
+    /// Adds bytes to the hash.
     public func update(_ data: UnsafeRawBufferPointer) {
         let filling = data.prefix(Self.block - rest.count)
         rest.append(contentsOf: UnsafeRawBufferPointer(rebasing: filling))
@@ -78,7 +78,7 @@ public final class ContentHasher {
         rest.append(contentsOf: UnsafeRawBufferPointer(rebasing: more[(blocks * Self.block)...]))
     }
 
-    /// The hash; the hasher is used up.
+    /// Returns the hash. The hasher cannot be used afterwards.
     public func finish() -> ContentHash {
         arb_hash_end(&message, rest, rest.count)
         return ContentHash(ended: message)

@@ -2,17 +2,17 @@ import CISAL
 public import Foundation
 import Synchronization
 
-/// Pieces of servers' files in a store, as `downloads/ADDRESS/VERSION-OFFSET-LENGTH` with the first two
-/// hashed. A file holds the bytes, then a checksum for each chunk of them. Only their user can read them.
+/// A disk cache of byte ranges of remote files, stored as `downloads/URL/VERSION-OFFSET-LENGTH` with URL and
+/// version hashed. Each file holds the bytes and then a checksum per chunk, and only its owner can read it.
 public final class DownloadFolder: Sendable {
-    /// Bytes under one checksum.
+    /// The number of bytes that one checksum covers.
     public static let chunk = 16_384
 
-    /// One file of it.
+    /// One cached byte range.
     public struct Piece: Sendable {
-        /// Of the server's file.
+        /// The hashed version of the remote file.
         public let version: String
-        /// Where it lies in the server's file.
+        /// The byte range in the remote file.
         public let bytes: Range<Int>
         let path: String
 
@@ -27,26 +27,27 @@ public final class DownloadFolder: Sendable {
     }
 
     private let store: String
-    /// Bytes that may be written before the disk is looked at again.
+    /// The bytes that may be written before the free space is checked again.
     private let allowance = Mutex(0)
 
-    /// Nothing is made before the first piece.
+    /// Opens the cache in a blob store's folder. Nothing is created before the first write.
     public init(store: String) { self.store = store }
 
-    /// An address or a version as a part of a path.
+    /// Hashes a URL or a version into a path component.
     public static func name(_ text: String) -> String {
         String(ContentHash(of: Array(text.utf8)).description.prefix(32))
     }
 
-    /// What is kept of a file, in any version.
+    /// Returns the cached pieces of a remote file, in all versions.
     public func pieces(of address: String) -> [Piece] { Self.pieces(in: folder(of: address)) }
 
     private func folder(of address: String) -> String { "\(store)/downloads/\(Self.name(address))" }
 
     private static func pieces(in folder: String) -> [Piece] {
-        // Another user's pieces may hold anything.
-        var facts = stat()
-        guard lstat(folder, &facts) == 0, facts.st_mode & S_IFMT == S_IFDIR, facts.st_uid == geteuid() else {
+        // Another user's pieces cannot be trusted.
+        var status = stat()
+        guard lstat(folder, &status) == 0, status.st_mode & S_IFMT == S_IFDIR, status.st_uid == geteuid()
+        else {
             return []
         }
         return ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).compactMap {
@@ -54,9 +55,9 @@ public final class DownloadFolder: Sendable {
         }
     }
 
-    /// nil when the disk does not take it.
+    /// Stores a piece. Returns nil if it cannot be written.
     ///
-    /// - Parameter version: as `name` gives it.
+    /// - Parameter version: the version, hashed by `name`.
     public func write(_ data: Data, at offset: Int, of address: String, version: String) -> Piece? {
         let folder = folder(of: address)
         guard let piece = Piece("\(version)-\(offset)-\(data.count)", in: folder), makeRoom(for: data.count)
@@ -76,15 +77,16 @@ public final class DownloadFolder: Sendable {
         return isWhole ? piece : nil
     }
 
-    /// A running job may pass the store's limit. It leaves three quarters of the disk's room to results.
+    /// A running job may exceed the store's limit, but leaves three quarters of the free space to results:
+    /// pieces are trimmed to a fifth of it, and may then grow by a twentieth before the next check.
     private func makeRoom(for count: Int) -> Bool {
         allowance.withLock { allowance in
             if allowance < count {
                 if !BlobStore.exists(in: store), (try? BlobStore(folder: store)) == nil { return false }
                 let free = BlobStore.freeBytes(store)
-                // A job that fetches little does not wait for the list of all pieces.
+                // The first check skips eviction, so that a small job never has to list all pieces.
                 if allowance > 0 { trim(to: { (free + $0) / 5 }, keepingSince: .infinity) }
-                allowance = max(1, (BlobStore.freeBytes(store) - Self.reserve) / 20)
+                allowance = max(1, (BlobStore.freeBytes(store) - Self.minFreeBytes) / 20)
             }
             guard allowance >= count else { return false }
             allowance = max(1, allowance - count)
@@ -92,9 +94,9 @@ public final class DownloadFolder: Sendable {
         }
     }
 
-    private static let reserve = 256 << 20
+    private static let minFreeBytes = 256 << 20
 
-    // MARK: Tidying
+    // MARK: Eviction
 
     private var folders: [String] {
         ((try? FileManager.default.contentsOfDirectory(atPath: store + "/downloads")) ?? [])
@@ -103,18 +105,18 @@ public final class DownloadFolder: Sendable {
 
     private func list() -> [(piece: Piece, bytes: Int, lastUse: Double)] {
         folders.flatMap(Self.pieces).compactMap { piece in
-            var facts = stat()
-            return lstat(piece.path, &facts) == 0 ? (piece, Int(facts.st_size), facts.st_mtim.inSeconds) : nil
+            var status = stat()
+            return lstat(piece.path, &status) == 0
+                ? (piece, Int(status.st_size), status.st_mtim.inSeconds) : nil
         }
     }
 
     /// Bytes on the disk.
     var bytes: Int { list().reduce(0) { $0 + $1.bytes } }
 
-    /// Removes the pieces that were used longest ago.
+    /// Removes the least recently used pieces, and returns the bytes freed.
     ///
-    /// - Parameter limit: gets the bytes that there are.
-    /// - Returns: bytes freed.
+    /// - Parameter limit: computes the allowed size from the current size.
     @discardableResult
     func trim(to limit: (Int) -> Int, keepingSince time: Double) -> Int {
         let all = list()
@@ -132,7 +134,7 @@ public final class DownloadFolder: Sendable {
 extension DownloadFolder.Piece {
     /// Fills `target`; false when the piece is gone or damaged.
     ///
-    /// - Parameter offset: in the server's file.
+    /// - Parameter offset: the position in the remote file.
     public func read(into target: UnsafeMutableRawBufferPointer, at offset: Int) -> Bool {
         let file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard file >= 0 else { return false }
@@ -141,46 +143,49 @@ extension DownloadFolder.Piece {
         let chunk = DownloadFolder.chunk
         var done = 0
         while done < target.count {
-            let place = offset - bytes.lowerBound + done
-            let (inner, rest) = (place % chunk, target.count - done)
-            let isAligned = inner == 0 && rest >= chunk
-            let count = isAligned ? rest - rest % chunk : min(rest, chunk - inner)
+            let position = offset - bytes.lowerBound + done
+            let (offsetInChunk, rest) = (position % chunk, target.count - done)
+            let isAligned = offsetInChunk == 0 && rest >= chunk
+            let count = isAligned ? rest - rest % chunk : min(rest, chunk - offsetInChunk)
             let part = UnsafeMutableRawBufferPointer(rebasing: target[done..<done + count])
-            let isGood =
+            let isIntact =
                 isAligned
-                ? readChunks(of: file, into: part, at: place)
+                ? readChunks(of: file, into: part, at: position)
                 : withUnsafeTemporaryAllocation(
-                    byteCount: min(chunk, bytes.count - place + inner), alignment: 16
+                    byteCount: min(chunk, bytes.count - position + offsetInChunk), alignment: 16
                 ) { whole in
                     defer {
-                        part.copyMemory(from: UnsafeRawBufferPointer(rebasing: whole[inner..<inner + count]))
+                        part.copyMemory(
+                            from: UnsafeRawBufferPointer(
+                                rebasing: whole[offsetInChunk..<offsetInChunk + count]))
                     }
-                    return readChunks(of: file, into: whole, at: place - inner)
+                    return readChunks(of: file, into: whole, at: position - offsetInChunk)
                 }
-            guard isGood else { return false }
+            guard isIntact else { return false }
             done += count
         }
         return true
     }
 
-    /// Deletes it.
+    /// Deletes the piece's file.
     public func remove() { unlink(path) }
 
-    private func readChunks(of file: Int32, into target: UnsafeMutableRawBufferPointer, at place: Int) -> Bool
+    private func readChunks(of file: Int32, into target: UnsafeMutableRawBufferPointer, at position: Int)
+        -> Bool
     {
-        guard pread(file, target.baseAddress, target.count, place) == target.count else { return false }
-        let sums = checksums(of: UnsafeRawBufferPointer(target), at: place)
+        guard pread(file, target.baseAddress, target.count, position) == target.count else { return false }
+        let sums = checksums(of: UnsafeRawBufferPointer(target), at: position)
         var stored = [UInt32](repeating: 0, count: sums.count)
-        return pread(file, &stored, 4 * sums.count, bytes.count + place / DownloadFolder.chunk * 4) == 4
+        return pread(file, &stored, 4 * sums.count, bytes.count + position / DownloadFolder.chunk * 4) == 4
             * sums.count && stored == sums
     }
 
-    /// They start from version and place, so that the right bytes in a wrong place count as damage.
-    fileprivate func checksums(of data: UnsafeRawBufferPointer, at place: Int) -> [UInt32] {
+    /// The checksums are seeded with the version and offset, so that misplaced bytes count as damage.
+    fileprivate func checksums(of data: UnsafeRawBufferPointer, at position: Int) -> [UInt32] {
         let seed = UInt32(version.prefix(8), radix: 16) ?? 0
         return stride(from: 0, to: data.count, by: DownloadFolder.chunk).map {
             crc32_gzip_refl(
-                seed ^ UInt32(truncatingIfNeeded: bytes.lowerBound + place + $0),
+                seed ^ UInt32(truncatingIfNeeded: bytes.lowerBound + position + $0),
                 data.baseAddress?.advanced(by: $0).assumingMemoryBound(to: UInt8.self),
                 UInt64(min(DownloadFolder.chunk, data.count - $0)))
         }

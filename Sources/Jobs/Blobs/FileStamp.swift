@@ -1,27 +1,27 @@
 import Foundation
 
-/// A file as it was at a moment: who writes to it, or puts another one in its place, changes that.
+/// The inode, size and modification time of a file, which reveal whether it was changed or replaced.
 ///
-/// The kernel dates writes by its clock of some milliseconds a tick, so two of them may bear one date. A mark
-/// is a date to the nanosecond, which a later write does not get again.
+/// The kernel's timestamps advance in ticks of some milliseconds, so two writes may get the same one.
+/// `init(marking:)` therefore sets a time with nanosecond precision, which a later write does not repeat.
 struct FileStamp: Equatable {
     private let device: UInt64
-    private let number: UInt64
+    private let inode: UInt64
     private let bytes: Int64
     private let seconds: Int
     private let nanoseconds: Int
 
-    /// The file now; nil when it cannot be asked.
+    /// Reads the current stamp of a file. Returns nil if `fstat` fails.
     init?(of file: Int32) {
-        var facts = stat()
-        guard fstat(file, &facts) == 0 else { return nil }
-        (device, number) = (UInt64(facts.st_dev), UInt64(facts.st_ino))
+        var status = stat()
+        guard fstat(file, &status) == 0 else { return nil }
+        (device, inode) = (UInt64(status.st_dev), UInt64(status.st_ino))
         (bytes, seconds, nanoseconds) = (
-            Int64(facts.st_size), facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec
+            Int64(status.st_size), status.st_mtim.tv_sec, status.st_mtim.tv_nsec
         )
     }
 
-    /// Dates the file now, and remembers it so; nil when the file system keeps no such date, or refuses.
+    /// Sets the file's time to now and reads its stamp. Returns nil if that fails or loses precision.
     init?(marking file: Int32) {
         var now = timespec()
         clock_gettime(CLOCK_REALTIME, &now)

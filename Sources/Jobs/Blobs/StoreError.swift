@@ -1,4 +1,4 @@
-/// A failure of the store's disk, as a sentence: what failed, which file, what to do.
+/// A disk error of the blob store. Its message says what failed, in which file, and what to do.
 public struct StoreError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 

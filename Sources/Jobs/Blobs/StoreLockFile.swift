@@ -1,13 +1,13 @@
 import Foundation
 
-/// Tells other processes that one is at work with a store: a file in `STORE/live`, locked (flock(2)) as long
-/// as this object lives, so that the mark ends with its process, however that dies. What the process uses
-/// bears a later date than the mark, so whoever clears the store knows what to leave alone.
-final class LiveMark: Sendable {
+/// A lock file in `STORE/live` that tells other processes that a blob store is in use. The lock (flock(2))
+/// ends with this object or its process, however that dies. Blobs that the process uses are newer than the
+/// file, so eviction can spare them.
+final class StoreLockFile: Sendable {
     private let path: String
     private let file: Int32
 
-    /// nil when the disk takes no more files, or the file system knows no locks: then nobody is told.
+    /// Returns nil if the file cannot be created or locked. Other processes are then not informed.
     init?(in store: String) {
         mkdir(Self.folder(store), 0o755)
         path = "\(Self.folder(store))/\(getpid()).\(UInt32.random(in: 0 ... .max))"
@@ -23,37 +23,36 @@ final class LiveMark: Sendable {
         close(file)
     }
 
-    /// When the first of the processes at work with the store began, in seconds since 1970; nil when there is
-    /// none. Removes the marks of dead ones.
+    /// Returns the time of the oldest active lock file in seconds since 1970, or nil if there is none.
+    /// Removes the lock files of dead processes.
     ///
-    /// - Parameter own: the caller's own mark, which does not count.
-    static func oldest(in store: String, besides own: LiveMark?) -> Double? {
+    /// - Parameter excluded: the caller's lock file, which does not count.
+    static func oldest(in store: String, besides excluded: StoreLockFile?) -> Double? {
         let root = folder(store)
         let names = (try? FileManager.default.contentsOfDirectory(atPath: root)) ?? []
         var dates: [Double] = []
-        for name in names where own?.path != "\(root)/\(name)" {
-            // For writing: network drives lock no file that is only read.
+        for name in names where excluded?.path != "\(root)/\(name)" {
+            // Network file systems lock only files that are open for writing.
             let file = open("\(root)/\(name)", O_RDWR | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC)
             guard file >= 0 else { continue }
             defer { close(file) }
-            var facts = stat()
-            guard fstat(file, &facts) == 0, facts.st_mode & S_IFMT == S_IFREG else { continue }
+            var status = stat()
+            guard fstat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { continue }
             if flock(file, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK {
-                dates.append(facts.st_mtim.inSeconds)
-            } else if Date().timeIntervalSince1970 - facts.st_mtim.inSeconds > youth {
+                dates.append(status.st_mtim.inSeconds)
+            } else if Date().timeIntervalSince1970 - status.st_mtim.inSeconds > graceSeconds {
                 unlink("\(root)/\(name)")
             }
         }
         return dates.min()
     }
 
-    /// Seconds in which a mark that is not locked yet may become so.
-    private static let youth = 10.0
+    /// An unlocked file is kept for this long, because its process may be about to lock it.
+    private static let graceSeconds = 10.0
 
     private static func folder(_ store: String) -> String { store + "/live" }
 }
 
 extension timespec {
-    /// As a number of seconds.
     var inSeconds: Double { Double(tv_sec) + Double(tv_nsec) / 1e9 }
 }

@@ -1,7 +1,7 @@
-/// What was counted while a task was rendered. Counters depend on the state of caches, so they are stored
-/// and sent with a blob, but are not part of its digest.
+/// The I/O and CPU counters of a rendered task. They depend on the state of caches, so they are stored and
+/// sent with the task's blob, but are not part of its digest.
 public struct TaskCounters: Codable, Hashable, Sendable {
-    /// The largest `runTag` that a blob's head holds.
+    /// The largest `runTag` that fits into a blob's header.
     public static let maxRunTag: UInt32 = 1 << 24 - 1
 
     /// The compressed bytes that were read from sources.
@@ -21,12 +21,12 @@ public struct TaskCounters: Codable, Hashable, Sendable {
         (self.bytesRead, self.assumedNodata, self.runTag) = (bytesRead, assumedNodata, runTag)
     }
 
-    /// Returns a hash by which a server or a node is found among those of a plan, or 0 for the empty name.
+    /// Returns a one-byte hash that identifies a server or node within a plan, or 0 for the empty name.
     public static func tag(ofSource name: String) -> UInt8 {
         name.isEmpty ? 0 : max(1, ContentHash(of: Array(name.utf8)).bytes[0])
     }
 
-    /// The bits of each counter in a head. A time has five bits of exponent and six of fraction.
+    /// The bit width of each counter in the header. A time has five bits of exponent and six of fraction.
     private static let widths = [40, 34, 24, 11, 11, 8]
 
     init(bits: UInt128) {
@@ -40,7 +40,7 @@ public struct TaskCounters: Codable, Hashable, Sendable {
         (cpuMilliseconds, waitMilliseconds, sourceTag) = (time(fields[3]), time(fields[4]), UInt8(fields[5]))
     }
 
-    /// The counters as a head stores them. Times lose up to 1.6 %, and numbers that are too large are capped.
+    /// The counters packed for a blob's header. Times lose up to 1.6 %, and oversized numbers are capped.
     var bits: UInt128 {
         func code(_ time: Int) -> Int {
             let shift = max(0, Int.bitWidth - time.leadingZeroBitCount - 7)
