@@ -1,38 +1,40 @@
-import Mosaic
-import Raster
+import Plans
+import Requests
+import Tables
 
-/// The cells that `by` and `columns` add to the rows of a table.
+/// Formats the extra cells of a zonal statistics row: the class by which the `by` option groups pixels, and
+/// the values that the `columns` option requests, such as the area.
 struct AreaCells {
     private let by: String?
     private let columns: [AreaColumn]
-    /// Those of the classes, where the model has any.
+    /// The class names by value, if the model defines any.
     private let names: [Double: String]
-    private var seen: Set<Double> = []
+    private var seenClasses: Set<Double> = []
 
     init(_ plan: MosaicPlan) {
         (by, columns) = (plan.rules.areas?.by, plan.rules.areas?.columns ?? [])
-        let classes = plan.indices.first { $0.name == plan.rules.areas?.by }?.classes ?? []
+        let classes = plan.variables.first { $0.name == plan.rules.areas?.by }?.classes ?? []
         names = classes.reduce(into: [:]) { $0[Double($1.value)] = $1.name }
     }
 
     var titles: [String] {
-        let own = columns.map(\.rawValue)
-        guard let by else { return own }
-        return [(FieldTables.columns + own).contains(by) ? by + "_1" : by] + own
+        let requested = columns.map(\.rawValue)
+        guard let by else { return requested }
+        return [(FieldTables.columns + requested).contains(by) ? by + "_1" : by] + requested
             + (names.isEmpty ? [] : [by + "_name"])
     }
 
     /// - Parameter key: the row's class.
-    /// - Throws: `EngineError` where the values of `by` are no classes.
+    /// - Throws: `EngineError` if the `by` layer has non-integer, too large or too many values.
     mutating func cells(of sum: FieldSum, _ key: Double?) throws -> [UInt8] {
         var text: [UInt8] = []
         if let by, let key, abs(key) > 0x1p24 { throw EngineError(PixelCheck.longCodes(in: by)) }
-        if let by, let key, seen.insert(key).inserted,
-            key != key.rounded() || seen.count > AreaRules.maxClasses
+        if let by, let key, seenClasses.insert(key).inserted,
+            key != key.rounded() || seenClasses.count > AreaRules.maxClasses
         {
             throw EngineError(
-                "`by` takes up to \(AreaRules.maxClasses) whole values, and \(by) has "
-                    + (key == key.rounded() ? "more" : "\(Float(key))")
+                "`by` takes up to \(AreaRules.maxClasses) distinct integer values, but \(by) has "
+                    + (key == key.rounded() ? "more than that" : "the value \(Float(key))")
                     + "; make classes with conditions, such as (x > 0.3) + (x > 0.6)")
         }
         if by != nil { TableCell.put(key ?? .nan, &text) }

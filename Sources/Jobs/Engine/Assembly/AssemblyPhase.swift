@@ -1,55 +1,60 @@
+import Basics
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Projection
+import Requests
 import Synchronization
+import Writers
 
-/// The second phase of a job: blobs become COGs and PNGs. Blocks are copied as they are; PNG strips are
-/// compressed by all threads and written in order.
+/// The second phase of a job, which turns task results (blobs) into COG and PNG files. COG blocks are copied
+/// unchanged. PNG strips are compressed by all threads and written in order.
 ///
-/// The outputs of a series are written in rounds, so that open files and buffers do not grow with the dates.
+/// A time series is written in rounds of a few outputs, which bounds the open files and buffers.
 final class AssemblyPhase: Sendable {
     private let stop: @Sendable () -> Bool
     private let written = Atomic<Int>(0)
     private let expected = Atomic<Int>(0)
     private let state = Mutex(State())
-    /// COGs that are written before the phase's own threads begin.
-    private let early = DispatchGroup()
+    /// Tracks the threads that write COGs while rendering is still in progress.
+    private let earlyWriters = DispatchGroup()
 
     private struct State {
         var drafts: [Draft] = []
-        /// The drafts of the round at hand, with their files.
+        /// The outputs of the current round, with their open files.
         var round: [(draft: Draft, files: DraftFiles)] = []
-        /// Drafts before this one are in the round or through.
-        var opened = 0
-        /// Those of the round whose COG is begun.
-        var begun = 0
-        /// By the name of their output.
+        /// The index of the first draft that no round has taken yet.
+        var nextDraft = 0
+        /// The number of outputs in the current round whose COG has been started.
+        var startedCogs = 0
+        /// The finished files, keyed by output name.
         var cogs: [String: WrittenFile] = [:]
         var pngs: [String: WrittenFile] = [:]
-        /// Of the clip, where a mosaic has parts without a task.
+        /// Counts the pixels inside the clip in grid cells that have no task.
         var clip: ClippedPixels?
-        /// Of a job that makes tables; then there are no drafts.
+        /// The tables of a zonal statistics job, which has no drafts.
         var tables: FieldTables?
         var failed: (any Error)?
     }
 
-    /// An index's files while they are written.
+    /// An output whose files are not finished yet.
     private struct Draft: Sendable {
-        /// Named as its files are.
-        let index: SpectralIndex
+        /// The output, whose name is the base name of its files.
+        let index: OutputLayer
         let part: RenderedPart
-        /// The index's number in the part.
+        /// The output's position in the part.
         let number: Int
         let totals: (counts: ReasonCounts, statistics: PixelStatistics)
         let hasCog: Bool
         let hasPng: Bool
 
-        /// Among the mosaics of many periods an empty one would pass for data; the only one of a job says by
-        /// its pixels that there is nothing.
-        var isLeftOut: Bool { part.job.plan.periods != nil && totals.counts[.valid] == 0 }
+        /// Empty mosaics of a time series are omitted, because their files would suggest data. A job's only
+        /// mosaic is written even if it is empty.
+        var isLeftOut: Bool { period != nil && totals.counts[.valid] == 0 }
 
-        /// The index's own name, whatever the period.
-        var band: SpectralIndex { part.job.plan.indices[number] }
+        /// The output as the plan names it, without the period.
+        var band: OutputLayer { part.job.plan.indices[number].variable }
+
+        var period: MosaicPeriod? { part.job.plan.period(of: index) }
     }
 
     private struct DraftFiles: Sendable {
@@ -60,21 +65,21 @@ final class AssemblyPhase: Sendable {
         let blobs: TaskBlobs.Files
     }
 
-    /// Files that a round keeps open, unless a few mosaics need more.
-    private static let maxOpen = 400
+    /// The maximum number of open files in a round. It is exceeded if a few mosaics alone need more.
+    private static let maxOpenFiles = 400
 
-    /// - Parameter stop: asked often; true ends the phase with `JobCancelled`.
+    /// - Parameter stop: is polled often, and returns true to abort with `JobCancelled`.
     init(stop: @escaping @Sendable () -> Bool) { self.stop = stop }
 
-    /// Output bytes written so far, and about how many there will be.
+    /// The output bytes written so far, and the estimated total.
     var progress: (written: Int, expected: Int) {
         (written.load(ordering: .relaxed), expected.load(ordering: .relaxed))
     }
 
-    /// Takes a part's indices, and begins their files in `folder`, unpublished, if the first round has room.
+    /// Queues a part's outputs, and creates temporary files for as many as fit in the first round.
     ///
     /// - Parameter partition: limits the files that are written.
-    /// - Throws: a sentence when the disk has no room for them.
+    /// - Throws: `EngineError` if the disk has too little free space.
     func add(_ part: RenderedPart, only partition: OutputPartition? = nil, into folder: OutputFolder) throws {
         if let tables = state.withLock({ $0.tables }) { return tables.add(part) }
         let indices = partition?.indices ?? part.job.plan.indices.indices
@@ -83,11 +88,11 @@ final class AssemblyPhase: Sendable {
         )
         let bytes = Self.bytes(of: part, indices, cog: hasCog, png: hasPng)
         let (written, expected) = progress
-        try folder.checkRoom(for: bytes + max(0, expected - written) + (1 << 20))
+        try folder.checkFreeSpace(for: bytes + max(0, expected - written) + (1 << 20))
         self.expected.add(bytes, ordering: .relaxed)
-        let rest = try pixelsWithoutTask(in: part.blobs)
+        let uncoveredPixels = try pixelsWithoutTask(in: part.blobs)
         for (number, index) in part.job.plan.outputs.enumerated() where indices.contains(number) {
-            let totals = part.blobs.totals(of: number, rest: rest)
+            let totals = part.blobs.totals(of: number, rest: uncoveredPixels)
             state.withLock {
                 $0.drafts.append(
                     Draft(
@@ -98,7 +103,7 @@ final class AssemblyPhase: Sendable {
         try fillRound(in: folder)
     }
 
-    /// Begins the files of the drafts that wait, as far as the round has room.
+    /// Creates the files of queued outputs until the round is full.
     private func fillRound(in folder: OutputFolder) throws {
         while let draft = state.withLock({ Self.next(&$0) }) {
             guard !draft.isLeftOut else { continue }
@@ -108,24 +113,27 @@ final class AssemblyPhase: Sendable {
     }
 
     private static func next(_ state: inout State) -> Draft? {
-        guard state.opened < state.drafts.count else { return nil }
-        let draft = state.drafts[state.opened]
-        let open = state.round.reduce(0) { $0 + 3 + $1.draft.part.results.count }
+        guard state.nextDraft < state.drafts.count else { return nil }
+        let draft = state.drafts[state.nextDraft]
+        // An output needs three files (COG, PNG and spool file), and the blob of each task.
+        let openFiles = state.round.reduce(0) { $0 + 3 + $1.draft.part.results.count }
         // Each thread needs a COG to write, also where mosaics are large.
-        let hasRoom = open + 3 + draft.part.results.count <= maxOpen || state.round.count < 8
-        guard hasRoom || state.round.last?.draft.part.blobs === draft.part.blobs else { return nil }
-        state.opened += 1
+        let hasRoom = openFiles + 3 + draft.part.results.count <= maxOpenFiles || state.round.count < 8
+        // The outputs of one mosaic share its open blobs, but a function may have thousands.
+        let sharesBlobs = state.round.last?.draft.part.blobs === draft.part.blobs
+        guard hasRoom || sharesBlobs && state.round.count < maxOpenFiles / 3 else { return nil }
+        state.nextDraft += 1
         return draft
     }
 
-    /// Begins the tables of a job that has fields; does nothing for another one.
+    /// Creates the tables if the job computes zonal statistics.
     func beginTables(of plan: MosaicPlan, in folder: OutputFolder) throws {
         guard let fields = plan.fields else { return }
         let tables = try FieldTables(of: plan, fields, in: folder)
         state.withLock { $0.tables = tables }
     }
 
-    /// Pixels that belong to a mosaic and to none of its tasks.
+    /// Counts the pixels of a mosaic that no task covers.
     private func pixelsWithoutTask(in blobs: TaskBlobs) throws -> Int {
         let (plan, cells) = (blobs.plan, blobs.emptyCells)
         guard let text = plan.rules.clip, !cells.isEmpty else { return cells.reduce(0) { $0 + $1.count } }
@@ -133,7 +141,7 @@ final class AssemblyPhase: Sendable {
         let clip = try state.withLock { $0.clip } ?? ClippedPixels(keptBy: text, on: plan.grid)
         state.withLock { $0.clip = clip }
         return try cells.reduce(0) { sum, cell in
-            try goOn()
+            try checkCancellation()
             return sum + (try clip.count(in: cell))
         }
     }
@@ -152,7 +160,7 @@ final class AssemblyPhase: Sendable {
             cog: cog, png: png, spool: try SpoolFile(in: folder.path), strips: strips, blobs: blobs)
     }
 
-    /// Bytes that the outputs take at most: the blocks and, uncompressed, the palette planes.
+    /// Returns an upper bound of the outputs' size: the COG blocks plus the uncompressed PNG pixels.
     private static func bytes(of part: RenderedPart, _ indices: Range<Int>, cog: Bool, png: Bool) -> Int {
         part.results.reduce(0) { total, result in
             result.blob.layers[indices].reduce(total) { sum, layer in
@@ -162,13 +170,13 @@ final class AssemblyPhase: Sendable {
         }
     }
 
-    /// Writes the COGs of what was added so far, on a thread of its own; `finish` throws what goes wrong.
+    /// Starts writing the COGs of the parts added so far on a new thread. `finish` throws any error.
     func beginCogs() {
-        Workers.start("writer", in: early) { [self] in writeCogs() }
+        Workers.start("writer", in: earlyWriters) { [self] in writeCogs() }
     }
 
     /// Waits for the threads of `beginCogs`.
-    func waitForCogs() { early.wait() }
+    func waitForCogs() { earlyWriters.wait() }
 
     /// Writes COGs until none is left.
     private func writeCogs() {
@@ -177,16 +185,16 @@ final class AssemblyPhase: Sendable {
                 let cog = try writeCog(draft, files)
                 state.withLock { $0.cogs[draft.index.name] = cog }
             } catch {
-                give(up: error)
+                fail(with: error)
             }
         }
     }
 
-    /// Ends the phase.
+    /// Aborts the phase.
     ///
-    /// - Returns: what `finish` throws: the first reason of all.
+    /// - Returns: the first error that occurred, which `finish` throws.
     @discardableResult
-    func give(up reason: any Error) -> any Error {
+    func fail(with reason: any Error) -> any Error {
         state.withLock { state in
             let first = state.failed ?? reason
             state.failed = first
@@ -194,36 +202,36 @@ final class AssemblyPhase: Sendable {
         }
     }
 
-    /// Whether the phase ended before its time.
+    /// Whether the phase was aborted.
     var hasFailed: Bool { state.withLock { $0.failed != nil } }
 
     private func takeCog() -> (draft: Draft, files: DraftFiles)? {
         state.withLock { state in
-            guard state.failed == nil, state.begun < state.round.count else { return nil }
-            defer { state.begun += 1 }
-            return state.round[state.begun]
+            guard state.failed == nil, state.startedCogs < state.round.count else { return nil }
+            defer { state.startedCogs += 1 }
+            return state.round[state.startedCogs]
         }
     }
 
-    /// Writes what is left on `threads` threads.
+    /// Writes the remaining files on `threads` threads.
     ///
-    /// - Throws: a sentence when the disk is full or a blob is gone; `JobCancelled`.
-    func finish(in folder: OutputFolder, threads: Int) throws -> [IndexProduct] {
+    /// - Throws: an error when the disk is full or a blob is gone; `JobCancelled`.
+    func finish(in folder: OutputFolder, threads: Int) throws -> [WrittenOutput] {
         if let tables = state.withLock({ $0.tables }) {
-            return try tables.finish(threads: threads, goOn: goOn)
+            return try tables.finish(threads: threads, checkCancellation: checkCancellation)
         }
         repeat {
             try fillRound(in: folder)
             try finishRound(threads: threads)
-        } while state.withLock({ $0.opened < $0.drafts.count })
+        } while state.withLock({ $0.nextDraft < $0.drafts.count })
         return state.withLock { state in
             state.drafts.map { draft in
                 let cog = state.cogs[draft.index.name]
                 precondition(
                     (cog == nil) == (draft.isLeftOut || !draft.hasCog), "\(draft.index.name) has no COG")
-                return IndexProduct(
-                    index: draft.index, band: draft.band.name, period: draft.part.job.plan.period,
-                    scenes: draft.part.job.plan.scenes, counts: draft.totals.counts,
+                return WrittenOutput(
+                    index: draft.index, band: draft.band.name, period: draft.period,
+                    scenes: draft.part.job.plan.scenes(of: draft.index), counts: draft.totals.counts,
                     statistics: draft.totals.statistics, cog: cog, png: state.pngs[draft.index.name])
             }
         }
@@ -231,35 +239,35 @@ final class AssemblyPhase: Sendable {
 
     private func finishRound(threads: Int) throws {
         let round = state.withLock { $0.round }
-        // A COG is one thread's work, so all of them come first; whoever finds none left makes strips.
+        // Only one thread can write each COG, so COGs come first. Idle threads then compress PNG strips.
         try Workers.run(max(1, threads)) { [self] _ in
             writeCogs()
             do {
                 for (_, files) in round {
-                    try goOn()
+                    try checkCancellation()
                     try files.strips?.work { [self] in try advance($0) }
                 }
             } catch {
-                give(up: error)
+                fail(with: error)
             }
         }
         waitForCogs()
-        try goOn()
+        try checkCancellation()
         for (draft, files) in round {
             let png = try files.png?.seal()
             state.withLock { $0.pngs[draft.index.name] = png }
         }
-        state.withLock { ($0.round, $0.begun) = ([], 0) }
+        state.withLock { ($0.round, $0.startedCogs) = ([], 0) }
     }
 
-    /// - Throws: `JobCancelled` when the job is to stop; what went wrong on another thread.
-    func goOn() throws {
+    /// - Throws: `JobCancelled` if the job was cancelled, or the error of another thread.
+    func checkCancellation() throws {
         if let failed = state.withLock({ $0.failed }) { throw failed }
         if stop() { throw JobCancelled() }
     }
 
     private func advance(_ bytes: Int) throws {
-        try goOn()
+        try checkCancellation()
         written.add(bytes, ordering: .relaxed)
     }
 
@@ -272,9 +280,10 @@ final class AssemblyPhase: Sendable {
             ? topLevels(draft, files, as: ColourBlockCoder.self)
             : topLevels(draft, files, as: FloatBlockCoder.self)
         var image = CogImage(
-            grid: plan.grid, bandName: draft.band.name, items: ProductMetadata.items(plan, draft.band),
+            grid: plan.grid, bandName: draft.band.name,
+            items: ProductMetadata.items(plan, draft.band, in: draft.period),
             statistics: draft.totals.statistics, isTrueColour: isTrueColour,
-            time: plan.period == nil ? nil : ProductMetadata.times(of: plan.scenes, in: plan.period).first)
+            time: draft.period.flatMap { ProductMetadata.times(of: plan.scenes, in: $0).first })
         image.colours = ColourScale(draft.band)
         try CogWriter.write(image, to: cog.writer) { level, row, column in
             level < blobs.levelCount
@@ -288,10 +297,10 @@ final class AssemblyPhase: Sendable {
         return try cog.seal()
     }
 
-    /// The blocks of the levels that no task holds whole.
+    /// Builds the overview levels whose blocks span several tasks.
     private func topLevels<Coder: BlockCoder>(
         _ draft: Draft, _ files: DraftFiles, as coder: Coder.Type
-    ) throws -> [LevelBlock: BlockPlace] {
+    ) throws -> [LevelBlock: BlockLocation] {
         let (grid, blobs) = (draft.part.job.plan.grid, draft.part.blobs)
         let layout = CogLayout(columns: grid.columns, rows: grid.rows)
         let remnants = blobs.prefetchRemnants(index: draft.number)
@@ -300,7 +309,7 @@ final class AssemblyPhase: Sendable {
             spool: files.spool
         ) {
             [self] column, row, target in
-            try goOn()
+            try checkCancellation()
             return try blobs.remnant(
                 index: draft.number, column: column, row: row, from: remnants, into: target
             ).map {

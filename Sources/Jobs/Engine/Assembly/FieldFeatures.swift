@@ -1,11 +1,12 @@
+import Basics
 public import Foundation
-public import Mosaic
-import Raster
+public import Plans
+import Projection
 
-/// The fields of a plan as GeoJSON (RFC 7946), for maps: in longitude and latitude, in the order of a table's
-/// rows.
+/// Exports the fields of a zonal statistics plan as GeoJSON (RFC 7946) for the web map, in longitude and
+/// latitude and in the order of the table's rows.
 public enum FieldFeatures {
-    /// - Throws: a sentence when PROJ knows no way from the plan's grid to longitude and latitude.
+    /// - Throws: `RasterError` if PROJ cannot transform the plan's CRS to longitude and latitude.
     public static func geoJSON(of plan: MosaicPlan) throws -> Data {
         let transform = try CoordinateTransform(from: plan.grid.crs, to: .wgs84)
         let fields = plan.fields.map { fields in
@@ -19,39 +20,39 @@ public enum FieldFeatures {
         return try JSONEncoder().encode(Collection(features: fields ?? []))
     }
 
-    private typealias Place = [Double]
+    private typealias Position = [Double]
 
-    /// Polygons with their outer rings first; what has no place on the Earth is left out.
+    /// Returns a field's polygons, outer rings first. Rings that cannot be transformed are omitted.
     private static func polygons(
         of field: Int, in fields: FieldOutlines, on grid: Grid, by transform: CoordinateTransform
-    ) -> [[[Place]]] {
-        let rings: [FieldOutlines.Ring] = fields.withCorners(of: field) { x, y, ends in
+    ) -> [[[Position]]] {
+        let rings: [FieldOutlines.Ring] = fields.withVertices(of: field) { x, y, ends in
             var begin = 0
             return ends.map { end in
                 defer { begin = Int(end) }
-                let corners = begin..<Int(end)
-                return FieldOutlines.Ring(x: corners.map { x[$0] }, y: corners.map { y[$0] })
+                let vertices = begin..<Int(end)
+                return FieldOutlines.Ring(x: vertices.map { x[$0] }, y: vertices.map { y[$0] })
             }
         }
-        // Holes run in the other direction than the ring around them.
+        // A hole has the opposite winding order to its outer ring.
         let isOuter = rings.map { ($0.signedArea < 0) == ((rings.first?.signedArea ?? 0) < 0) }
-        var polygons: [[[Place]]] = []
+        var polygons: [[[Position]]] = []
         for number in rings.indices {
             var x = rings[number].x.map { grid.originX + $0 * grid.pixelWidth }
             var y = rings[number].y.map { grid.originY - $0 * grid.pixelHeight }
             transform.transform(x: &x, y: &y)
-            let places = zip(x, y).map { [rounded($0), rounded($1)] }
-            guard !places.joined().contains(where: \.isNaN) else { continue }
+            let positions = zip(x, y).map { [rounded($0), rounded($1)] }
+            guard !positions.joined().contains(where: \.isNaN) else { continue }
             if isOuter[number] {
-                polygons.append([places])
+                polygons.append([positions])
             } else if !polygons.isEmpty {
-                polygons[polygons.count - 1].append(places)
+                polygons[polygons.count - 1].append(positions)
             }
         }
         return polygons
     }
 
-    /// To a centimetre.
+    /// Rounds degrees to about a centimetre.
     private static func rounded(_ degrees: Double) -> Double { (degrees * 1e7).rounded() / 1e7 }
 
     private struct Collection: Encodable {
@@ -68,6 +69,6 @@ public enum FieldFeatures {
 
     private struct Geometry: Encodable {
         let type = "MultiPolygon"
-        let coordinates: [[[Place]]]
+        let coordinates: [[[Position]]]
     }
 }

@@ -1,6 +1,6 @@
 import Blobs
-import Raster
 import Synchronization
+import Writers
 
 /// The name, size and digest of a finished file.
 public struct WrittenFile: Codable, Hashable, Sendable {
@@ -18,13 +18,13 @@ public struct WrittenFile: Codable, Hashable, Sendable {
     }
 }
 
-/// An output on its way: hashed while it is written, so that each byte is touched once (Outputs.md).
+/// An output file that is hashed while it is written, so that each byte is touched once (Outputs.md).
 final class HashedOutput: Sendable {
     let writer: OutputWriter
     private let name: String
     private let hasher: RunningHash
 
-    /// - Parameter file: empty; its descriptor becomes the output's.
+    /// - Parameter file: an empty file, whose descriptor this object closes.
     init(_ file: OutputFile, name: String, bypassingCache: Bool) {
         self.name = name
         let hasher = RunningHash()
@@ -32,7 +32,7 @@ final class HashedOutput: Sendable {
         writer = OutputWriter(file, bypassingCache: bypassingCache) { hasher.update($0) }
     }
 
-    /// Brings what was written to the disk.
+    /// Flushes the file to disk and returns its size and digest.
     ///
     /// - Throws: `RasterError` when the disk is full or fails.
     func seal() throws -> WrittenFile {
@@ -43,8 +43,8 @@ final class HashedOutput: Sendable {
 
 /// A hash that the writer's thread and the one that ends the file share.
 private final class RunningHash: Sendable {
-    /// `@unchecked` stands for the lock around it. It keeps no byte that it is shown, which the compiler
-    /// cannot see.
+    /// `@unchecked` is safe, because a lock guards the hasher and the hasher retains none of the buffers
+    /// passed to it, which the compiler cannot verify.
     private struct Guarded: @unchecked Sendable { let hasher = ContentHasher() }
 
     private let state = Mutex(Guarded())

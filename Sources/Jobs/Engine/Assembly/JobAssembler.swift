@@ -1,12 +1,16 @@
+import Basics
 public import Blobs
-import Mosaic
-import Raster
+import Formats
+import Plans
+public import Platform
+import Render
+import Requests
 
 /// Turns the results of a job's tasks into its files and its summary (Outputs.md, From blobs to files).
 /// Every process that assembles the same results writes the same bytes.
 ///
-/// An assembler is used once. The output folder is locked as
-/// long as the assembler exists, and unpublished files are removed with it.
+/// An assembler is used once. It locks the output folder as long as it exists, and unpublished files are
+/// removed with it.
 public final class JobAssembler {
     let need: MemoryNeed
     let threads: Int
@@ -19,14 +23,13 @@ public final class JobAssembler {
     /// The keys of the blobs that represent failed tasks.
     private var placeholders: [ContentHash] = []
 
-    /// The files of a job in the order of their making, and its summary. Only `provenance.json` differs
-    /// between runs.
+    /// A job's files in the order of writing, and its summary. Only `provenance.json` differs between runs.
     public typealias Outputs = (files: [WrittenFile], summary: JobSummary)
 
     /// - Parameters:
     ///   - output: the folder that gets the files; made when it is missing.
-    ///   - bypassingCache: the large outputs are not read again soon.
-    ///   - stop: asked often; true ends with `JobCancelled`.
+    ///   - bypassingCache: keeps large outputs out of the page cache, as they are not read again soon.
+    ///   - stop: is polled often, and returns true to abort with `JobCancelled`.
     /// - Throws: `EngineError` if the memory is too small or the folder cannot be written.
     public init(
         job: RenderPlan, store: BlobStore, limits: MachineLimits, into output: String,
@@ -45,9 +48,9 @@ public final class JobAssembler {
     /// Fails before any rendering if the outputs would replace an input, or cannot fit on the disk.
     func checkFolder(keeping inputs: [String]) throws {
         try folder.check(job.outputNames, keeping: job.filesRead + inputs)
-        do { try folder.checkRoom(for: TaskEstimate.minOutputBytes(of: job)) } catch {
+        do { try folder.checkFreeSpace(for: TaskEstimate.minOutputBytes(of: job)) } catch {
             guard store.removeDownloads() > 0 else { throw error }
-            try folder.checkRoom(for: TaskEstimate.minOutputBytes(of: job))
+            try folder.checkFreeSpace(for: TaskEstimate.minOutputBytes(of: job))
         }
     }
 
@@ -64,7 +67,7 @@ public final class JobAssembler {
     func finish(_ run: RunFacts) throws -> Outputs {
         let products = try writeProducts()
         let mosaics = parts.map {
-            SideFiles.MosaicTasks(job: $0.job, numbers: $0.tasks, facts: $0.results.map(\.facts))
+            SidecarWriter.MosaicTasks(job: $0.job, numbers: $0.tasks, facts: $0.results.map(\.facts))
         }
         return try publish(products, try writeOverlays(products) + writeProvenanceRasters(), mosaics, run)
     }
@@ -72,7 +75,7 @@ public final class JobAssembler {
     /// Writes and publishes all outputs from the results in the store.
     ///
     /// - Parameter givenUp: the tasks that failed, and why. Their pixels are marked `readFailed`.
-    /// - Throws: `MissingBlobs` when blobs are not in the store; a sentence when the disk is full or fails.
+    /// - Throws: `MissingBlobs` when blobs are not in the store; an error when the disk is full or fails.
     public func assemble(givenUp: [Int: String] = [:], _ run: RunFacts = RunFacts()) throws -> Outputs {
         let results = try results(of: Array(job.keys.indices), givenUp: givenUp, remote: nil)
         try add(job, results: job.keys.indices.compactMap { results[$0] })
@@ -82,7 +85,7 @@ public final class JobAssembler {
     /// Writes and publishes the files of one partition, and its record. Results that the store lacks are
     /// streamed from other nodes.
     ///
-    /// - Throws: as `assemble`, and what reading from `remote` throws.
+    /// - Throws: the same errors as the other `assemble`, and errors from reading `remote`.
     public func assemble(_ partition: OutputPartition, givenUp: [Int], remote: RemoteResults?) throws
         -> [WrittenFile]
     {
@@ -111,7 +114,7 @@ public final class JobAssembler {
         throws -> Outputs
     {
         let whole = PartitionRecord(joining: records)
-        var (products, mosaics) = ([IndexProduct](), [SideFiles.MosaicTasks]())
+        var (products, mosaics) = ([WrittenOutput](), [SidecarWriter.MosaicTasks]())
         for number in 0..<job.plan.mosaicCount {
             let (mosaic, tasks) = job.mosaic(number)
             products += try whole.products(of: mosaic.plan)
@@ -120,41 +123,42 @@ public final class JobAssembler {
                 if let reason = givenUp[task] { facts.failures = [reason] }
                 return facts
             }
-            mosaics.append(SideFiles.MosaicTasks(job: mosaic, numbers: tasks, facts: facts))
+            mosaics.append(SidecarWriter.MosaicTasks(job: mosaic, numbers: tasks, facts: facts))
         }
         return try publish(products, whole.overlays + whole.provenance, mosaics, run)
     }
 
-    private func writeProducts() throws -> [IndexProduct] {
+    private func writeProducts() throws -> [WrittenOutput] {
         let made = try phase.finish(in: folder, threads: threads)
         let byName = Dictionary(uniqueKeysWithValues: made.map { ($0.index.name, $0) })
         let order = job.plan.fields == nil ? job.plan.outputs.map(\.name) : job.plan.tableNames
         return order.compactMap { byName[$0] }
     }
 
-    private func writeOverlays(_ products: [IndexProduct]) throws -> [WrittenFile] {
+    private func writeOverlays(_ products: [WrittenOutput]) throws -> [WrittenFile] {
         try products.flatMap { product -> [WrittenFile] in
             guard let overlay, let cog = product.cog else { return [] }
             return try overlay.write(
                 product.index, mosaic: job.plan.grid, cogPath: folder.temporaryPath(of: cog.name),
-                into: folder, goOn: phase.goOn)
+                into: folder, checkCancellation: phase.checkCancellation)
         }
     }
 
     private func writeProvenanceRasters() throws -> [WrittenFile] {
         guard job.plan.rules.provenance else { return [] }
         return try parts.map {
-            try ProvenanceRaster(job: $0.job).write($0.blobs, into: folder, goOn: phase.goOn)
+            try ProvenanceRaster(job: $0.job).write(
+                $0.blobs, into: folder, checkCancellation: phase.checkCancellation)
         }
     }
 
     private func publish(
-        _ products: [IndexProduct], _ pictures: [WrittenFile], _ mosaics: [SideFiles.MosaicTasks],
+        _ products: [WrittenOutput], _ images: [WrittenFile], _ mosaics: [SidecarWriter.MosaicTasks],
         _ run: RunFacts
     ) throws -> Outputs {
-        let side = SideFiles(job: job, products: products, mosaics: mosaics, pictures: pictures, run: run)
-        let files = try products.flatMap(\.files) + side.write(into: folder)
-        try phase.goOn()
+        let sidecars = SidecarWriter(job: job, products: products, mosaics: mosaics, images: images, run: run)
+        let files = try products.flatMap(\.files) + sidecars.write(into: folder)
+        try phase.checkCancellation()
         let renamed = try folder.publish(removing: job.outputNames)
         var summary = JobSummary(
             of: job, run, tasks: mosaics.flatMap(\.facts), products: products, files: files)
@@ -165,7 +169,7 @@ public final class JobAssembler {
         return (files, summary)
     }
 
-    /// Finds the result of each task. A failed task gets a blob in which no pixel has a value.
+    /// Finds the result of each task. A failed task gets a blob in which all pixels are nodata.
     private func results(of tasks: [Int], givenUp: [Int: String], remote: RemoteResults?) throws -> [Int:
         StoredTask]
     {
@@ -176,9 +180,9 @@ public final class JobAssembler {
                 results[task] = try StoredTask(stored: task, of: job, in: store)
                 continue
             }
-            let maker = try renderer ?? TaskRenderer(plan: job.plan, cache: BlockCache(limit: 0))
-            renderer = maker
-            let rendered = maker.renderGivenUp(job.plan.tasks[task], for: [RasterError(reason)])
+            let current = try renderer ?? TaskRenderer(plan: job.plan, cache: BlockCache(limit: 0))
+            renderer = current
+            let rendered = current.renderFailed(job.plan.tasks[task], for: [RasterError(reason)])
             let entry = try store.put(.random(), rendered.blob.bytes)
             placeholders.append(entry.key)
             results[task] = try StoredTask(entry, ofTask: task, of: job, in: store)
@@ -189,6 +193,6 @@ public final class JobAssembler {
         guard found.count == absent.count else {
             throw MissingBlobs(tasks: absent.filter { found[$0] == nil }.sorted())
         }
-        return results.merging(found) { own, _ in own }
+        return results.merging(found) { local, _ in local }
     }
 }

@@ -1,24 +1,27 @@
-import Mosaic
+import Plans
+import Requests
+
+// Lists a job's input and output files, so that stale outputs are removed and no input is overwritten.
 
 extension RenderPlan {
-    /// The files that a job with these indices writes, whatever else it is asked for: what an earlier one
-    /// left under these names shows other pixels, and goes.
+    /// The names of all files that a job with these outputs could write, under any options. An earlier job's
+    /// files with these names are stale and are removed.
     var outputNames: [String] {
         let kinds =
             [".tif", ".qml"]
             + ["", ".3857"].flatMap { kind in [".png", ".pgw", ".png.aux.xml"].map { kind + $0 } }
         return plan.outputs.flatMap { index in kinds.map { index.name + $0 } }
-            + Set(plan.indices.map(\.name) + plan.tableNames).sorted().map { "\($0).csv" } + [
+            + Set(plan.variables.map(\.name) + plan.tableNames).sorted().map { "\($0).csv" } + [
                 "mosaic.json", "provenance.json",
             ]
             + (0..<plan.mosaicCount).map { ProvenanceRaster.name(plan.periods?[$0]) }
     }
 
-    /// The files that the job reads, as far as they are named: scenes' bands, and what the request itself
-    /// names.
+    /// The known input files: the scenes' bands and the files that the request names.
     var filesRead: [String] {
         let bands = plan.scenes.flatMap { Array($0.bands.values) + ($0.classification.map { [$0] } ?? []) }
         return (bands + plan.layers).flatMap(\.files).map(\.address) + request.scenes + request.rasterPaths
+            + (plan.function?.program?.files.values.map(\.source).filter(PlannedModel.isAddress) ?? [])
             + [request.clipPath, request.fieldsPath].compactMap { $0 }
     }
 }

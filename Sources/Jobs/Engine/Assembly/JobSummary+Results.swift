@@ -1,33 +1,40 @@
+public import Basics
 import Blobs
-public import Mosaic
-import Raster
+import Plans
+import Requests
+import Writers
+
+// Builds a job's final report from its task results and output files.
 
 extension JobSummary {
     /// The warnings that follow from the pixels, and so cannot be given while planning.
     public var resultWarnings: [JobWarning] { (emptyOutputs ?? []).map { JobWarning(.scene, $0) } }
 
-    /// Summarises a run, on one machine or on a cluster. A mosaic in sheets is summarised as a whole.
+    /// Summarises a local or cluster run. For a mosaic split into sheets, it totals the sheets' reports.
     init(
-        of job: RenderPlan, _ run: RunFacts, tasks own: [TaskFacts], products: [IndexProduct],
+        of job: RenderPlan, _ run: RunFacts, tasks jobTasks: [TaskFacts], products: [WrittenOutput],
         files: [WrittenFile]
     ) {
         let (plan, sheets) = (job.plan, run.sheets)
-        let tasks = sheets.isEmpty ? own : []
+        let tasks = sheets.isEmpty ? jobTasks : []
         let products = sheets.isEmpty ? products : Self.joining(sheets, like: products)
         let rendered = tasks.filter { $0.counters.runTag == run.tag || !$0.failures.isEmpty }
-        func total(_ own: Int, _ count: (JobSummary) -> Int) -> Int { sheets.reduce(own) { $0 + count($1) } }
+        func total(_ initial: Int, _ count: (JobSummary) -> Int) -> Int {
+            sheets.reduce(initial) { $0 + count($1) }
+        }
         var known: Set<String> = []
-        let failures = (own.flatMap(\.failures) + sheets.flatMap(\.failures)).filter {
+        let failures = (jobTasks.flatMap(\.failures) + sheets.flatMap(\.failures)).filter {
             known.insert($0).inserted
         }
-        let empty = IndexProduct.emptyOutputs(products, of: plan)
+        let empty = WrittenOutput.emptyOutputs(products, of: plan)
         let nodata = total(tasks.reduce(0) { $0 + $1.counters.assumedNodata }) { $0.assumedNodata ?? 0 }
-        let usage = JobUsage(of: plan, run, tasks: own)
+        let usage = JobUsage(of: plan, run, tasks: jobTasks)
         let size = job.request.sheet?.window ?? plan.grid.window
         self.init(
             fields: plan.fields?.count, fieldNaming: plan.fieldNaming, fieldNotes: plan.fieldNotes,
             state: failures.isEmpty ? .done : .partial, output: "", files: files.map(\.name),
-            columns: size.width, rows: size.height, crs: plan.systems.map(\.name).joined(separator: ", "),
+            columns: size.width, rows: size.height,
+            crs: plan.distinctCRSs.map(\.name).joined(separator: ", "),
             products: products.map(Product.init), seconds: (.now - run.started).inSeconds,
             renderSeconds: (run.rendered - run.started).inSeconds,
             bytesRead: total(rendered.reduce(0) { $0 + $1.counters.bytesRead }, \.bytesRead),
@@ -36,7 +43,8 @@ extension JobSummary {
             tasksReused: total(tasks.count - rendered.count, \.tasksReused),
             tasksFailed: total(tasks.count { !$0.failures.isEmpty }, \.tasksFailed),
             blocksDecoded: run.blocksDecoded, failures: failures,
-            warnings: plan.warningsByScene + empty + products.compactMap(\.emptiness), readAs: plan.readings,
+            warnings: plan.warningsByScene + empty + products.compactMap(\.emptyWarning),
+            readAs: plan.recognitionCounts,
             assumedNodata: nodata > 0 ? nodata : nil, emptyOutputs: empty.isEmpty ? nil : empty, usage: usage,
             bottleneck: Bottleneck(
                 usage, slots: run.slots,
@@ -45,7 +53,7 @@ extension JobSummary {
     }
 
     /// Replaces the counts and statistics of an overview's products by the totals of its sheets.
-    private static func joining(_ sheets: [JobSummary], like overview: [IndexProduct]) -> [IndexProduct] {
+    private static func joining(_ sheets: [JobSummary], like overview: [WrittenOutput]) -> [WrittenOutput] {
         let parts = Dictionary(grouping: sheets.flatMap(\.products), by: \.name)
         return overview.map { product in
             var whole = product
@@ -55,10 +63,12 @@ extension JobSummary {
                 guard let low = part.minimum, let high = part.maximum, let mean = part.mean,
                     let spread = part.standardDeviation
                 else { continue }
-                var own = PixelStatistics.none
-                (own.count, own.minimum, own.maximum) = (part.counts[.valid], Float(low), Float(high))
-                (own.sum, own.deviations) = (mean * Double(own.count), spread * spread * Double(own.count))
-                whole.statistics += own
+                var sums = PixelStatistics.none
+                (sums.count, sums.minimum, sums.maximum) = (part.counts[.valid], Float(low), Float(high))
+                (sums.sum, sums.deviations) = (
+                    mean * Double(sums.count), spread * spread * Double(sums.count)
+                )
+                whole.statistics += sums
             }
             return whole
         }
