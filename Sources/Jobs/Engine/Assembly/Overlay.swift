@@ -1,22 +1,28 @@
+import Basics
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Platform
+import Projection
+import Render
+import Requests
+import Writers
 
-/// `<index>.3857.png`: a mosaic in the projection of web maps, at most 4096 pixels a side. A picture in UTM
-/// that is hung on longitude and latitude corners lies kilometres off (Outputs.md, Picture).
+/// Writes `<index>.3857.png`, a mosaic in Web Mercator with at most 4096 pixels per side. A UTM image that a
+/// web map positions by its corners would be kilometres off (Outputs.md, Picture).
 ///
-/// The finished COG is the one scene of a small plan of its own, so that warp, averages and colours are the
-/// same as everywhere.
+/// The finished COG is rendered as the only scene of a small plan, so that warping, averaging and colours
+/// match all other outputs.
 struct Overlay {
     private static let webMercator = CRS("EPSG:3857")
-    /// Pixels a side at most.
+    /// The maximum width and height in pixels.
     private static let maxPixels = 4096.0
     let grid: Grid
 
-    /// The overlay's grid for a mosaic's.
+    /// Derives the overlay's grid from a mosaic's grid.
     ///
-    /// - Parameter wanted: the area that was asked for. The picture ends at its edges exactly, since whoever
-    ///   drew it hangs the picture between its corners; nil: at those of the mosaic.
+    /// - Parameter wanted: the requested area, or nil for the whole mosaic. The image ends exactly at its
+    ///   edges, because clients position the image by these corners.
     /// - Throws: `EngineError` for a mosaic that the projection cannot show in one piece.
     init(of mosaic: Grid, cutTo wanted: Area? = nil) throws {
         let area = try wanted ?? Area(covering: mosaic.bounds, in: mosaic.crs)
@@ -42,18 +48,18 @@ struct Overlay {
             pixelHeight: wanted == nil ? pixel : height / Double(rows), columns: columns, rows: rows)
     }
 
-    /// Draws an index's COG, which still lies at `cogPath`, into `folder`.
+    /// Renders an output's unpublished COG at `cogPath` into `folder`.
     func write(
-        _ index: SpectralIndex, mosaic: Grid, cogPath: String, into folder: OutputFolder,
-        goOn: () throws -> Void
+        _ index: OutputLayer, mosaic: Grid, cogPath: String, into folder: OutputFolder,
+        checkCancellation: () throws -> Void
     ) throws -> [WrittenFile] {
         let name = "\(index.name).3857"
-        let picture = try folder.stream("\(name).png")
+        let image = try folder.stream("\(name).png")
         let palette = index.isTrueColour ? nil : index.palette
         let pixelBytes = index.isTrueColour ? 3 : 1
         let rowBytes = grid.columns * pixelBytes
         var writer = try PngWriter(
-            to: picture.writer, columns: grid.columns, rows: grid.rows, palette: palette)
+            to: image.writer, columns: grid.columns, rows: grid.rows, palette: palette)
         let renderer = try PaletteRenderer(
             plan: plan(index, mosaic, cogPath), cache: BlockCache(limit: 64 << 20))
         let encoder = PngStripEncoder()
@@ -61,7 +67,7 @@ struct Overlay {
         defer { plane.deallocate() }
         let sink = ByteSink(capacity: 1 << 20)
         for number in 0..<writer.stripCount {
-            try goOn()
+            try checkCancellation()
             try renderer.strip(number, into: plane)
             sink.truncate()
             let strip = try encoder.encode(
@@ -71,13 +77,13 @@ struct Overlay {
         }
         try writer.finish()
         return [
-            try picture.seal(),
+            try image.seal(),
             try folder.write("\(name).pgw", Array(WorldFile.lines(for: grid).utf8)),
             try folder.write("\(name).png.aux.xml", Array(WorldFile.auxiliaryXML(for: grid.crs).utf8)),
         ]
     }
 
-    private func plan(_ index: SpectralIndex, _ mosaic: Grid, _ cogPath: String) throws -> MosaicPlan {
+    private func plan(_ index: OutputLayer, _ mosaic: Grid, _ cogPath: String) throws -> MosaicPlan {
         var request = MosaicRequest()
         let names: [String]
         if index.isTrueColour {
@@ -89,7 +95,7 @@ struct Overlay {
             names = ["red"]
         }
         let colours = ColourScale(index)
-        var shown = try SpectralIndex.resolve(request)
+        var shown = try OutputLayer.resolve(request)
         shown[0].classes = index.classes
         let bands = names.enumerated().map { number, name in
             let band = Band(
@@ -108,6 +114,6 @@ struct Overlay {
             indices: shown,
             rules: RenderRules(
                 mask: .none, clamp: .keep, resampling: index.isDiscrete ? .nearest : .bilinear),
-            taskEdge: MosaicPlan.blockEdge)
+            taskEdge: Grid.blockEdge)
     }
 }

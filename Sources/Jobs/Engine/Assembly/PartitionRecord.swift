@@ -1,6 +1,7 @@
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Requests
+import Writers
 
 /// Describes a finished partition, so that the coordinator can write `mosaic.json`, `provenance.json` and the
 /// summary without reading a task's result.
@@ -21,13 +22,14 @@ public struct PartitionRecord: Codable, Sendable {
     let overlays: [WrittenFile]
     let provenance: [WrittenFile]
 
-    init(_ made: [IndexProduct], overlays: [WrittenFile], provenance: [WrittenFile], tasks: [Int: TaskFacts])
+    init(_ made: [WrittenOutput], overlays: [WrittenFile], provenance: [WrittenFile], tasks: [Int: TaskFacts])
     {
         (self.overlays, self.provenance, self.tasks) = (overlays, provenance, tasks)
         for product in made {
-            let own = product.statistics
+            let statistics = product.statistics
             let numbers = [
-                Double(own.count), Double(own.minimum), Double(own.maximum), own.sum, own.deviations,
+                Double(statistics.count), Double(statistics.minimum), Double(statistics.maximum),
+                statistics.sum, statistics.deviations,
             ]
             products[product.index.name] = Product(
                 counts: product.counts, statistics: numbers.map(\.bitPattern), cog: product.cog,
@@ -62,18 +64,21 @@ public struct PartitionRecord: Codable, Sendable {
     }
 
     /// Returns the products of one period.
-    func products(of mosaic: MosaicPlan) throws -> [IndexProduct] {
+    func products(of mosaic: MosaicPlan) throws -> [WrittenOutput] {
         try zip(mosaic.outputs, mosaic.indices).map { output, index in
             let numbers = products[output.name]?.statistics.map(Double.init(bitPattern:)) ?? []
             guard let product = products[output.name], numbers.count == 5,
                 let count = Int(exactly: numbers[0])
             else { throw Self.lacking(output.name) }
-            var own = PixelStatistics.none
-            (own.count, own.minimum, own.maximum) = (count, Float(numbers[1]), Float(numbers[2]))
-            (own.sum, own.deviations) = (numbers[3], numbers[4])
-            return IndexProduct(
-                index: output, band: index.name, period: mosaic.period, scenes: mosaic.scenes,
-                counts: product.counts, statistics: own, cog: product.cog, png: product.png)
+            var statistics = PixelStatistics.none
+            (statistics.count, statistics.minimum, statistics.maximum) = (
+                count, Float(numbers[1]), Float(numbers[2])
+            )
+            (statistics.sum, statistics.deviations) = (numbers[3], numbers[4])
+            return WrittenOutput(
+                index: output, band: index.variable.name, period: mosaic.period(of: index),
+                scenes: mosaic.scenes(of: index),
+                counts: product.counts, statistics: statistics, cog: product.cog, png: product.png)
         }
     }
 

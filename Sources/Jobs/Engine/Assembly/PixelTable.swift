@@ -1,11 +1,15 @@
-import Mosaic
-import Raster
+import Basics
+import Plans
+import Projection
+import Render
+import Requests
+import Tables
 
-/// `pixels.csv`: a row for each pixel of each field, and a column for each output and period.
+/// Writes `pixels.csv`, with a row for each pixel of each field and a column for each output and period.
 struct PixelTable {
     /// An output in a period.
     struct Column {
-        /// As its raster is called.
+        /// The column's title, which is the name of the corresponding raster.
         let name: String
         var records: FieldRecords
     }
@@ -15,31 +19,32 @@ struct PixelTable {
     private var columns: [Column]
     private var counts = ReasonCounts()
     private var transforms: [CRS: CoordinateTransform] = [:]
-    private static let place = ["x", "y", "crs", "longitude", "latitude", "share"]
-    /// Pixels whose values of all columns are held at once.
-    private static let run = 1024
+    private static let positionColumns = ["x", "y", "crs", "longitude", "latitude", "share"]
+    /// The number of pixels whose values are held in memory at once.
+    private static let batchSize = 1024
 
     init(_ plan: MosaicPlan, _ fields: FieldOutlines, _ columns: [Column]) {
         (self.plan, self.fields, self.columns) = (plan, fields, columns)
     }
 
-    /// - Returns: the values by what became of them.
+    /// - Returns: the numbers of valid and missing values, by reason.
     /// - Throws: `EngineError` when a blob is damaged.
     mutating func write(to table: inout TableText) throws -> ReasonCounts {
         let names = columns.map(\.name)
-        let kept = TableCell.titles(of: fields.kept, beside: ["field"] + Self.place + names)
-        // The names of the rasters go first: an expression may be called `x`.
-        let place = Self.place.map { names.contains($0) ? "pixel_\($0)" : $0 }
-        table.text += TableCell.line(["field"] + kept + place + names)
+        let kept = TableCell.titles(of: fields.kept, beside: ["field"] + Self.positionColumns + names)
+        // Output names take precedence, because an expression may be called `x`.
+        let positionColumns = Self.positionColumns.map { names.contains($0) ? "pixel_\($0)" : $0 }
+        table.text += TableCell.line(["field"] + kept + positionColumns + names)
         let zones = plan.zonePlans
-        for (field, place) in plan.fieldPlaces(ofMosaic: 0).enumerated() {
-            guard let (zone, own) = place, let outlines = zones[zone].fields else { continue }
+        for (field, place) in plan.zoneAndIndexOfFields(ofMosaic: 0).enumerated() {
+            guard let (zone, number) = place, let outlines = zones[zone].fields else { continue }
             let start = TableCell.text(fields.names[field]) + TableCell.values(of: fields.kept, in: field)
             let tasks = columns.indices.map { columns[$0].records.tasks(of: field) }
             for window in Set(tasks.joined().map(\.window)).sorted(by: { ($0.y, $0.x) < ($1.y, $1.x) }) {
                 let numbers = tasks.map { $0.first { $0.window == window }?.number }
                 try write(
-                    outlines.pixels(of: own, in: window), of: numbers, on: zones[zone].grid, start, to: &table
+                    outlines.pixels(of: number, in: window), of: numbers, on: zones[zone].grid, start,
+                    to: &table
                 )
             }
         }
@@ -47,8 +52,8 @@ struct PixelTable {
     }
 
     /// - Parameters:
-    ///   - tasks: for each column the one that has the pixels; nil: no scene of its period is there.
-    ///   - start: what each row begins with.
+    ///   - tasks: the task that has each column's pixels, or nil if no scene of its period covers them.
+    ///   - start: the text with which each row begins.
     private mutating func write(
         _ pixels: [CoveredPixel], of tasks: [Int?], on grid: Grid, _ start: [UInt8], to table: inout TableText
     ) throws {
@@ -57,27 +62,27 @@ struct PixelTable {
         }
         let transform = try transforms[grid.crs] ?? CoordinateTransform(from: grid.crs, to: .wgs84)
         transforms[grid.crs] = transform
-        let system = grid.crs.name.hasPrefix("EPSG:") ? grid.crs.name : ""
-        for first in stride(from: 0, to: pixels.count, by: Self.run) {
-            let own = Array(pixels[first...].prefix(Self.run))
+        let crsName = grid.crs.name.hasPrefix("EPSG:") ? grid.crs.name : ""
+        for first in stride(from: 0, to: pixels.count, by: Self.batchSize) {
+            let batch = Array(pixels[first...].prefix(Self.batchSize))
             let values = try tasks.enumerated().map { column, task in
-                try task.map { try columns[column].records.values(own.count, of: $0) }
+                try task.map { try columns[column].records.values(batch.count, of: $0) }
             }
-            let x = own.map { grid.originX + (Double($0.column) + 0.5) * grid.pixelWidth }
-            let y = own.map { grid.originY - (Double($0.row) + 0.5) * grid.pixelHeight }
+            let x = batch.map { grid.originX + (Double($0.column) + 0.5) * grid.pixelWidth }
+            let y = batch.map { grid.originY - (Double($0.row) + 0.5) * grid.pixelHeight }
             var (longitudes, latitudes) = (x, y)
             transform.transform(x: &longitudes, y: &latitudes)
-            for place in own.indices {
+            for index in batch.indices {
                 table.text += start
-                table.text += ",\(x[place]),\(y[place]),\(system)".utf8
-                for number in [longitudes[place], latitudes[place], min(1, own[place].share)] {
+                table.text += ",\(x[index]),\(y[index]),\(crsName)".utf8
+                for number in [longitudes[index], latitudes[index], min(1, batch[index].share)] {
                     TableCell.put(number, &table.text)
                 }
                 for column in values {
-                    let value = column?[place] ?? .outside
+                    let value = column?[index] ?? .outside
                     counts[value.reason] += 1
                     table.text.append(UInt8(ascii: ","))
-                    // As many digits as give the raster's float again.
+                    // The value has enough digits to reproduce the raster's float exactly.
                     if !value.value.isNaN { table.text += value.value.description.utf8 }
                 }
                 table.text.append(UInt8(ascii: "\n"))

@@ -1,42 +1,47 @@
+import Basics
 import Blobs
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Projection
+import Requests
+import Writers
 
-/// What the outputs say about themselves: TIFF metadata, the STAC item and the provenance. Equal plans give
-/// equal text; only `provenance.json` knows times (Outputs.md, Equal bytes).
+/// Builds the metadata of a job's outputs for TIFF tags and the STAC item. Equal plans give equal text; only
+/// `provenance.json` records run times (Outputs.md, Equal bytes).
 enum ProductMetadata {
     /// The COG's metadata items.
-    static func items(_ plan: MosaicPlan, _ index: SpectralIndex) -> [(key: String, value: String)] {
+    static func items(_ plan: MosaicPlan, _ index: OutputLayer, in period: MosaicPeriod?) -> [(
+        key: String, value: String
+    )] {
         var items = [
             (key: "ARBUTUS_VERSION", value: ArbutusVersion.string), ("INDEX", index.name),
             ("TITLE", index.title), ("FORMULA", index.formulaText),
             ("SELECTION", selection(plan, index)),
             ("MASK", mask(plan.rules.mask)), ("AREA_OR_POINT", "Area"),
         ]
-        let more = [
+        let more: [(String, String?)] = [
             ("UNIT", index.unit), ("WHERE", plan.rules.condition?.text),
             ("TIME", plan.rules.time?.sentence),
             ("CLASSES", index.classes?.map(\.title).joined(separator: "; ")),
             ("MODELS", plan.rules.models?.map { "\($0) \($1.digest)" }.sorted().joined(separator: "; ")),
             ("KIND", index.isClasses == true || index.classes != nil ? "classes" : index.kind?.rawValue),
-            ("PERIOD", plan.period?.name),
+            ("PERIOD", period?.name), ("FUNCTION", plan.function?.program?.code.digest),
         ]
         for case (let key, let value?) in more where !value.isEmpty { items.append((key, value)) }
         return items
-            + zip(["START_DATETIME", "END_DATETIME"], times(of: plan.scenes, in: plan.period)).map {
+            + zip(["START_DATETIME", "END_DATETIME"], times(of: plan.scenes, in: period)).map {
                 ($0, $1)
             }
     }
 
-    private static func selection(_ plan: MosaicPlan, _ index: SpectralIndex) -> String {
+    private static func selection(_ plan: MosaicPlan, _ index: OutputLayer) -> String {
         guard case .overTime(let formula) = index.formula else { return plan.rules.select.metadata }
         guard !formula.method.isEmpty else { return "by the formula" }
         return plan.rules.select.rules.count > 1 ? formula.method : plan.rules.select.metadata
     }
 
-    /// When the first and the last of the scenes were acquired, as RFC 3339 writes it; empty where none says.
-    /// A period that knows its own time gives that.
+    /// Returns the first and last acquisition times in RFC 3339, or nothing if the scenes are undated. A
+    /// period's explicit time span takes precedence.
     static func times(of scenes: [Scene], in period: MosaicPeriod? = nil) -> [String] {
         let times = period?.span.map { [$0.lowerBound, $0.upperBound] } ?? scenes.compactMap(\.acquired)
         return [times.min(), times.max()].compactMap { $0 }.map(text)
@@ -59,14 +64,14 @@ enum ProductMetadata {
 /// file (v2.1) extensions.
 struct StacItemWriter {
     let job: RenderPlan
-    let products: [IndexProduct]
+    let products: [WrittenOutput]
     let extra: [WrittenFile]
-    /// Files that are no assets. The item names them all the same: the next job in the folder knows by it
+    /// The sidecar files, which are not assets. The item lists them so that the next job in the folder knows
     /// which files it may replace or remove.
     let sideFiles: [WrittenFile]
 
-    /// The schemas of the extensions whose fields the item has; one without its fields would be invalid.
-    /// Readers find red, green and blue in one file by `eo:bands`, which version 2 of `eo` has no more.
+    /// Returns the schema URLs of the STAC extensions in use. Listing an unused one would be invalid. Colour
+    /// images need `eo` v1: readers find red, green and blue by `eo:bands`, which v2 dropped.
     private static func extensions(_ properties: [String: Any], hasColour: Bool, hasRasters: Bool) -> [String]
     {
         let eo = hasColour ? ["eo/v1.1.0"] : properties["eo:cloud_cover"] == nil ? [] : ["eo/v2.0.0"]
@@ -98,7 +103,7 @@ struct StacItemWriter {
         return Array(try JSONSerialization.data(withJSONObject: item, options: options)) + [0x0A]
     }
 
-    /// The outline with 17 points an edge, cut at the 180° meridian (RFC 7946, section 3.1.9).
+    /// Returns the outline with 17 points per edge, split at the antimeridian (RFC 7946, section 3.1.9).
     private func footprint() throws -> (geometry: [String: Any], bbox: [Double]) {
         let grid = job.plan.grid
         let area = try Area(covering: grid.bounds, in: grid.crs)
@@ -128,7 +133,7 @@ struct StacItemWriter {
             }
         }
         try CoordinateTransform(from: grid.crs, to: .wgs84).transform(x: &x, y: &y)
-        // As the bbox: a raster may count its longitudes up to 360.
+        // Longitudes are wrapped to match the bbox, because a raster's may run up to 360.
         let centre = (area.west + area.east) / 2
         x = x.map { $0 + ((centre - $0) / 360).rounded() * 360 }
         var line = zip(x, y).filter { $0.0.isFinite }.map { [Self.rounded($0.0), Self.rounded($0.1)] }
@@ -142,7 +147,7 @@ struct StacItemWriter {
         }
     }
 
-    /// Seven decimals of a degree: a centimetre.
+    /// Rounds degrees to seven decimals, which is about a centimetre.
     private static func rounded(_ degrees: Double) -> Double { (degrees * 1e7).rounded() / 1e7 }
 
     private func properties(_ plan: MosaicPlan) -> [String: Any] {
@@ -150,13 +155,13 @@ struct StacItemWriter {
             "datetime": NSNull(), "processing:software": ["arbutus": ArbutusVersion.string],
             "processing:expression": [
                 "format": "text",
-                "expression": plan.indices.map {
+                "expression": (plan.function?.inputs ?? plan.indices).map {
                     "\($0.name) = \($0.formulaText)"
                 }.joined(separator: "; "),
             ],
             "arbutus:selection": plan.rules.select.metadata,
             "arbutus:mask": ProductMetadata.mask(plan.rules.mask), "arbutus:radiometry": radiometry(plan),
-            FormerOutputs.sideFiles: Dictionary(
+            ResultItem.sideFilesKey: Dictionary(
                 uniqueKeysWithValues: sideFiles.map { ($0.name, multihash($0)) }),
             "proj:code": plan.grid.crs.name.hasPrefix("EPSG:") ? plan.grid.crs.name : NSNull(),
             "proj:shape": [plan.grid.rows, plan.grid.columns], "proj:transform": transform(plan.grid),
@@ -165,8 +170,9 @@ struct StacItemWriter {
             ],
         ]
         if !plan.grid.crs.name.hasPrefix("EPSG:") { properties["proj:wkt2"] = plan.grid.crs.name }
-        properties["arbutus:read_as"] = plan.readings.isEmpty ? nil : plan.readings.map(Self.members)
-        // Its grid is no more than a map of the fields.
+        properties["arbutus:read_as"] =
+            plan.recognitionCounts.isEmpty ? nil : plan.recognitionCounts.map(Self.members)
+        // The grid of a plan with zones serves only to display the fields.
         if plan.zones != nil {
             for key in ["proj:shape", "proj:transform", "proj:bbox"] { properties[key] = nil }
             properties["proj:code"] = NSNull()
@@ -179,13 +185,20 @@ struct StacItemWriter {
         if let title = job.request.title { properties["title"] = title }
         if let search = job.request.search { properties["arbutus:search"] = search.sentence.withoutSecrets }
         let times = ProductMetadata.times(of: plan.scenes)
-        if plan.periods != nil, plan.fields == nil {
-            properties["arbutus:mosaics"] = products.map(Self.mosaic)
+        let series = products.filter { $0.period != nil }
+        if !series.isEmpty { properties["arbutus:mosaics"] = series.map(Self.mosaic) }
+        if let function = plan.function, let program = function.program {
+            properties["arbutus:function"] =
+                [
+                    "name": program.name, "digest": program.code.digest, "arguments": program.arguments,
+                    "files": program.files.mapValues(\.digest), "margin": function.margin,
+                    "outputs": function.probe?.outputs.map(\.name) ?? [],
+                ] as [String: Any]
         }
         if times.count == 2 {
             (properties["start_datetime"], properties["end_datetime"]) = (times[0], times[1])
         } else {
-            // STAC wants a time; without dated scenes the item says that nobody knows.
+            // STAC requires a time, so undated scenes get the widest possible range.
             properties["start_datetime"] = "1970-01-01T00:00:00Z"
             properties["end_datetime"] = "9999-12-31T23:59:59Z"
         }
@@ -197,16 +210,17 @@ struct StacItemWriter {
         return properties
     }
 
-    private static func members(of count: ReadingCount) -> [String: Any] {
-        let own = count.reading
+    private static func members(of count: RecognitionCount) -> [String: Any] {
+        let reading = count.reading
         let all: [String: Any?] = [
-            "product": own.product, "title": own.title, "evidence": own.evidence.rawValue, "mask": own.mask,
-            "mask_evidence": own.maskEvidence?.rawValue, "scenes": count.scenes,
+            "product": reading.product, "title": reading.title, "evidence": reading.evidence.rawValue,
+            "mask": reading.mask,
+            "mask_evidence": reading.maskEvidence?.rawValue, "scenes": count.scenes,
         ]
         return all.compactMapValues { $0 }
     }
 
-    /// Which offset and scale the scenes got and why: reflectance = scale · (number + offset).
+    /// Lists the scenes' offsets and scales with their origins: reflectance = scale · (number + offset).
     private func radiometry(_ plan: MosaicPlan) -> [[String: Any]] {
         var scenes: [String: [String]] = [:]
         var facts: [String: [String: Any]] = [:]
@@ -226,8 +240,8 @@ struct StacItemWriter {
         [grid.pixelWidth, 0, grid.originX, 0, -grid.pixelHeight, grid.originY]
     }
 
-    /// What a job with periods says of each of its mosaics: those without a valid pixel have no `href`.
-    private static func mosaic(_ product: IndexProduct) -> [String: Any] {
+    /// Describes one mosaic of a time series. A mosaic without a valid pixel has no `href`.
+    private static func mosaic(_ product: WrittenOutput) -> [String: Any] {
         var fields: [String: Any] = [
             "name": product.index.name, "index": product.band, "period": product.period?.name ?? "",
             "scenes": product.scenes.map(\.id),
@@ -238,8 +252,8 @@ struct StacItemWriter {
         return fields
     }
 
-    /// STAC's fields for the time of a period's mosaic: one where all its scenes have the same.
-    private static func time(of product: IndexProduct) -> [String: Any] {
+    /// Returns the STAC time fields of a period's mosaic: `datetime` for one instant, or else a range.
+    private static func time(of product: WrittenOutput) -> [String: Any] {
         guard product.period != nil else { return [:] }
         let times = ProductMetadata.times(of: product.scenes, in: product.period)
         guard let first = times.first, let last = times.last else { return [:] }
@@ -255,7 +269,8 @@ struct StacItemWriter {
                     table, "text/csv", ["data"], ["title": "\(product.index.title) of each field"])
             }
             guard let cog = product.cog else { continue }
-            let time = Self.time(of: product)
+            var time = Self.time(of: product)
+            if product.index.result?.hasTime == false { time["arbutus:timeless"] = true }
             var band: [String: Any] = [
                 "name": product.band, "description": product.index.title, "data_type": "float32",
                 "nodata": "nan",
@@ -283,7 +298,7 @@ struct StacItemWriter {
                 png, "image/png", ["visual", "overview"],
                 time.merging([
                     "title": isColour
-                        ? "\(product.index.title), for the eye"
+                        ? "\(product.index.title), for display"
                         : "\(product.index.title), coloured from \(product.index.range.low) to "
                             + "\(product.index.range.high)"
                 ]) { $1 })
@@ -297,16 +312,16 @@ struct StacItemWriter {
         return assets
     }
 
-    private static func classes(of index: SpectralIndex) -> [[String: Any]]? {
+    private static func classes(of index: OutputLayer) -> [[String: Any]]? {
         guard index.classes != nil else { return nil }
         return index.legend.map { member, _, colour in
-            var own: [String: Any] = ["value": member.value, "color": colour.hex]
-            own["name"] = member.name
-            return own
+            var entry: [String: Any] = ["value": member.value, "color": colour.hex]
+            entry["name"] = member.name
+            return entry
         }
     }
 
-    /// What readers need to find red, green and blue, and to make reflectance of their samples.
+    /// Returns the band metadata that identifies red, green and blue and scales them to reflectance.
     private static func colourBands(_ colours: ColourScale, _ metres: Double) -> [String: Any] {
         let names = colours.names
         return [
@@ -323,7 +338,7 @@ struct StacItemWriter {
         ]
     }
 
-    /// A picture's key, unless an index has that name.
+    /// Returns an image's asset key, or its file name if an output already has that key.
     private func key(_ wanted: String, _ file: WrittenFile) -> String {
         products.contains { $0.index.name == wanted } ? file.name : wanted
     }
@@ -348,12 +363,12 @@ struct StacItemWriter {
         }
     }
 
-    /// An address as others can follow it: a URL, or a path from the root, since the item lies elsewhere than
-    /// where the job was started.
+    /// Converts an address to a URL or an absolute path, because the item is not stored in the job's working
+    /// directory.
     private static func link(_ address: String) -> String {
-        for (prefix, scheme) in [("/vsicurl/", ""), ("/vsis3/", "s3://"), ("/vsigs/", "gs://")]
-        where address.hasPrefix(prefix) {
-            return (scheme + address.dropFirst(prefix.count)).withoutSecrets
+        let location = Location(address)
+        if location.fileSystem == .web || [.s3, .google].contains(location.store) {
+            return location.spelling.withoutSecrets
         }
         let address = SubdatasetName(address)?.file ?? address
         let path = address.hasPrefix("/") ? address.withoutSecrets : URL(filePath: address).path

@@ -1,17 +1,23 @@
+import Basics
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Platform
+import Requests
+import Writers
 
-/// Makes `provenance.tif` from the blobs' reason and scene planes; one for each period where there are some.
+/// Assembles `provenance.tif` from the task results. It records each pixel's source scene, or why the pixel
+/// has no value. A time series has one file per period.
 struct ProvenanceRaster {
     let job: RenderPlan
 
-    /// The file's name, for a mosaic of all scenes or of a period's.
+    /// Returns the file name, which includes the period in a time series.
     static func name(_ period: MosaicPeriod?) -> String {
         period.map { "provenance_\($0.name).tif" } ?? "provenance.tif"
     }
 
-    func write(_ blobs: TaskBlobs, into folder: OutputFolder, goOn: () throws -> Void) throws -> WrittenFile {
+    func write(_ blobs: TaskBlobs, into folder: OutputFolder, checkCancellation: () throws -> Void) throws
+        -> WrittenFile
+    {
         let plan = job.plan
         let name = Self.name(plan.period)
         let open = try blobs.opened()
@@ -25,9 +31,9 @@ struct ProvenanceRaster {
         let coder = PlaneCoder()
         let scratch = ByteSink()
         for task in plan.tasks {
-            try goOn()
+            try checkCancellation()
             let blob = blobs.blob(task.number)
-            let edge = MosaicPlan.blockEdge
+            let edge = Grid.blockEdge
             let across = (task.window.width + edge - 1) / edge
             for index in plan.indices.indices {
                 let layer = blob.layers[index]
@@ -65,7 +71,7 @@ struct ProvenanceRaster {
         return values
     }
 
-    /// Task-local scene numbers as the plan's, and their dates; counts of scenes stay as they are.
+    /// Maps task-local scene numbers to the plan's numbers and dates. Scene counts are left unchanged.
     private func numbers(_ local: [UInt16], _ task: MosaicTask, index: Int) -> (
         scenes: [UInt16], dates: [UInt16]
     ) {

@@ -1,12 +1,13 @@
+import Basics
 import Blobs
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Requests
 public import Scenes
 
-/// The output folder of a finished job, with what a map needs of it.
+/// Loads a finished job from its output folder, so that the web map can show its results.
 public struct ResultFolder {
-    /// From the root.
+    /// The folder's absolute path.
     public let path: String
     private let item: ResultItem
     private let request: MosaicRequest
@@ -14,24 +15,26 @@ public struct ResultFolder {
     /// - Throws: `EngineError` when the folder holds no result that a map can show.
     public init(_ folder: String) throws {
         struct Provenance: Decodable { let request: MosaicRequest }
-        func read<T: Decodable>(_ type: T.Type, _ name: String) throws -> T {
+        func read<T>(_ name: String, decode: (Data) throws -> T?) throws -> T {
             guard let bytes = FileManager.default.contents(atPath: "\(folder)/\(name)") else {
                 throw EngineError(
                     "there is no \(name) in \(folder.onOneLine); give the output folder of a job")
             }
-            do { return try JSONDecoder().decode(type, from: bytes) } catch {
+            // The remedy is the same for every decoding error.
+            guard let value = try? decode(bytes) else {
                 throw EngineError("cannot read \(folder.onOneLine)/\(name); run its job again")
             }
+            return value
         }
         path = URL(filePath: folder).resolvingSymlinksInPath().path
-        item = try read(ResultItem.self, "mosaic.json")
-        request = try read(Provenance.self, "provenance.json").request
+        item = try read("mosaic.json") { ResultItem(parsing: $0) }
+        request = try read("provenance.json") { try JSONDecoder().decode(Provenance.self, from: $0).request }
         guard !item.assets.values.contains(where: { $0.href.hasSuffix(".vrt") }) else {
-            throw EngineError("this mosaic has sheets; see it on the map of its cluster, or in QGIS")
+            throw EngineError("this mosaic has sheets; open it in the cluster's web UI, or in QGIS")
         }
     }
 
-    /// Whether it has tables in place of mosaics.
+    /// Whether the job wrote tables instead of mosaics.
     public var hasTables: Bool { request.makesTables }
 
     /// Whether its scenes were read from servers.
@@ -39,10 +42,10 @@ public struct ResultFolder {
 
     /// The files of the job that are still there.
     ///
-    /// - Throws: `EngineError` when one with values is gone.
+    /// - Throws: `EngineError` if a data raster is missing.
     public func files() throws -> [WrittenFile] {
         let assets = Dictionary(item.assets.values.map { (String($0.href.dropFirst(2)), $0) }) { $1 }
-        let names = Set(assets.keys).union(item.properties.sideFiles?.keys.sorted() ?? [])
+        let names = Set(assets.keys).union(item.sideFiles?.keys.sorted() ?? [])
         return try (names.sorted() + ["mosaic.json", "provenance.json"]).compactMap { name in
             guard let bytes = try? Data(contentsOf: URL(filePath: "\(path)/\(name)"), options: .alwaysMapped)
             else {
@@ -63,13 +66,14 @@ public struct ResultFolder {
         }
     }
 
-    /// The plan that made the result, from its scenes: pixels then have a history.
+    /// Plans the job again from its scenes, so that the map can show the time series behind a pixel.
     ///
-    /// - Throws: a sentence when the scenes cannot be read, or are others by now.
+    /// - Throws: an error if the scenes cannot be read or have changed.
     public func replanned(signer: (any FileSigner)?, fingerprint: String) throws -> JobContent {
-        let request = rooted()
+        guard request.function == nil else { return try withoutScenes(fingerprint: fingerprint) }
+        let request = withAbsolutePaths()
         let plan = try JobPlanner(request, signer: signer).plan()
-        guard plan.zones != nil || plan.grid == item.properties.grid,
+        guard plan.zones != nil || plan.grid == item.grid,
             plan.scenes.map(\.id) == item.links.map(\.title)
         else {
             throw EngineError("the scenes have changed since the job ran")
@@ -77,9 +81,9 @@ public struct ResultFolder {
         return JobContent(request: request, plan: plan, fingerprint: fingerprint)
     }
 
-    /// The request with paths from the root. Its own begin in a folder that is likely above the scenes or
-    /// the result.
-    private func rooted() -> MosaicRequest {
+    /// Returns the request with absolute paths. The original working directory is unknown, but is probably an
+    /// ancestor of the scenes or of the result.
+    private func withAbsolutePaths() -> MosaicRequest {
         let places = [
             item.links.first?.href.removingPercentEncoding ?? "", path,
             FileManager.default.currentDirectoryPath,
@@ -92,43 +96,56 @@ public struct ResultFolder {
             guard !name.hasPrefix("/") else { return name }
             return folders.map { "\($0)/\(name)" }.first { access($0, F_OK) == 0 } ?? name
         }
-        var own = request
-        (own.scenes, own.clip, own.fields) = (own.scenes.map(root), own.clip.map(root), own.fields.map(root))
-        (own.like, own.maskFile) = (own.like.map(root), own.maskFile.map(root))
-        (own.layers, own.models) = (own.layers?.mapValues(root), own.models?.mapValues(root))
-        return own
+        var copy = request
+        (copy.scenes, copy.clip, copy.fields) = (
+            copy.scenes.map(root), copy.clip.map(root), copy.fields.map(root)
+        )
+        (copy.like, copy.maskFile) = (copy.like.map(root), copy.maskFile.map(root))
+        (copy.layers, copy.models) = (copy.layers?.mapValues(root), copy.models?.mapValues(root))
+        return copy
     }
 
-    /// A plan of the files alone. Its scenes have no bands, and it has no task.
+    /// Returns a plan that describes only the output files. Its scenes have no bands, and it has no task.
     ///
-    /// - Throws: a sentence when the item or the request is not that of a mosaic.
+    /// - Throws: an error when the item or the request is not that of a mosaic.
     public func withoutScenes(fingerprint: String) throws -> JobContent {
-        guard let grid = item.properties.grid else {
-            throw EngineError("mosaic.json names no grid; run its job again")
+        guard let grid = item.grid else {
+            throw EngineError("mosaic.json has no pixel grid; run its job again")
         }
         let bands = Dictionary(grouping: item.assets.values.compactMap(\.bands?.first), by: \.name)
         let ranges = bands.compactMapValues { all -> ValueRange? in
-            let values = all.flatMap { [$0.statistics?["minimum"], $0.statistics?["maximum"]] }.compactMap(
-                \.self)
+            let values = all.flatMap(\.extremes)
             guard let low = values.min(), let high = values.max() else { return nil }
             return ValueRange(low: low, high: high > low ? high : low + 1)
         }
-        let signed = try SpectralIndex.resolve(request).filter { $0.kind?.isSigned == true }.map(\.name)
+        let signed = try OutputLayer.resolve(request).filter { $0.kind?.isSigned == true }.map(\.name)
         let centred = ranges.filter { signed.contains($0.key) }.mapValues {
             ValueRange(low: min($0.low, -$0.high), high: max(-$0.low, $0.high))
         }
-        let indices = try SpectralIndex.resolve(request, ranges: ranges.merging(centred) { $1 }).map {
+        var indices = try OutputLayer.resolve(request, ranges: ranges.merging(centred) { $1 }).map {
             index in
             var stored = index.stored
             (stored.classes, stored.bandUnit) = (bands[index.name]?[0].classes, bands[index.name]?[0].unit)
             return stored
         }
-        let periods = item.properties.mosaics.map { Set($0.map(\.period)).sorted() }
+        if let probe = request.functionProbe {
+            let inputs = try OutputLayer.resolve(request)
+            let variables = probe.outputs.map {
+                OutputLayer($0, of: request, inputs: inputs, sampled: SampledRange.range(of: $0))
+            }
+            let series = (item.mosaics ?? []).compactMap { mosaic in
+                variables.first { $0.name == mosaic.index }?.during(functionPeriod: mosaic.period)
+            }
+            indices =
+                variables.filter { variable in !series.contains { $0.variable.name == variable.name } }
+                + series
+        }
+        let periods = request.function == nil ? item.mosaics.map { Set($0.map(\.period)).sorted() } : nil
         let scenes = (periods ?? ["all"]).map { Scene(id: $0, sensor: .plain, bands: [:]) }
-        let beside = grid.bounds(of: PixelWindow(x: -2, y: 0, width: 1, height: 1))
+        let outside = grid.bounds(of: PixelWindow(x: -2, y: 0, width: 1, height: 1))
         let plan = MosaicPlan(
-            grid: grid, scenes: scenes, extents: scenes.map { _ in beside }, indices: indices,
-            rules: RenderRules(), taskEdge: MosaicPlan.blockEdge,
+            grid: grid, scenes: scenes, extents: scenes.map { _ in outside }, indices: indices,
+            rules: RenderRules(), taskEdge: Grid.blockEdge,
             periods: periods?.enumerated().map { MosaicPeriod(name: $1, scenes: [$0]) })
         return JobContent(request: request, plan: plan, fingerprint: fingerprint)
     }

@@ -1,16 +1,19 @@
+import Basics
 import Blobs
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Requests
+import Writers
 
-/// The small files beside COG and PNG: world file and CRS of each PNG, QGIS style of each COG, STAC item,
-/// provenance.
-struct SideFiles {
+/// Writes a job's sidecar files: the world file and CRS of each PNG, the QGIS style of each COG, the STAC
+/// item and `provenance.json`.
+struct SidecarWriter {
     let job: RenderPlan
-    let products: [IndexProduct]
+    /// The rasters that the job has written.
+    let products: [WrittenOutput]
     let mosaics: [MosaicTasks]
     /// The overlays and provenance rasters, which are written already.
-    let pictures: [WrittenFile]
+    let images: [WrittenFile]
     let run: RunFacts
 
     /// The tasks of one mosaic.
@@ -21,7 +24,7 @@ struct SideFiles {
         let facts: [TaskFacts]
     }
 
-    /// Writes them into `folder`, unpublished.
+    /// Writes the sidecar files into `folder` under their temporary names.
     func write(into folder: OutputFolder) throws -> [WrittenFile] {
         let grid = job.plan.grid
         var files: [WrittenFile] = []
@@ -34,11 +37,11 @@ struct SideFiles {
             let projection = try WorldFile.auxiliaryXML(for: grid.crs, of: index)
             files.append(try folder.write("\(index.name).png.aux.xml", Array(projection.utf8)))
         }
-        files += pictures
-        let extra = pictures.filter { $0.name.hasSuffix(".png") || $0.name.hasSuffix(".tif") }
-        let names = Set(extra.map(\.name))
-        let beside = files.filter { !names.contains($0.name) }
-        let item = StacItemWriter(job: job, products: products, extra: extra, sideFiles: beside)
+        files += images
+        let assetImages = images.filter { $0.name.hasSuffix(".png") || $0.name.hasSuffix(".tif") }
+        let names = Set(assetImages.map(\.name))
+        let sidecars = files.filter { !names.contains($0.name) }
+        let item = StacItemWriter(job: job, products: products, extra: assetImages, sideFiles: sidecars)
         files.append(try folder.write("mosaic.json", item.json()))
         files.append(try folder.write("provenance.json", provenance()))
         return files
@@ -47,7 +50,7 @@ struct SideFiles {
     /// One task of `provenance.json`; what is not known is left out.
     private struct TaskRecord: Encodable {
         var task: Int
-        /// Of a job that makes a mosaic for each.
+        /// The task's period, if the job makes a time series.
         var period: String?
         var window: PixelWindow
         var indices: [String]
@@ -66,11 +69,11 @@ struct SideFiles {
     private struct Provenance: Encodable {
         var version: String
         var request: MosaicRequest
-        /// What planning noticed of the scenes, such as which ones it left out.
+        /// Planning warnings about the scenes, such as which ones were omitted.
         var warnings: [String]
         var taskEdge: Int
         var tasks: [TaskRecord]
-        /// The choices behind the rows of tables.
+        /// Notes on how the fields were read and measured.
         var fieldNotes: [String]?
     }
 
@@ -83,13 +86,14 @@ struct SideFiles {
                 let number = part.numbers[task.number]
                 var record = TaskRecord(
                     task: number, period: part.job.plan.period?.name, window: task.window,
-                    indices: part.job.plan.indices.map(\.name),
+                    indices: part.job.plan.variables.map(\.name),
                     key: part.job.keys[task.number].description, digest: result.digest,
                     scenes: task.scenes.map { part.job.plan.scenes[$0].id },
                     failures: result.failures.map(\.withoutSecrets))
-                if case let own = result.counters, run.hasRendered(own) {
+                if case let counters = result.counters, run.hasRendered(counters) {
                     (record.cpuSeconds, record.waitSeconds, record.bytesRead) = (
-                        Double(own.cpuMilliseconds) / 1000, Double(own.waitMilliseconds) / 1000, own.bytesRead
+                        Double(counters.cpuMilliseconds) / 1000, Double(counters.waitMilliseconds) / 1000,
+                        counters.bytesRead
                     )
                 }
                 if let makers = run.makers {

@@ -1,9 +1,12 @@
-import Mosaic
-import Raster
+import Basics
+import Plans
+import Platform
+import Requests
 import Threads
+import Writers
 
-/// Compresses a picture's strips on several threads and writes them in order; at most a few strips wait in
-/// memory.
+/// Compresses the horizontal strips of a PNG on several threads and writes them in order. At most a few
+/// strips wait in memory.
 final class StripWriter: Sendable {
     private let blobs: TaskBlobs
     private let index: Int
@@ -21,7 +24,7 @@ final class StripWriter: Sendable {
         var failed = false
     }
 
-    /// - Parameter palette: nil for a picture in true colour.
+    /// - Parameter palette: nil for an image in true colour.
     init(blobs: TaskBlobs, index: Int, file: OutputWriter, palette: Palette?) throws {
         self.blobs = blobs
         self.index = index
@@ -73,7 +76,7 @@ final class StripWriter: Sendable {
         }
     }
 
-    /// Waits for the strip's turn.
+    /// Waits until all earlier strips are written, and then writes this one.
     private func write(_ number: Int, _ strip: PngStrip, _ sink: ByteSink) throws {
         state.wait { $0.writer.nextStrip == number || $0.failed ? () : nil }
         try state.change { state in

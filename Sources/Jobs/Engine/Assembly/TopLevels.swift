@@ -1,10 +1,12 @@
+import Basics
 import Foundation
-import Mosaic
-import Raster
+import Platform
 import Synchronization
+import Writers
 
-/// The overview levels that no task holds whole, made from the tasks' remnants: the only float pixels that
-/// the assembler sees (Outputs.md, From blobs to files).
+/// Builds the coarse COG overviews whose blocks span several tasks. The input is each task's remnant, a small
+/// downsampled copy of its pixels and the only float pixels that assembly handles (Outputs.md, From blobs to
+/// files).
 ///
 /// Works depth first from the smallest overview down, so that a block of each level is in memory at a time,
 /// whatever the size of the mosaic. Compressed blocks go to a spool file in the order in which they are made.
@@ -19,14 +21,14 @@ final class TopLevels<Coder: BlockCoder> {
     private let coder = Coder()
     private let isDiscrete: Bool
     private let sink = ByteSink(capacity: 1 << 21)
-    private(set) var places: [LevelBlock: BlockPlace] = [:]
+    private(set) var places: [LevelBlock: BlockLocation] = [:]
 
-    private static var edge: Int { MosaicPlan.blockEdge }
+    private static var edge: Int { Grid.blockEdge }
 
     /// - Parameters:
-    ///   - firstLevel: the first level that no task holds whole.
-    /// - remnant: fills the pixels of a task's remnant, at most 256 × 256 and row by row without gaps, and
-    ///   returns their columns and rows; nil when all are NaN.
+    ///   - firstLevel: the first level whose blocks span several tasks.
+    ///   - remnant: fills the pixels of a task's remnant, at most 256 × 256 and row by row without gaps, and
+    ///     returns their columns and rows, or nil if all are NaN.
     init(
         layout: CogLayout, firstLevel: Int, isDiscrete: Bool, spool: SpoolFile,
         remnant:
@@ -44,8 +46,8 @@ final class TopLevels<Coder: BlockCoder> {
         _ = try block(level: layout.levels.count - 1, row: 0, column: 0)
     }
 
-    /// Encodes one block, made of four of the level below, and returns it halved for the level above; nil:
-    /// all NaN.
+    /// Encodes one block from four blocks of the finer level. Returns its pixels at half the resolution for
+    /// the next level, or nil if all are NaN.
     private func block(level: Int, row: Int, column: Int) throws -> (
         pixels: [Pixel], columns: Int, rows: Int
     )? {
@@ -105,7 +107,7 @@ final class SpoolFile: Sendable {
     let descriptor: Int32
     private let length = Mutex(0)
 
-    /// - Parameter folder: on a disk with room.
+    /// - Parameter folder: a folder on a disk with enough free space.
     /// - Throws: `EngineError` when it cannot be made.
     init(in folder: String) throws {
         var template = Array("\(folder)/.arbutus-spool-XXXXXX".utf8CString)
@@ -119,9 +121,9 @@ final class SpoolFile: Sendable {
 
     deinit { close(descriptor) }
 
-    func append(_ bytes: Slice<UnsafeRawBufferPointer>) throws -> BlockPlace {
+    func append(_ bytes: Slice<UnsafeRawBufferPointer>) throws -> BlockLocation {
         try length.withLock { length in
-            let place = BlockPlace(fileDescriptor: descriptor, offset: length, length: bytes.count)
+            let place = BlockLocation(fileDescriptor: descriptor, offset: length, length: bytes.count)
             try OutputFile(descriptor: descriptor, path: "the overviews' temporary file").write(
                 UnsafeRawBufferPointer(rebasing: bytes), at: length)
             length += bytes.count

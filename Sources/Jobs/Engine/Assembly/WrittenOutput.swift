@@ -1,66 +1,71 @@
-import Mosaic
-import Raster
+import Plans
+import Requests
+import Writers
 
-/// An index's files and what they hold.
-struct IndexProduct: Sendable {
-    /// Named as its files are.
-    let index: SpectralIndex
-    /// The index's own name, whatever the period.
+/// The written files and the pixel statistics of one output of a job, such as the NDVI of one month.
+struct WrittenOutput: Sendable {
+    /// The output, whose name is the base name of its files.
+    let index: OutputLayer
+    /// The output's name without the period.
     let band: String
-    /// Of a job that makes several mosaics.
+    /// The period, if the job makes a time series.
     let period: MosaicPeriod?
-    /// Those that it is made of.
+    /// The scenes from which the output was computed.
     let scenes: [Scene]
     var counts: ReasonCounts
     var statistics: PixelStatistics
-    /// nil: no pixel of the period has a value, and there are no files.
+    /// The COG, or nil if none was written, as for a period without a valid pixel.
     let cog: WrittenFile?
     let png: WrittenFile?
-    /// Of a job that makes tables; then there are no others.
+    /// The CSV file of a zonal statistics job, which writes no rasters.
     var table: WrittenFile?
 
     var files: [WrittenFile] { [cog, png, table].compactMap { $0 } }
 
-    /// Why there are no files, as a sentence; nil when there are.
-    var emptiness: String? {
+    /// A warning that explains why no file was written, or nil if there are files.
+    var emptyWarning: String? {
         guard files.isEmpty else { return nil }
-        return "no \(index.name) file written, because it has no valid pixel (\(Self.shares(counts)))"
+        return "no \(index.name) file written, because it has no valid pixel (\(Self.percentages(counts)))"
     }
 
-    /// For each output that has no value in any period: why, and which options decide that.
-    static func emptyOutputs(_ products: [IndexProduct], of plan: MosaicPlan) -> [String] {
-        Dictionary(grouping: products, by: \.band).sorted { $0.key < $1.key }.compactMap { name, own in
-            let counts = own.reduce(into: ReasonCounts()) { $0 += $1.counts }
+    /// Returns a warning for each output that is empty in all periods, with the cause and relevant options.
+    static func emptyOutputs(_ products: [WrittenOutput], of plan: MosaicPlan) -> [String] {
+        Dictionary(grouping: products, by: \.band).sorted { $0.key < $1.key }.compactMap { name, group in
+            let counts = group.reduce(into: ReasonCounts()) { $0 += $1.counts }
             guard counts[.valid] == 0, counts.total > 0 else { return nil }
-            let main = [Reason.undefined, .masked, .nodata, .readFailed].first { counts[$0] > 0 }
+            let mainReason = [Reason.undefined, .masked, .nodata, .readFailed].first { counts[$0] > 0 }
             let cause =
-                switch main {
+                switch mainReason {
+                case .undefined where plan.function != nil: "the function gives only NaN"
                 case .undefined:
-                    "its formula has no result, as where a condition never holds or dates are too few"
-                case .masked where plan.rules.condition != nil: "`where` and `mask` hide all observations"
-                case .masked: "the mask hides all observations; add dates, or change `mask`"
-                case .nodata: "its bands have no data there; `nodata` and `valid` say which numbers are data"
+                    "its formula has no result, for example because a condition never holds or there are "
+                        + "too few dates"
+                case .masked where plan.rules.condition != nil: "`where` and `mask` exclude all observations"
+                case .masked: "all observations are masked; add dates, or change `mask`"
+                case .nodata:
+                    "its bands are nodata in this area; `nodata` and `valid` define the valid values"
                 case .readFailed: "its files cannot be read"
                 case .outside, .valid, nil: "no scene covers the area"
                 }
-            return "\(name) has no value in any pixel (\(shares(counts))): \(cause)"
+            return "\(name) has no valid pixel (\(percentages(counts))): \(cause)"
         }
     }
 
-    private static func shares(_ counts: ReasonCounts) -> String {
+    private static func percentages(_ counts: ReasonCounts) -> String {
         [Reason.masked, .nodata, .undefined, .readFailed, .outside].filter { counts[$0] > 0 }.map { reason in
-            let share = 100 * Double(counts[reason]) / Double(max(1, counts.total))
-            return "\(share < 1 ? "under 1" : "\(Int(share))") % \(words[reason, default: "\(reason)"])"
+            let percent = 100 * Double(counts[reason]) / Double(max(1, counts.total))
+            return
+                "\(percent < 1 ? "under 1" : "\(Int(percent))") % \(labels[reason, default: "\(reason)"])"
         }.joined(separator: ", ")
     }
 
-    private static let words: [Reason: String] = [
-        .nodata: "no data", .outside: "outside its scenes", .readFailed: "could not be read",
+    private static let labels: [Reason: String] = [
+        .nodata: "nodata", .outside: "outside its scenes", .readFailed: "could not be read",
     ]
 }
 
 extension JobSummary.Product {
-    init(_ product: IndexProduct) {
+    init(_ product: WrittenOutput) {
         let statistics = product.statistics.count > 0 ? product.statistics : nil
         self.init(
             name: product.index.name, counts: product.counts,

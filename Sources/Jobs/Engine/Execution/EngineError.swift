@@ -1,4 +1,4 @@
-/// A job that cannot start or go on, as a sentence: what failed, why, what to do.
+/// An error that prevents a job from starting or continuing. Its message gives the cause and the remedy.
 public struct EngineError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
 

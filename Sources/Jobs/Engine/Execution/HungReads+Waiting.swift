@@ -1,10 +1,13 @@
+import Basics
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Requests
 public import Threads
 
+// Keeps tasks from reading a disk or network mount on which an earlier read is still stuck.
+
 extension HungReads {
-    /// A disk is given up after as long as any other input.
+    /// A hung disk has the same timeout as any other input.
     private static let timeout = Duration.seconds(15 * 60)
 
     /// Waits while reading these paths would only get another thread stuck. Unlike a read, this wait can be
@@ -30,6 +33,6 @@ extension MosaicPlan {
     /// Returns the files on disks that a task reads.
     func paths(ofTask number: Int) -> [String] {
         (tasks[number].scenes.flatMap { scenes[$0].allBands.flatMap(\.files).map(\.address) } + sideFiles)
-            .compactMap(PeerAddress.file)
+            .compactMap { Location(fileOf: $0).localFile }
     }
 }

@@ -1,8 +1,8 @@
 import Foundation
 import Synchronization
 
-/// Lets tests stop a job at a known point. `ARBUTUS_HOLD` names a file with a number: while it exists, the
-/// process renders so many tasks and no more. Release builds do not look.
+/// Lets tests pause a job at a known point. `ARBUTUS_HOLD` names a file that contains a number. While the
+/// file exists, the process renders at most that many tasks. Release builds ignore the variable.
 package enum TaskHold {
     #if DEBUG
         private static let path = ProcessInfo.processInfo.environment["ARBUTUS_HOLD"]
@@ -19,7 +19,7 @@ package enum TaskHold {
         while access(file, F_OK) == 0 { Thread.sleep(forTimeInterval: 0.02) }
     }
 
-    /// Returns when the next task may be rendered, or is not wanted any more.
+    /// Blocks until the next task may be rendered or is cancelled.
     static func wait(isStopped: () -> Bool) {
         guard let path else { return }
         let number = begun.add(1, ordering: .relaxed).newValue

@@ -1,8 +1,8 @@
 import Foundation
 import Synchronization
 
-/// Threads for pixel work: their own, never an event loop's or the cooperative pool's
-/// (Reading.md, Threads and GDAL).
+/// Runs pixel work on dedicated threads, never on an event loop or Swift's cooperative pool (Reading.md,
+/// Threads and GDAL).
 enum Workers {
     /// Runs `body` on `count` threads at once and returns when all have ended; throws the first error in
     /// worker order.
@@ -27,7 +27,7 @@ enum Workers {
 
     /// Runs `body` on a thread of its own, whose end `group` waits for.
     ///
-    /// - Parameter name: in debuggers.
+    /// - Parameter name: the thread's name in debuggers.
     static func start(_ name: String, in group: DispatchGroup, _ body: @escaping @Sendable () -> Void) {
         group.enter()
         let thread = Thread {
