@@ -1,5 +1,7 @@
-import Mosaic
-import Raster
+import Basics
+import Plans
+import Projection
+import Requests
 
 // Warns where the job's grid loses detail that another grid would keep.
 
@@ -8,7 +10,8 @@ extension MosaicPlan {
         ([shiftWarning(request)].compactMap(\.self) + samplingWarnings).map { JobWarning(.scene, $0) }
     }
 
-    /// `resolution` and `crs` put the grid on multiples of the pixel size, where Landsat's pixels are not.
+    /// Warns if `resolution` or `crs` shifts the grid against that of the scenes. These options align it to
+    /// multiples of the pixel size, which Landsat's grid is not.
     private func shiftWarning(_ request: MosaicRequest) -> String? {
         guard request.resolution != nil || request.crs != nil, zones == nil else { return nil }
         let names = usedBands
@@ -25,13 +28,12 @@ extension MosaicPlan {
             $0.grid.crs == grid.crs && $0.grid.pixelWidth >= first.grid.pixelWidth
         }
         return
-            "with \(options), the grid is shifted against the scenes' own pixels of that size, "
-            + "so they are resampled; "
-            + "to copy them, leave out \(options)\(isDefault ? ", or instead use" : " and use") "
-            + "`like=\(first.file.address)`"
+            "with \(options), the output grid has the scenes' resolution but is not aligned with their "
+            + "pixels, so the scenes are resampled; to copy their pixels unchanged, leave out "
+            + "\(options)\(isDefault ? ", or instead use" : " and use") `like=\(first.file.address)`"
     }
 
-    /// Classes have no mean, so a coarse pixel takes the one at its centre.
+    /// Warns that classes cannot be averaged, so a coarse pixel takes the class at its centre.
     private var samplingWarnings: [String] {
         guard rules.resampling != .nearest, let job = zones == nil ? grid : zones?.first?.grid else {
             return []
@@ -48,10 +50,9 @@ extension MosaicPlan {
                 (pixel.top - pixel.bottom) / band.grid.pixelHeight)
             guard ratio >= AdjoiningTiles.minRatio else { return nil }
             return
-                "\(name) is \(ratio.rounded().brief) times finer than the job's pixels and is read "
-                + "as classes, so only "
-                + "the nearest sample counts; to use all its samples, "
-                + "compute on its grid with `like=\(band.file.address)`"
+                "\(name) is \(ratio.rounded().brief) times finer than the output grid and is read as "
+                + "classes, so each output pixel takes only the nearest value; to use all of its "
+                + "pixels, compute on its grid with `like=\(band.file.address)`"
         }
     }
 }

@@ -1,18 +1,19 @@
-public import Mosaic
-public import Raster
-import Scenes
+public import Formats
+public import Plans
+import Products
+import Requests
 import Synchronization
 
 /// Compares the files that a job reads with the manifests of their products, before the job starts.
 public struct InputCheck: Sendable {
     /// Files whose size and checksum are those of their manifest.
-    public private(set) var sound: [String] = []
-    /// Files that nothing vouches for, with the reason.
+    public private(set) var verified: [String] = []
+    /// The files that could not be verified, with the reason.
     public private(set) var unknown: [(file: String, reason: String)] = []
 
     /// Reads every band file that the plan uses, once, whole.
     ///
-    /// - Parameter sources: says how files are read here.
+    /// - Parameter sources: opens the input files.
     /// - Throws: `SceneError` or `RasterError` about the first damaged or unreadable file in plan order.
     public static func run(
         _ plan: MosaicPlan, from sources: any SourceOpener = SourceLocations(), threads: Int
@@ -32,7 +33,7 @@ public struct InputCheck: Sendable {
         var check = InputCheck()
         for (file, outcome) in zip(files, outcomes.withLock { $0 }) {
             switch try outcome?.get() {
-            case .sound: check.sound.append(file)
+            case .intact: check.verified.append(file)
             case .unknown(let reason): check.unknown.append((file, reason))
             case nil: preconditionFailure("\(file) was not checked")
             }
@@ -62,11 +63,11 @@ public struct InputCheck: Sendable {
         return try manifest.verify(file)
     }
 
-    /// What the check came to, for people.
+    /// The result of the check as lines for the user.
     public var lines: [String] {
-        let total = sound.count + unknown.count
+        let total = verified.count + unknown.count
         return [
-            "\(sound.count) of \(total) input files match the size and checksum in their manifests"
+            "\(verified.count) of \(total) input files match the size and checksum in their manifests"
         ]
             + unknown.map { "warning: cannot check \($0.file): \($0.reason)" }
     }

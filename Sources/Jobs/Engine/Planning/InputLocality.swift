@@ -1,25 +1,26 @@
-public import Mosaic
+import Plans
+public import Requests
 
-/// Says which nodes can read the scenes of a plan from their own disks. It rests on samples and only guides
-/// the scheduling: a worker still checks each file that it opens.
-public struct InputPlaces: Codable, Sendable {
-    /// The scenes of one provider that the same nodes can read.
-    public struct Place: Codable, Sendable {
+/// Records which nodes can read a plan's scenes from their local disks. It is based on sample files and only
+/// guides scheduling: a worker still checks each file that it opens.
+public struct InputLocality: Codable, Sendable {
+    /// A group of scenes that one node, their provider, serves and that the same nodes can read locally.
+    public struct SceneGroup: Codable, Sendable {
         public let provider: UInt64
-        /// Does not include the provider.
+        /// The other nodes that can read the scenes locally.
         public var readers: [UInt64]
-        /// A node that was not asked looks for these files.
+        /// The files with which a node that was not queried during planning tests its own access.
         public var samples: [SourceFile]
     }
 
-    /// The scenes of a provider from one address up to that of its next range.
+    /// A run of a provider's scenes, sorted by path, that ends where the next range begins.
     private struct AddressRange: Codable {
         let first: String
         let place: Int
     }
 
     private static let rangesPerProvider = 16
-    public var places: [Place] = []
+    public var places: [SceneGroup] = []
     /// The keys are the providers, as text so that JSON has them in a fixed order.
     private var ranges: [String: [AddressRange]] = [:]
 
@@ -28,7 +29,7 @@ public struct InputPlaces: Codable, Sendable {
     /// - Parameter readers: returns, for each file, the nodes that have it.
     public init(of content: JobContent, readers: ([SourceFile]) -> [Set<UInt64>]) {
         let provided = Dictionary(grouping: content.plan.scenes.compactMap(Self.file)) {
-            content.owner(of: $0.address)
+            content.provider(of: $0.address)
         }
         let ends = provided.keys.compactMap(\.self).sorted().flatMap { provider in
             let files = provided[provider, default: []].sorted { $0.address < $1.address }
@@ -42,7 +43,7 @@ public struct InputPlaces: Codable, Sendable {
             let both = found[2 * number].intersection(found[2 * number + 1]).subtracting([provider]).sorted()
             let place = places.firstIndex { $0.provider == provider && $0.readers == both } ?? places.count
             if place == places.count {
-                places.append(Place(provider: provider, readers: both, samples: [first, last]))
+                places.append(SceneGroup(provider: provider, readers: both, samples: [first, last]))
             }
             places[place].samples[1] = last
             if ranges["\(provider)"]?.last?.place != place {
@@ -51,10 +52,10 @@ public struct InputPlaces: Codable, Sendable {
         }
     }
 
-    /// Returns the number of each scene's place, or nil for a scene at a server.
+    /// Returns the index of each scene's group, or nil for a scene on a server.
     func numbers(in content: JobContent) -> [Int?] {
         content.plan.scenes.map { scene in
-            guard let address = Self.file(of: scene)?.address, let provider = content.owner(of: address)
+            guard let address = Self.file(of: scene)?.address, let provider = content.provider(of: address)
             else {
                 return nil
             }

@@ -1,33 +1,36 @@
+import Basics
 import Blobs
+import Files
+public import Formats
 import Foundation
-public import Mosaic
-public import Raster
+public import Plans
+public import Requests
 import Scenes
 
-/// A job plan as the bytes that one node sends another: request, plan and engine fingerprint. Whoever holds
-/// them makes the same task keys and the same outputs.
+/// The serialisable form of a job that nodes send each other: request, plan and engine fingerprint. Every
+/// node derives the same task keys and outputs from it.
 public struct JobContent: Codable, Sendable {
-    /// Without the text of fields, whose outlines the plan has.
+    /// The request without the inline GeoJSON of its fields, whose outlines are in the plan.
     public private(set) var request: MosaicRequest
-    public private(set) var plan: MosaicPlan
-    /// The engine's, as text: part of every task's key.
+    public internal(set) var plan: MosaicPlan
+    /// The text of the `EngineFingerprint`, which is part of every task's key.
     public let fingerprint: String
-    /// The nodes on whose disks the plan's files lie, by path; a path that is missing here means the same
-    /// everywhere. No part of any key.
+    /// Maps each file path to its provider, the node whose disk stores it. A path without a provider is valid
+    /// on all nodes. Providers do not affect task keys. The name is fixed by the plan format.
     private var owners: [String: UInt64]
-    /// In a compact plan, this node owns the files on disks that `owners` does not name.
+    /// In a compact plan, this node provides all files on disks that `owners` does not list.
     private var usualOwner: UInt64?
-    /// Is nil in the plans of releases up to 0.5.0.
-    public var inputs: InputPlaces?
+    /// The nodes that can read the scenes locally. It is nil in the plans of releases up to 0.5.0.
+    public var inputs: InputLocality?
     private var compact: Compact?
-    /// The signed paths of files on servers, by their addresses; nil without any. No part of any key.
+    /// The signed paths of files on servers, keyed by unsigned address. They do not affect task keys.
     private let signed: [String: String]?
 
-    /// Of a mosaic in sheets, whose overview `plan` is; nil for others.
+    /// The division of a large mosaic into separate files (sheets), if any. `plan` is then the overview.
     public internal(set) var cut: SheetCut?
 
-    /// The scenes in a form of which a worker decodes only those of its tasks, and what it would need all
-    /// for.
+    /// Stores the scenes so that a worker decodes only those of its tasks. The keys and estimates are
+    /// precomputed, because they depend on all scenes.
     private struct Compact: Codable {
         let scenes: CompactList<Scene>
         let extents: CompactList<Bounds>
@@ -37,7 +40,7 @@ public struct JobContent: Codable, Sendable {
         let estimates: [TaskEstimate]
     }
 
-    /// The most bytes of a plan that are read. A compact plan takes about 600 for a scene of three files.
+    /// The size limit of a plan. A compact plan takes about 600 bytes for a scene of three files.
     public static let byteLimit = 512 << 20
     /// Releases up to 0.5.0 read no larger plans, and no compact ones.
     public static let legacyByteLimit = 64 << 20
@@ -51,7 +54,7 @@ public struct JobContent: Codable, Sendable {
         request: MosaicRequest, plan: MosaicPlan, fingerprint: String, owners: [String: UInt64] = [:],
         signed: [String: String] = [:]
     ) {
-        self.request = request.withoutFieldText
+        self.request = request.withoutFieldText.withoutFunctionCode
         self.plan = plan
         self.fingerprint = fingerprint
         self.owners = owners
@@ -62,57 +65,60 @@ public struct JobContent: Codable, Sendable {
     public static func decodingMemory(bytes: Int) -> Int { bytes < 1 << 19 ? 0 : memoryPerByte * bytes }
 
     /// Returns the node on whose disk a file is stored, or nil if its address means the same everywhere.
-    public func owner(of address: String) -> UInt64? {
-        owners[address] ?? (PeerAddress.isOnDisk(address) ? usualOwner : nil)
+    public func provider(of address: String) -> UInt64? {
+        owners[address] ?? (Location(fileOf: address).isOnDisk ? usualOwner : nil)
     }
 
     /// The nodes on whose disks any of the files are stored.
-    public var allOwners: Set<UInt64> { Set(owners.values).union(usualOwner.map { [$0] } ?? []) }
+    public var allProviders: Set<UInt64> { Set(owners.values).union(usualOwner.map { [$0] } ?? []) }
 
     /// Returns the same content, which is encoded in the compact form (Jobs.md, Large plans).
     public func compacted() -> JobContent {
         var (content, counts) = (self, [UInt64: Int]())
         let job = job
-        content.inputs = inputPlaces
+        content.inputs = inputLocality
         content.compact = Compact(
             scenes: CompactList(plan.scenes), extents: CompactList(plan.extents),
             found: request.found.map(CompactList.init),
             keys: job.keys.map(\.description), estimates: estimates(of: job))
-        for owner in owners.values { counts[owner, default: 0] += 1 }
+        for provider in owners.values { counts[provider, default: 0] += 1 }
         let usual = usualOwner ?? counts.max { ($0.value, $0.key) < ($1.value, $1.key) }?.key
         (content.usualOwner, content.owners) = (usual, owners.filter { $0.value != usual })
         return content
     }
 
-    /// Where the scenes are. If no node was asked, only their owners are known to have them.
-    public var inputPlaces: InputPlaces { inputs ?? InputPlaces(of: self) { $0.map { _ in [] } } }
+    /// The locations of the scenes. If no node was queried, only their providers are known to have them.
+    public var inputLocality: InputLocality { inputs ?? InputLocality(of: self) { $0.map { _ in [] } } }
 
-    /// Returns the cost of each task of `job`, which is that of this content.
+    /// Returns the estimated cost of each task. `job` must have been made from this content.
     public func estimates(of job: RenderPlan) -> [TaskEstimate] {
-        compact?.estimates ?? TaskEstimate.all(of: job, places: inputPlaces.numbers(in: self))
+        compact?.estimates ?? TaskEstimate.all(of: job, places: inputLocality.numbers(in: self))
     }
 
-    /// What a job needs that makes a part of this one's mosaic.
+    /// Returns the content of the job that renders one sheet or the overview of this mosaic.
     ///
-    /// - Parameter fingerprint: of the engine that makes the part; nil: this one's.
+    /// - Parameter fingerprint: identifies the engine that renders the part. It defaults to this job's.
     /// - Throws: `PlanError` when there is no such part.
-    public func part(_ part: SheetPart, fingerprint: String? = nil) throws -> JobContent {
+    public func part(_ part: SheetPart, fingerprint: String? = nil, isOverview: Bool = false) throws
+        -> JobContent
+    {
         let plan = try (cut?.whole(of: plan) ?? plan).part(
-            part, each: self.plan.periods == nil ? nil : request.each)
+            part, each: self.plan.periods ?? self.plan.function?.periods == nil ? nil : request.each,
+            isOverview: isOverview)
         let files = Set(
             plan.scenes.flatMap(\.allBands).flatMap(\.files).map(\.address) + plan.sideFiles)
         var request = request
         request.sheet = part
-        let wholes = Set(files.map { SourceAccess($0).ofFile.address })
+        let wholes = Set(files.map { SourceAccess($0).containingFile.address })
         request.found = request.found?.filter { $0.address != nil || $0.has(oneOf: wholes) }
         var content = JobContent(
             request: request, plan: plan, fingerprint: fingerprint ?? self.fingerprint,
-            owners: files.reduce(into: [:]) { $0[$1] = owner(of: $1) }, signed: signed ?? [:])
+            owners: files.reduce(into: [:]) { $0[$1] = provider(of: $1) }, signed: signed ?? [:])
         content.inputs = inputs
         return content
     }
 
-    /// Canonical bytes: equal contents have equal bytes.
+    /// Encodes the content canonically, so that equal contents have equal bytes.
     ///
     /// - Throws: when a number is not finite; no valid plan has one.
     public func bytes() throws -> [UInt8] {
@@ -123,9 +129,9 @@ public struct JobContent: Codable, Sendable {
         return Array(try encoder.encode(stored))
     }
 
-    /// Reads what another node sent.
+    /// Decodes the content that another node sent.
     ///
-    /// - Throws: `EngineError` when the bytes are no plan, or one that no planner makes.
+    /// - Throws: `EngineError` if the bytes cannot be decoded or the plan is invalid.
     public init(reading bytes: [UInt8]) throws {
         guard bytes.count <= Self.byteLimit else {
             throw EngineError(
@@ -138,7 +144,7 @@ public struct JobContent: Codable, Sendable {
         }
         do {
             if let compact { try restore(compact) } else { try plan.check(answering: request) }
-            guard cut?.isSound != false else { throw EngineError("its sheets are invalid") }
+            guard cut?.isValid != false else { throw EngineError("its sheets are invalid") }
         } catch {
             throw EngineError("cannot use a plan: \(error); the node that made it may run another version")
         }
@@ -147,7 +153,7 @@ public struct JobContent: Codable, Sendable {
     /// The plan with its task keys.
     public var job: RenderPlan { job(reading: SourceLocations(signed: signed ?? [:])) }
 
-    /// Returns the plan with its task keys, and this way to its files.
+    /// Returns the plan with its task keys, set up to open its files through `sources`.
     public func job(reading sources: any SourceOpener) -> RenderPlan {
         guard let compact else {
             return RenderPlan(request: request, plan: plan, fingerprint: fingerprint, sources: sources)

@@ -1,90 +1,91 @@
+import Basics
 import Blobs
-import Mosaic
-import Raster
+import Plans
+import Requests
 import Scenes
 import Synchronization
 import Vectors
 
-/// The fields of a request while it is planned.
+/// Loads a request's fields, the features that zonal statistics are computed for, during planning.
 struct JobFields {
     private let request: MosaicRequest
     let file: FieldFile
 
-    /// Side of a task at most: a worker holds a task's pixels to measure fields across its blocks.
-    static let largestEdge = 1024
+    /// The maximum task size in pixels. A worker holds a whole task to measure fields that span blocks.
+    static let maxTaskEdge = 1024
 
-    /// nil for a request without fields.
+    /// Returns nil for a request without fields.
     ///
     /// - Throws: `EngineError` when they cannot be read.
-    init?(_ request: MosaicRequest, _ owners: SceneOwners) throws {
-        guard let access = try owners.fields(of: request) else { return nil }
+    init?(_ request: MosaicRequest, _ providers: SceneProviders) throws {
+        guard let access = try providers.fields(of: request) else { return nil }
         self.request = request
-        file = try Self.naming(request) {
+        file = try Self.withErrorContext(request) {
             let columns = FieldColumns(request)
-            var file = try FieldFile.read(access, columns, limit: owners.fieldLimit)
+            var file = try FieldFile.read(access, columns, limit: providers.fieldLimit)
             if let inset = request.inset, inset > 0 { try file.inset(by: inset) }
             if let radius = request.radius { try file.drawCircles(radius: radius) }
             return file
         }
     }
 
-    /// The request, with the area around the fields where it has none of its own.
+    /// Returns the request with the fields' bounding box as its area, unless it has an area or a clip.
     ///
-    /// - Throws: `EngineError` when they lie elsewhere than the scenes.
+    /// - Throws: `EngineError` if the fields are outside all scenes.
     func placed(near scenes: [Scene], _ bands: Set<String>) throws -> MosaicRequest {
         guard request.area == nil, request.clip == nil else { return request }
         let near = try ScenePlacement.area(of: scenes, bands)
         var placed = request
-        placed.area = try naming { try file.area(within: near) }
+        placed.area = try withErrorContext { try file.area(within: near) }
         guard placed.area != nil else { throw outside(near) }
         return placed
     }
 
-    /// The area of a grid, with room for the pixel under a point at its edge.
+    /// Widens the bounds to include the pixel under a point on their edge.
     func widened(_ bounds: Bounds?, _ placements: [Placement]) -> Bounds? {
         guard request.area == nil, request.clip == nil else { return bounds }
         let pixel = request.resolution ?? placements.map { max($0.pixelWidth, $0.pixelHeight) }.max() ?? 0
-        // A grid leaves out the last thousandth of a pixel, where a whole plot may lie.
-        let room = file.hasPoints ? pixel : 0.000_999 * pixel
-        return bounds?.widened(x: room, y: room)
+        // Grids ignore an overlap of under a thousandth of a pixel, which may hold a whole small plot.
+        let margin = file.hasPoints ? pixel : 0.000_999 * pixel
+        return bounds?.widened(x: margin, y: margin)
     }
 
     /// The fields in pixels of the job grid.
     ///
-    /// - Parameter zones: where the grid is no more than a map of these.
+    /// - Parameter zones: the zones in which the fields are measured, if the grid is only for display.
     func outlines(on grid: Grid, zones: [FieldZone]? = nil) throws -> FieldOutlines {
-        var outlines = try naming { try file.outlines(on: grid, dot: zones == nil ? nil : 0.1) }
+        var outlines = try withErrorContext { try file.outlines(on: grid, dot: zones == nil ? nil : 0.1) }
         outlines.listsPixels = request.pixels == true
         let measured = zones.map { Set($0.flatMap(\.rows)) }
-        let lost = outlines.names.indices.filter {
+        let unseen = outlines.names.indices.filter {
             outlines.areas[$0] > 0 && !(measured?.contains($0) ?? !outlines.window(of: $0).isEmpty)
         }
-        // In a table of statistics their rows say so.
-        if outlines.listsPixels, !lost.isEmpty {
+        // A statistics table needs no warning, because its rows show which fields have no scene.
+        if outlines.listsPixels, !unseen.isEmpty {
             outlines.warnings.append(
-                "\(lost.count) of \(outlines.count) fields \(lost.count == 1 ? "lies" : "lie") outside "
-                    + "all scenes, without a row: "
-                    + FieldFile.some(lost.map { outlines.names[$0] }))
+                "\(unseen.count) of \(outlines.count) fields \(unseen.count == 1 ? "lies" : "lie") "
+                    + "outside all scenes, so the table has no rows for: "
+                    + FieldFile.abbreviatedList(unseen.map { outlines.names[$0] }))
         }
         return outlines
     }
 
-    /// The area around the fields.
+    /// Returns the bounding box of the fields within `whole`.
     ///
-    /// - Throws: `EngineError` when none lies in `whole`.
+    /// - Throws: `EngineError` if no field is inside `whole`.
     func area(within whole: Area) throws -> Area {
-        guard let area = try naming({ try file.area(within: whole) }) else {
-            throw EngineError("\(Self.start(of: request)): they are outside \(whole.sentence)")
+        guard let area = try withErrorContext({ try file.area(within: whole) }) else {
+            throw EngineError("\(Self.errorPrefix(of: request)): they are outside \(whole.sentence)")
         }
         return area
     }
 
-    /// What to say when no field lies in the area of the scenes.
+    /// Returns the error for fields that are all outside the scenes.
     func outside(_ scenes: Area) -> EngineError {
         let whole = Area(west: -180, south: -90, east: 180, north: 90)
         guard let area = try? file.area(within: whole) else {
             return EngineError(
-                "\(Self.start(of: request)): they are not on the Earth; check their coordinate system")
+                "\(Self.errorPrefix(of: request)): they are not on the Earth; check their CRS")
         }
         let swapped = Area(west: area.south, south: area.west, east: area.north, north: area.east)
         let isSwapped =
@@ -92,43 +93,44 @@ struct JobFields {
             && swapped.south <= scenes.north
             && scenes.south <= swapped.north
         return EngineError(
-            "\(Self.start(of: request)): they lie in \(area.sentence), outside all scenes "
+            "\(Self.errorPrefix(of: request)): they are in \(area.sentence), outside all scenes "
                 + "(\(scenes.sentence)); "
                 + (isSwapped
                     ? "latitude and longitude are swapped: write longitude first"
-                    : "check the coordinate system of the fields, or add scenes"))
+                    : "check the CRS of the fields, or add scenes"))
     }
 
-    private static func start(of request: MosaicRequest) -> String {
+    private static func errorPrefix(of request: MosaicRequest) -> String {
         "cannot use the fields \((request.withoutFieldText.fields ?? "").onOneLine)"
     }
 
-    /// Runs `body` and names the file of fields in what it throws.
-    func naming<T>(_ body: () throws -> T) throws -> T { try Self.naming(request, body) }
+    /// Runs `body`, and adds the name of the fields file to any error that it throws.
+    func withErrorContext<T>(_ body: () throws -> T) throws -> T { try Self.withErrorContext(request, body) }
 
-    private static func naming<T>(_ request: MosaicRequest, _ body: () throws -> T) throws -> T {
+    private static func withErrorContext<T>(_ request: MosaicRequest, _ body: () throws -> T) throws -> T {
         do {
             return try body()
         } catch let error as RasterError {
-            throw EngineError("\(start(of: request)): \(error)")
+            throw EngineError("\(errorPrefix(of: request)): \(error)")
         }
     }
 }
 
-/// What decides the bytes of tasks that measure fields, for their keys: the outlines of the fields in each.
+/// Hashes the outlines of the fields in each task, as a part of the task's cache key.
 final class FieldDigests: Sendable {
     private let fields: FieldOutlines
     private let digests: [ContentHash]
-    /// By the task's window: the tasks of all periods have the same ones.
+    /// Caches the key text by task window, because all periods share the same windows.
     private let known = Mutex<[PixelWindow: String]>([:])
 
-    /// What is made of them.
+    /// The kind of result and its format version.
     private var kind: String { fields.listsPixels ? "pixels 1" : fields.isCropped ? "fields 4" : "fields 3" }
 
     init(_ fields: FieldOutlines) {
         self.fields = fields
         digests = (0..<fields.count).map {
-            let isTiny = FieldOutlines.leastShare(ofArea: fields.areas[$0]) < FieldOutlines.usualLeastShare
+            let isTiny =
+                FieldOutlines.minCoverage(ofArea: fields.areas[$0]) < FieldOutlines.defaultMinCoverage
             return ContentHash(of: Array(fields.packed($0)) + (isTiny ? [0] : []))
         }
     }
@@ -136,10 +138,10 @@ final class FieldDigests: Sendable {
     func text(in window: PixelWindow) -> String {
         if let text = known.withLock({ $0[window] }) { return text }
         // A task formats the rows of the fields that are wholly inside it.
-        let own = fields.fields(in: window).flatMap { field -> [UInt8] in
+        let bytes = fields.fields(in: window).flatMap { field -> [UInt8] in
             digests[field].bytes + [window.contains(fields.window(of: field)) ? 1 : 0]
         }
-        let text = "\(kind) \(ContentHash(of: own))"
+        let text = "\(kind) \(ContentHash(of: bytes))"
         known.withLock { $0[window] = text }
         return text
     }

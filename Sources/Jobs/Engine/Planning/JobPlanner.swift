@@ -1,27 +1,32 @@
+import Basics
 public import Blobs
+public import Formats
 import Foundation
-public import Mosaic
-public import Raster
+public import Plans
+public import Platform
+import Projection
+import Render
+public import Requests
 public import Scenes
 import Threads
 
-/// A job ready to run: what was asked, the plan made of it, and the key of each task.
+/// A job that is ready to run: the request, its plan, and the key under which each task's result is cached.
 public struct RenderPlan: Sendable {
     public let request: MosaicRequest
     public let plan: MosaicPlan
-    /// In task order.
+    /// The cache keys in task order.
     public let keys: [ContentHash]
-    /// Of the engine that runs the tasks.
+    /// The text of the `EngineFingerprint` of the engine that runs the tasks.
     let fingerprint: String
-    /// The ways to the plan's files; no part of any key.
+    /// Opens the plan's input files. It does not affect the keys.
     public let sources: any SourceOpener
     private let need: Lazy<MemoryNeed>
-    /// Is set if `keys` came with the plan.
+    /// Recomputes keys for verification, if `keys` came from another node.
     private var verifier: Lazy<TaskKeys>?
 
     /// - Parameters:
-    ///   - fingerprint: of the engine that will run the tasks; part of their keys.
-    ///   - sources: the ways to the files, as planning found them.
+    ///   - fingerprint: identifies the engine that will run the tasks, and is part of their keys.
+    ///   - sources: opens the input files where planning found them.
     public init(
         request: MosaicRequest, plan: MosaicPlan, fingerprint: String,
         sources: any SourceOpener = SourceLocations()
@@ -50,7 +55,7 @@ public struct RenderPlan: Sendable {
         need = Lazy { MemoryNeed(plan, png: request.png) }
     }
 
-    /// What the job takes of a machine's memory.
+    /// The job's estimated memory requirements.
     public var memoryNeed: MemoryNeed { need.value }
 
     /// - Throws: `EngineError` if a task's result would be stored under the key of other pixels.
@@ -59,7 +64,7 @@ public struct RenderPlan: Sendable {
         throw EngineError("task \(number) does not match its key in the plan; submit the job again")
     }
 
-    /// Names the job: equal requests over equal scenes have equal names.
+    /// A hash that identifies the job. Equal requests over equal scenes have equal hashes.
     public var identity: ContentHash {
         let periods = (plan.periods ?? []).flatMap { Array($0.name.utf8) }
         return ContentHash(of: keys.flatMap(\.bytes) + periods)
@@ -74,27 +79,28 @@ public struct RenderPlan: Sendable {
     }
 }
 
-/// From a request to a plan: finds the scenes, asks PROJ where they lie, and lets `Planner` decide.
+/// Turns a request into a plan: it resolves the scenes, projects their extents, and calls `Planner`.
 public struct JobPlanner {
     private let request: MosaicRequest
-    private let owners: SceneOwners
+    private let providers: SceneProviders
     private let found: FoundFiles
     /// The memory for open files and pixel samples. Scenes, models and shapes reserve their own.
     private static let workingBytes = 12 << 20
 
     /// - Parameters:
-    ///   - owners: the nodes on whose disks the request's files lie, where that is not this machine.
-    ///   - signer: of the files of found scenes; nil: they are read as they stand.
+    ///   - providers: the nodes that store the request's files, for files that are not on this machine.
+    ///   - signer: signs the URLs of scenes from a catalogue. If it is nil, they are read unsigned.
     /// - Throws: `RequestError` when the request's values make no sense.
     public init(
-        _ request: MosaicRequest, owners: SceneOwners = SceneOwners(), signer: (any FileSigner)? = nil
+        _ request: MosaicRequest, providers: SceneProviders = SceneProviders(),
+        signer: (any FileSigner)? = nil
     ) throws {
         try request.validate()
-        (self.request, self.owners) = (request, owners)
+        (self.request, self.providers) = (request, providers)
         found = try FoundFiles(of: request, signedBy: signer)
     }
 
-    /// The plan alone, for whoever reads no pixel of it.
+    /// Returns only the plan, for callers that read no pixels.
     public func plan(checkRadiometry: Bool = true) throws -> MosaicPlan {
         try planned(checkRadiometry: checkRadiometry).plan
     }
@@ -103,14 +109,14 @@ public struct JobPlanner {
     ///
     /// - Parameters:
     ///   - checkRadiometry: compare metadata with pixels (Radiometry.md, Guard).
-    ///   - work: how many scenes are looked at side by side, and who is told.
-    /// - Returns: the plan, and the ways to its files.
-    /// - Throws: a sentence about the request, a scene or the area; a `RasterError` that `passes` when a
-    ///   source cannot be reached now.
+    ///   - work: sets how many scenes are inspected concurrently, and receives progress.
+    /// - Returns: the plan, and the opener of its input files.
+    /// - Throws: an error about the request, a scene or the area; a transient `RasterError` if a source is
+    ///   unreachable.
     public func planned(
         checkRadiometry: Bool = true, work: PlanningWork = PlanningWork(threads: MachineSize.cores)
     ) throws -> (plan: MosaicPlan, sources: PlanSources) {
-        try PlanningAttempts.settled(key: \.plan, files: \.plan.addresses) {
+        try PlanningAttempts.retryUntilStable(key: \.plan, files: \.plan.addresses) {
             try MemoryAccount.holding(Self.workingBytes, for: "planning") {
                 try attempt(checkRadiometry: checkRadiometry, work: work)
             }
@@ -120,100 +126,106 @@ public struct JobPlanner {
     private func attempt(checkRadiometry: Bool, work: PlanningWork) throws -> (
         plan: MosaicPlan, sources: PlanSources
     ) {
-        try CoordinateSystem.checkRegister()
-        defer { Cube.endLooks() }
-        let named = try wantedCRS()
+        try CoordinateSystem.checkDatabase()
+        defer { Cube.clearSampleCache() }
+        let requestedCRS = try wantedCRS()
         var resolver = SceneResolver(
-            request: request, needed: try request.neededBands(), owners: owners, found: found, work: work)
-        let models = try resolver.readModels()
+            request: request, needed: try request.neededBands(), providers: providers, found: found,
+            work: work)
+        try resolver.readModels()
         let like = try resolver.likeGrid()
-        let (found, warnings, ownBands) = try resolver.resolved(checkingRadiometry: checkRadiometry)
-        var placed = try request.reading(own: ownBands).calling(models).measuringWindows(on: found)
+        let (found, resolved, warnings) = try resolver.resolved(checkingRadiometry: checkRadiometry)
+        var placed = try resolved.measuringWindows(on: found)
         let bands = try placed.neededBands()
         let groups = try BandGroups(placed)
         for scene in found { try check(scene, has: groups.required(of: Set(scene.bands.keys))) }
-        let scenes = try placed.select.order(found).map { found[$0] }
+        var scenes = try placed.select.order(found).map { found[$0] }
         placed.area = try like.map { try Area(covering: $0.bounds, in: $0.crs) } ?? request.area
-        let fields = try JobFields(placed, owners)
-        let given = Given(
-            request: placed, scenes: scenes, bands: bands, ownBands: ownBands, models: models,
-            resolver: resolver)
+        let fields = try JobFields(placed, providers)
+        if placed.area != nil || placed.clip != nil || fields != nil || requestedCRS != nil {
+            scenes = try ScenePlacement.recentred(
+                scenes, for: placed.area, keeping: like?.crs ?? requestedCRS)
+        }
+        let inputs = ResolvedInputs(request: placed, scenes: scenes, bands: bands, resolver: resolver)
         var plan: MosaicPlan
         if let fields, try FieldZoning.isNeeded(for: placed, scenes, bands) {
-            plan = try inZones(given, fields)
+            plan = try inZones(inputs, fields)
         } else {
-            plan = try onOneGrid(given, fields, like: like, crs: named)
+            plan = try onOneGrid(inputs, fields, like: like, crs: requestedCRS)
         }
         let request = placed
         try plan.checkTime()
         let sources = resolver.sources
-        // What the request leaves open of the ranges of colours is the plan's from here on.
-        let ranges = try SampledRange.ranges(of: SpectralIndex.unranged(request), in: plan, sources)
-        plan.indices = try SpectralIndex.resolve(request, ranges: ranges)
+        // The plan fixes the colour ranges that the request leaves unspecified.
+        let ranges = try SampledRange.ranges(of: OutputLayer.unranged(request), in: plan, sources)
+        plan.indices = try OutputLayer.resolve(request, ranges: ranges)
         let uses = try BandUses(request)
         plan.describeOutputs(by: uses)
         let check = PixelCheck(plan: plan, request: request, uses: uses, sources: sources)
-        var all = try warnings + request.expressionWarnings() + plan.shortSeries(by: uses)
+        var jobWarnings = try warnings + request.expressionWarnings() + plan.shortSeriesWarnings(by: uses)
         if checkRadiometry {
-            all +=
+            jobWarnings +=
                 try check.checkClasses() + check.warnings
                 + OutputSample.thresholdWarnings(of: plan, from: sources)
         }
-        all += plan.gridWarnings(for: request)
-        all += try [
+        jobWarnings += plan.gridWarnings(for: request)
+        jobWarnings += try [
             plan.trendWarning, plan.referenceWarning, request.seasonWarning(for: plan.scenes),
             request.changeWarning(for: plan.scenes),
         ].compactMap(\.self)
-        plan.jobWarnings = all.isEmpty ? nil : all
+        plan.jobWarnings = jobWarnings.isEmpty ? nil : jobWarnings
         return (plan, sources)
     }
 
-    /// What is known before a grid is.
-    private struct Given {
+    /// The inputs to planning that are known before the grid is chosen.
+    private struct ResolvedInputs {
         let request: MosaicRequest
-        /// In plan order.
+        /// The scenes in plan order.
         let scenes: [Scene]
         let bands: Set<String>
-        let ownBands: [String]
-        let models: [String: PlannedModel]?
         let resolver: SceneResolver
     }
 
-    private func onOneGrid(_ given: Given, _ fields: JobFields?, like: Grid?, crs named: CRS?) throws
+    private func onOneGrid(
+        _ inputs: ResolvedInputs, _ fields: JobFields?, like: Grid?, crs requestedCRS: CRS?
+    )
+        throws
         -> MosaicPlan
     {
-        var scenes = given.scenes
-        let (bands, request) = (given.bands, try fields?.placed(near: scenes, given.bands) ?? given.request)
-        let indices = try SpectralIndex.resolve(request)
-        let area = try JobArea(request, scenes, bands, clip: owners.clip(of: request))
-        let crs = try like?.crs ?? named ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
+        var scenes = inputs.scenes
+        let (bands, request) = (
+            inputs.bands, try fields?.placed(near: scenes, inputs.bands) ?? inputs.request
+        )
+        let indices = try OutputLayer.resolve(request)
+        let area = try JobArea(request, scenes, bands, clip: providers.clip(of: request))
+        let crs = try like?.crs ?? requestedCRS ?? ScenePlacement.commonCRS(scenes, bands, area.degrees)
         if ordersPasses(indices) {
             scenes = Overpasses(scenes).order(scenes, in: crs).map { scenes[$0] }
         }
         try CoordinateSystem.checkOutputs(in: crs)
         var placements = try ScenePlacement.placements(of: scenes, bands, in: crs, near: area.degrees)
-        try ScenePlacement.checkSeam(of: crs, area.degrees, scenes, bands)
+        try ScenePlacement.checkAntimeridian(of: crs, area.degrees, scenes, bands)
         if try CoordinateSystem(crs).isGeographic {
-            try ScenePlacement.turn(
+            try ScenePlacement.shiftLongitudes(
                 &placements, &scenes, to: like?.bounds ?? area.degrees?.bounds(in: crs), in: crs)
         }
-        // The degrees of a given grid may be counted up to 360.
-        let isMet = placements.contains { like?.bounds.intersects($0.extent) == true }
-        let bounds = try isMet ? like?.bounds : area.bounds(in: crs, placements)
-        let wide = try Planner.grid(
+        // The longitudes of a reference grid may run up to 360.
+        let overlapsScenes = placements.contains { like?.bounds.intersects($0.extent) == true }
+        let bounds = try overlapsScenes ? like?.bounds : area.bounds(in: crs, placements)
+        let uncutGrid = try Planner.grid(
             request: request, crs: crs, placements: placements,
             area: fields?.widened(bounds, placements) ?? bounds)
-        if fields == nil, like == nil { try area.check(wide, placements) }
-        let grid = try area.cut(like ?? wide)
+        if fields == nil, like == nil { try area.check(uncutGrid, placements) }
+        let grid = try area.cut(like ?? uncutGrid)
         if request.resampling != .nearest { AdjoiningTiles.join(&scenes, &placements, on: grid) }
         let largest =
             indices.count > TaskDepth.manyOutputs
-            ? MosaicPlan.blockEdge : request.makesTables ? JobFields.largestEdge : .max
+            ? Grid.blockEdge : request.makesTables ? JobFields.maxTaskEdge : .max
         let edge = min(largest, Planner.taskEdge(columns: grid.columns, rows: grid.rows))
         if fields == nil { try Planner.checkTasks(columns: grid.columns, rows: grid.rows, edge: edge) }
         var rules = try rules(
-            for: indices, maskBuffer: maskBuffer(grid), clip: area.clip?.text, given)
-        rules.layers = try given.resolver.layers(over: grid)
+            for: indices, maskBuffer: maskBuffer(grid), clip: area.clip?.text, inputs)
+        rules.layers = try inputs.resolver.layers(over: grid)
         return MosaicPlan(
             grid: grid, scenes: scenes, extents: placements.map(\.extent), indices: indices, rules: rules,
             taskEdge: edge,
@@ -224,32 +236,36 @@ public struct JobPlanner {
         ).fittedToDepth
     }
 
-    /// A table whose fields are measured on the grids of their own scenes.
-    private func inZones(_ given: Given, _ fields: JobFields) throws -> MosaicPlan {
-        let (request, scenes) = (given.request, given.scenes)
-        let indices = try SpectralIndex.resolve(request)
-        var around = request
+    /// Plans zonal statistics in which each field is measured on the grid of its own scenes.
+    private func inZones(_ inputs: ResolvedInputs, _ fields: JobFields) throws -> MosaicPlan {
+        let (request, scenes) = (inputs.request, inputs.scenes)
+        let indices = try OutputLayer.resolve(request)
+        var fieldsRequest = request
         let area = try fields.area(within: Area(west: -180, south: -90, east: 180, north: 90))
-        around.area = area
-        let clip = try JobArea(around, scenes, given.bands, clip: owners.clip(of: request)).clip
-        var zoning = try FieldZoning(request, fields, scenes, given.bands)
+        fieldsRequest.area = area
+        let clip = try JobArea(fieldsRequest, scenes, inputs.bands, clip: providers.clip(of: request)).clip
+        var zoning = try FieldZoning(request, fields, scenes, inputs.bands)
         let periods = try MosaicPeriod.all(of: scenes, request.timeRules, indices: indices, isTable: true)
-        // A row of pixels has all periods, and filled periods need each other.
-        let areApart = request.pixels != true && request.fill == nil
+        // Periods must share a grid if they share a row of a pixel table, fill each other's gaps, or form the
+        // chunks of a function.
+        let arePeriodsIndependent =
+            request.pixels != true && request.fill == nil && request.function == nil && request.margin == nil
         let zones = try zoning.zones(
-            for: areApart ? periods : nil,
+            for: arePeriodsIndependent ? periods : nil,
             clip: clip, ordersPasses: ordersPasses(indices),
             maskBuffer: maskBuffer)
         let map = try zoning.map(of: area)
-        var rules = try rules(for: indices, maskBuffer: 0, clip: clip?.text, given)
-        rules.layers = try given.resolver.layers(over: map.grid)
+        var rules = try rules(for: indices, maskBuffer: 0, clip: clip?.text, inputs)
+        rules.layers = try inputs.resolver.layers(over: map.grid)
         var outlines = try fields.outlines(on: map.grid, zones: zones)
         if zoning.resamples {
-            outlines.notes.append("scenes of one row lie on several grids, and are resampled (`resampling`)")
+            outlines.notes.append(
+                "some table rows combine scenes with different pixel grids, so these scenes "
+                    + "are resampled (see `resampling`)")
         }
         return MosaicPlan(
             grid: map.grid, scenes: scenes, extents: map.extents, indices: indices, rules: rules,
-            taskEdge: JobFields.largestEdge,
+            taskEdge: JobFields.maxTaskEdge,
             periods: periods, fields: outlines, zones: zones)
     }
 
@@ -262,7 +278,7 @@ public struct JobPlanner {
         }
     }
 
-    /// - Throws: `RequestError` when the request names a system that PROJ does not know.
+    /// - Throws: `RequestError` if PROJ does not know the requested CRS.
     private func wantedCRS() throws -> CRS? {
         do {
             return try request.crs.map { try CoordinateSystem(text: $0).crs }
@@ -271,31 +287,33 @@ public struct JobPlanner {
         }
     }
 
-    /// Whether the plan has the scenes of each pass in the order in which they count. A composite that picks
-    /// among all scenes keeps the order of its rule.
-    private func ordersPasses(_ indices: [SpectralIndex]) -> Bool {
+    /// Returns whether the scenes of each overpass are sorted by priority. A composite that selects among all
+    /// scenes keeps the order of its compositing method.
+    private func ordersPasses(_ indices: [OutputLayer]) -> Bool {
         request.select.countsPasses || indices.allSatisfy(\.isOverTime)
     }
 
-    private func rules(for indices: [SpectralIndex], maskBuffer: Double, clip: String?, _ given: Given)
+    private func rules(
+        for indices: [OutputLayer], maskBuffer: Double, clip: String?, _ inputs: ResolvedInputs
+    )
         throws -> RenderRules
     {
-        let (request, ownBands) = (given.request, given.ownBands)
-        // The numbers of an own mask count as classes, those that the request names among them.
+        let (request, customBands) = (inputs.request, inputs.request.storedBands)
+        // The values of a custom mask file, including those that the request names, are read as classes.
         let mask = request.maskFile == nil ? request.mask : .automatic
         var rules = RenderRules(
             select: request.select, mask: mask, maskBuffer: maskBuffer,
             clamp: request.clamp, resampling: request.resampling, averaging: request.averaging, clip: clip,
             provenance: request.provenance, guide: try GuideIndex(of: request))
         rules.condition = try SceneCondition(of: request)
-        rules.ownBands = ownBands.isEmpty ? nil : ownBands
-        (rules.models, rules.areas) = (given.models, AreaRules(of: request))
-        let masks = given.bands.filter { name in given.scenes.contains { $0.bands[name]?.isMask == true } }
+        rules.ownBands = customBands.isEmpty ? nil : customBands
+        (rules.models, rules.areas) = (inputs.resolver.models, AreaRules(of: request))
+        let masks = inputs.bands.filter { name in inputs.scenes.contains { $0.bands[name]?.isMask == true } }
         rules.maskBands = masks.isEmpty ? nil : masks.sorted()
         let formulas =
             indices.map(\.formula) + [rules.guide?.formula, rules.condition?.formula].compactMap(\.self)
         if formulas.contains(where: { $0.operations.contains(.seasonDay) }) {
-            rules.season = SeasonStart(of: request, scenes: given.scenes)
+            rules.season = SeasonStart(of: request, scenes: inputs.scenes)
         }
         rules.time = request.timeRules(for: indices)
         rules.keepsOrder = !ordersPasses(indices) && indices.contains(where: \.isOverTime) ? true : nil
@@ -308,21 +326,20 @@ public struct JobPlanner {
         let system = try CoordinateSystem(grid.crs)
         guard !system.isGeographic else {
             throw EngineError(
-                "`mask_buffer` needs a coordinate system in metres, but \(grid.crs) is in "
-                    + "degrees; add `crs=EPSG:…`")
+                "`mask_buffer` needs a CRS in metres, but \(grid.crs) is in degrees; add `crs=EPSG:…`")
         }
         let pixels = request.maskBuffer / (grid.pixelWidth * system.metresPerUnit * (try Self.scale(grid)))
         guard pixels <= 512 else {
             throw EngineError(
                 "`mask_buffer` \(request.maskBuffer) is \(pixels.rounded()) pixels in this "
-                    + "mosaic; the limit is 512"
+                    + "mosaic; the limit is 512 pixels"
             )
         }
         return pixels
     }
 
-    /// Metres on the ground for a metre of the grid's system at its centre: 0.5 for web mercator at 60°
-    /// north. 1 for UTM, whose own 0.04 % would only move the edge of whole numbers of pixels.
+    /// Returns the ground metres per CRS metre at the grid's centre, such as 0.5 for Web Mercator at 60° N.
+    /// It returns 1 for UTM, whose 0.04 % would only push a buffer past an integer pixel count.
     private static func scale(_ grid: Grid) throws -> Double {
         let centre = grid.bounds.centre
         let reach = 1000 / (try CoordinateSystem(grid.crs).metresPerUnit)
@@ -337,7 +354,7 @@ public struct JobPlanner {
 }
 
 extension MosaicPlan {
-    /// Those of all files that its tasks read.
+    /// The addresses of all files that the tasks read.
     fileprivate var addresses: Set<String> {
         Set((scenes.flatMap(\.allBands) + layers).flatMap(\.files).map(\.address))
     }

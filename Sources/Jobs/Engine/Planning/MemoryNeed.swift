@@ -1,77 +1,84 @@
-public import Mosaic
-import Raster
+import Basics
+import Files
+import Functions
+public import Plans
+public import Platform
+import Render
+import Requests
 
-/// What a job takes of a machine's memory.
+/// Estimates a job's memory use in bytes, and divides a memory limit among workers, time series and cache.
 public struct MemoryNeed: Sendable {
     /// Bytes that a worker holds besides the shared cache.
     public let worker: Int
-    /// Bytes beyond these with which the deepest task needs no disk; 0 without long series.
+    /// The extra memory that keeps the task with the most scenes from spilling to disk; 0 for short series.
     let series: Int
-    /// Bytes of the steps that the periods of a series share.
+    /// The memory for temporally resampled values that several periods share.
     private let steps: Int
-    /// Source blocks that a thread has at work while it takes a scene for all blocks of a deep task.
+    /// The memory for the source blocks of one scene, per thread, in a task with many scenes.
     private let scene: Int
-    /// Bytes of models, and of servers' files that are fetched before they are read.
-    private let ahead: Int
+    /// The memory for models and for data prefetched from servers.
+    private let preloaded: Int
     /// Bytes that are needed only while the models and the clip are read.
     private let loading: Int
     /// Bytes that reading the clip takes.
     let clip: Int
-    /// What asks for less of it.
+    /// Advice on how to reduce the memory use, for error messages.
     private let remedy: String
-    /// The program itself: its code, its libraries, and what the allocator keeps beyond what is asked for.
-    /// Measured: 40 to 90 MB.
+    /// The memory for the program's code, libraries and allocator overhead, measured at 40 to 90 MB.
     static let program = 96 << 20
-    /// Decoded source blocks that neighbours share, at least.
+    /// The minimum size of the cache of decoded source blocks, which neighbouring tasks share.
     static let minCache = 32 << 20
-    /// Of a node's job, which is not alone.
-    static let usualCache = 224 << 20
-    /// Beyond it, blocks stay only while an unfinished task wants them: the memory of the others is used
-    /// again, which costs less than what the system has to clear first.
-    static let tidyCache = 64 << 20
+    /// The default cache size of a job on a node, which also runs other jobs.
+    static let defaultCache = 224 << 20
+    /// Above this cache size, only blocks that an unfinished task needs are kept. Reusing the memory of the
+    /// others is cheaper than having the kernel zero new pages.
+    static let cacheTrimThreshold = 64 << 20
 
     /// An upper estimate from the plan's sizes.
-    public init(_ plan: MosaicPlan, png: Bool) {
-        // Hundreds of outputs are mostly those of few pixels.
-        let isWide = plan.indices.count > TaskDepth.manyOutputs
+    public init(_ job: MosaicPlan, png: Bool) {
+        let plan = FunctionInput(of: job, largestOnly: true)?.plan ?? job
+        // Jobs with hundreds of outputs usually cover few pixels, so their actual window sizes are used.
+        let hasManyOutputs = plan.indices.count > TaskDepth.manyOutputs
         let block =
-            isWide
+            hasManyOutputs
             ? plan.tasks.lazy.flatMap(plan.blocks).map(\.count).max() ?? 0
-            : MosaicPlan.blockEdge * MosaicPlan.blockEdge
-        let task = isWide ? plan.tasks.map(\.window.count).max() ?? 0 : plan.taskEdge * plan.taskEdge
-        let deepest = plan.tasks.max { $0.scenes.count < $1.scenes.count }
-        let memory = deepest.map { TaskMemory(PlanGraph(plan).graph(of: $0)) }
-        // A pixel of true colour takes hardly more than one float in a blob, but three at work.
+            : Grid.blockEdge * Grid.blockEdge
+        let task = hasManyOutputs ? plan.tasks.map(\.window.count).max() ?? 0 : plan.taskEdge * plan.taskEdge
+        let deepestTask = plan.tasks.max { $0.scenes.count < $1.scenes.count }
+        let memory = deepestTask.map { TaskMemory(PlanGraph(plan).graph(of: $0)) }
+        // A true-colour pixel takes little more than one float in a blob, but three during rendering.
         let indices = max(plan.indices.count, plan.choices.planeCount)
         let results = max(20 * indices, memory?.resultBytes ?? 0)
-        // A task of few scenes keeps its steps in the memory of its worker.
-        let stepPixels = deepest.map(plan.readsBySweep) == false ? block : 0
-        let own = memory.map { $0.ownBytes + $0.workBytes + stepPixels * $0.stepBytes } ?? 0
-        let perBlock = block * (4 * plan.usedBands.count + 32 + results + 20 * plan.layers.count) + own
+        // A task with few scenes keeps its temporally resampled values in its worker's memory.
+        let stepPixels = deepestTask.map(plan.readsBySweep) == false ? block : 0
+        let graphBytes = memory.map { $0.reservedBytes + $0.workBytes + stepPixels * $0.stepBytes } ?? 0
+        let perBlock = block * (4 * plan.usedBands.count + 32 + results + 20 * plan.layers.count) + graphBytes
         // A blob of incompressible floats, its overviews, the palette plane and the next level's pixels.
-        let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * MosaicPlan.blockEdge)
-        let strip = png && plan.fields == nil ? plan.grid.columns * MosaicPlan.blockEdge * 2 + (8 << 20) : 0
-        // A tile of a cube, and a chunk of it as it is stored.
+        let perTask = indices * (task * 4 * 4 / 3 + task + task + plan.taskEdge * Grid.blockEdge)
+        let pngStrip = png && job.fields == nil ? plan.grid.columns * Grid.blockEdge * 2 + (8 << 20) : 0
+        // Reading a data cube needs one decoded tile and one stored chunk.
         let chunk =
             plan.cubeBands.map { ($0.chunks?.samples ?? 0) * $0.sample.bytes }.max().map {
                 $0 + max($0, BandChunks.tileBytes)
             } ?? 0
         let outline = plan.outline
-        let strips =
+        let largestSourceBlock =
             (outline.scenes.flatMap { $0.allBands.compactMap(\.file.blockMemory) }
             + plan.layers.compactMap(\.file.blockMemory)).max()
-        let source = min(max(0, strips ?? 0), 1 << 40)
-        worker = max(perBlock + perTask + chunk + source, strip) + (8 << 20)
-        let deep = plan.tasks.filter(plan.readsBySweep)
-        let pixels = deep.map { plan.blocks(of: $0).reduce(0) { $0 + $1.count } }.max() ?? 0
+        let source = min(max(0, largestSourceBlock ?? 0), 1 << 40)
+        let function = Self.functionBytes(of: job)
+        worker =
+            max(perBlock + (job.function == nil ? perTask : function) + chunk + source, pngStrip) + (8 << 20)
+        let sweptTasks = plan.tasks.filter(plan.readsBySweep)
+        let pixels = sweptTasks.map { plan.blocks(of: $0).reduce(0) { $0 + $1.count } }.max() ?? 0
         series = memory?.wantedBytes(pixels: pixels, withSteps: !plan.sharesSteps) ?? 0
-        // Workers may be at two places.
-        steps = plan.sharesSteps ? 2 * (memory?.roomForSteps(pixels: pixels) ?? 0) : 0
+        // Workers may be rendering two task windows at once.
+        steps = plan.sharesSteps ? 2 * (memory?.bytesForSteps(pixels: pixels) ?? 0) : 0
         // Four blocks of 1024 × 1024 samples of each band.
-        scene = deep.isEmpty ? 0 : plan.usedBands.count * (8 << 20)
+        scene = sweptTasks.isEmpty ? 0 : plan.usedBands.count * (8 << 20)
         let models = (plan.rules.models ?? [:]).values.reduce(0) { $0 + $1.signature.bytes }
-        ahead =
-            models + (outline.files.contains(where: ServerRange.isAtServer) ? ServerReads.maxBytes : 0)
+        preloaded =
+            models + (outline.files.contains { Location($0).isAtServer } ? ServerReads.maxBytes : 0)
         clip = 5 * (plan.rules.clip?.utf8.count ?? 0)
         loading =
             clip
@@ -79,12 +86,13 @@ public struct MemoryNeed: Sendable {
                 max(0, min($0.loadingBytes ?? 0, 1 << 40) - $0.signature.bytes)
             }.max() ?? 0)
         let remedies: [(applies: Bool, text: String)] = [
+            (function > worker / 2, "give the function fewer periods or inputs, or lower `function_memory`"),
             (loading > worker, loading > 2 * clip ? "use a smaller model" : "simplify the clip"),
             (source > worker / 2, "store the scenes in smaller tiles, band by band"),
             (
-                strip > perBlock + perTask,
-                "skip the picture of \(plan.grid.columns) columns with `png=false`, or choose a "
-                    + "smaller area or a coarser `resolution`"
+                pngStrip > perBlock + perTask,
+                "skip the PNG of \(plan.grid.columns) columns with `png=false`, or choose a smaller area or "
+                    + "a coarser `resolution`"
             ),
             (chunk > perBlock + perTask, "save the cube in smaller chunks"),
             (indices > 1, "choose fewer indices"),
@@ -92,8 +100,21 @@ public struct MemoryNeed: Sendable {
         remedy = remedies.first(where: \.applies)?.text ?? "choose fewer bands"
     }
 
+    /// Returns the bytes of a function's process, and of its chunk's input and result in this process.
+    private static func functionBytes(of plan: MosaicPlan) -> Int {
+        guard let function = plan.function,
+            let window = plan.tasks.max(by: { $0.window.count < $1.window.count })?.window
+        else { return 0 }
+        // A raster has its compressed values, palette indices and overview. A table holds its planes twice.
+        let results = window.count * (plan.indices.count * (plan.fields == nil ? 6 : 15) + 16)
+        guard function.overview == nil else { return results }
+        let step = 4 * window.padded(by: function.margin).count * function.inputPlanes / function.steps.count
+        return function.memoryLimit(for: window) + Sandbox.temporaryBytes + step
+            + window.count * function.steps.count + results
+    }
+
     /// The bytes of `forWorkers` that a node needs to render or assemble the job.
-    public var minimum: Int { ahead + worker + max(0, loading - Self.minCache) }
+    public var minimum: Int { preloaded + worker + max(0, loading - Self.minCache) }
 
     /// Returns the bytes that writing the files takes.
     public func assembly(threads: Int) -> Int { threads * worker + clip }
@@ -107,48 +128,51 @@ public struct MemoryNeed: Sendable {
     ///
     /// - Throws: `EngineError` when not one fits.
     public func threads(within limits: MachineLimits) throws -> Int {
-        let fit = max(0, Self.forWorkers(within: limits) - ahead) / worker
+        let fittingWorkers = max(0, Self.forWorkers(within: limits) - preloaded) / worker
         guard minimum <= Self.forWorkers(within: limits) else {
             throw EngineError(
                 "the job needs \((Self.program + Self.minCache + minimum) >> 20) MiB "
                     + "of memory, and the limit is \(limits.memory >> 20) MiB; raise `memory`, or "
                     + "\(remedy)")
         }
-        return min(limits.threads, fit)
+        return min(limits.threads, fittingWorkers)
     }
 
-    /// Bytes that the program holds with so many workers, their series and their shared cache, at most.
+    /// Returns the peak memory of the process, including the workers, time series and shared cache.
     public func bytes(within limits: MachineLimits, threads: Int) -> Int {
-        Self.program + ahead + threads * worker + seriesBytes(within: limits, threads: threads)
+        Self.program + preloaded + threads * worker + seriesBytes(within: limits, threads: threads)
             + maxCacheBytes(within: limits, threads: threads)
     }
 
-    /// Bytes that deep tasks borrow, all together. One gets what it wants if that can be had, since several
-    /// cores can work on it. Further ones are for further cores, and leave half of the room to the cache.
+    /// Returns the memory that all tasks with many scenes share. One task gets its full need if possible,
+    /// since several cores can work on it. With more cores, further tasks get theirs, as long as half of the
+    /// memory remains for the cache.
     public func seriesBytes(within limits: MachineLimits, threads: Int) -> Int {
         guard series + steps > 0 else { return 0 }
         let spare = spare(within: limits, threads: threads)
         let cache = max(Self.minCache, min(threads * scene, spare / 4))
-        let room = max(0, spare - cache - min(threads * SeriesMemory.sliceBytes, spare / 8))
+        let available = max(0, spare - cache - min(threads * SeriesMemory.sliceBytes, spare / 8))
         let tasks =
-            steps > 0 ? threads : min(threads, max(threads / 4, Self.tidyCache / series), room / 2 / series)
-        // Planes do not fill their chunks to the end.
-        return min(room, (steps + series * max(1, tasks)) / 8 * 9 + (4 << 20))
+            steps > 0
+            ? threads
+            : min(threads, max(threads / 4, Self.cacheTrimThreshold / series), available / 2 / series)
+        // The margin allows for pixel planes that do not fill their memory chunks completely.
+        return min(available, (steps + series * max(1, tasks)) / 8 * 9 + (4 << 20))
     }
 
     /// Bytes for the cache of decoded blocks on a node, which has other jobs too.
     public func cacheBytes(within limits: MachineLimits, threads: Int) -> Int {
-        min(max(Self.usualCache, threads * scene), maxCacheBytes(within: limits, threads: threads))
+        min(max(Self.defaultCache, threads * scene), maxCacheBytes(within: limits, threads: threads))
     }
 
-    /// Bytes for the cache of decoded blocks where the job has the machine for itself: the larger a mosaic
-    /// is, the more blocks wait for tasks that come much later. A quarter of what is left stays in reserve.
+    /// Returns the cache size for a job that has the machine to itself. The larger the mosaic, the more
+    /// decoded blocks must be kept for much later tasks. A quarter of the spare memory stays in reserve.
     func maxCacheBytes(within limits: MachineLimits, threads: Int) -> Int {
         let left = spare(within: limits, threads: threads) - seriesBytes(within: limits, threads: threads)
         return max(Self.minCache, left / 4 * 3)
     }
 
     private func spare(within limits: MachineLimits, threads: Int) -> Int {
-        limits.memory - Self.program - ahead - threads * worker
+        limits.memory - Self.program - preloaded - threads * worker
     }
 }

@@ -1,10 +1,12 @@
-public import Mosaic
+import Basics
+public import Plans
+import Requests
 
 /// A group of a job's files that one node assembles (Jobs.md, Partitions).
 public struct OutputPartition: Hashable, Sendable {
     /// Smaller groups are not worth a header in the job table and the messages about them.
     public static let minBytes = 32 << 20
-    /// Headers are kept for good, so periods or indices are divided into at most this many ranges.
+    /// Job headers are kept forever, so periods or outputs are divided into at most this many ranges.
     static let maxRanges = 32
 
     /// The periods, or `0..<1` for a job without any.

@@ -1,15 +1,17 @@
-import Mosaic
+import Basics
+import Plans
+import Requests
 
-// Keeps the numbers of classes from being averaged or rounded (Expressions.md, Classes).
+// Checks that the codes of categorical bands are not averaged or rounded (Expressions.md, Classes).
 
 extension PixelCheck {
-    /// The remedy for codes that float32 would round.
+    /// Returns the error message for class codes that float32 would round.
     static func longCodes(in name: String) -> String {
-        "\(name) has codes above 16,777,216, which float32 rounds, so that classes would fall together; "
-            + "number the classes from 1 in a copy of the raster"
+        "\(name) has codes above 16,777,216, which float32 rounds, so different classes would be merged; "
+            + "renumber the classes from 1 in a copy of the raster"
     }
 
-    /// - Returns: warnings about bands that only a formula makes look like classes.
+    /// - Returns: warnings about bands that are assumed to be categorical only from their use in a formula.
     /// - Throws: `EngineError` if classes would be averaged or rounded.
     func checkClasses() throws -> [JobWarning] {
         var warnings: [String] = []
@@ -33,10 +35,9 @@ extension PixelCheck {
             let (name, example) = (blend.name, (values.max() ?? 1).brief)
             let frequent = blend.cause.contains("select") ? "`select=mode`" : "mode(\(name))"
             let text =
-                "\(blend.cause) would mix the classes of \(name) into numbers that are other "
-                + "classes or none; use "
-                + "\(frequent) for the most frequent class, or test one class in each scene: "
-                + "`indices='share = \(name) == \(example)'`"
+                "\(blend.cause) would mix the classes of \(name) into wrong or meaningless class "
+                + "codes; use \(frequent) for the most frequent class, or test one class "
+                + "in each scene: `indices='share = \(name) == \(example)'`"
             guard uses.classes.contains(name), firstBand(name)?.isMask == nil else { throw EngineError(text) }
             warnings.append(text)
         }

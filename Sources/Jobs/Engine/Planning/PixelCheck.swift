@@ -1,20 +1,22 @@
-import Mosaic
-import Raster
+import Basics
+import Formats
+import Plans
+import Requests
 
-/// Holds the description of a plan's bands, and the numbers in its formulas, against a sample of the pixels
-/// (Description.md, Held against the pixels). No pixel depends on it.
+/// Compares a plan's band metadata and formula thresholds with a sample of the pixels, to warn of wrong
+/// scales or nodata values (Description.md, Held against the pixels). It never changes the output.
 struct PixelCheck {
     let plan: MosaicPlan
     let request: MosaicRequest
     let uses: BandUses
     let sources: any SourceOpener
 
-    /// Pixels a side.
+    /// The width and height of the sample in pixels.
     private static let side = 128
-    /// Reflectance and indices hardly lie beyond, also over snow and in deep shadow.
+    /// Reflectances and indices rarely exceed this magnitude, even over snow or in deep shadow.
     private static let maxRatio = 3.0
 
-    /// One line for each finding.
+    /// One warning for each suspected problem.
     var warnings: [JobWarning] {
         var lines: [String?] = []
         for name in Set(plan.usedBands + uses.thresholds.map(\.name)).sorted() {
@@ -22,64 +24,69 @@ struct PixelCheck {
             let bands = layer.map { [$0] } ?? plan.scenes.compactMap { $0.bands[name] }
             let limits = uses.thresholds.filter { $0.name == name }.map(\.value)
             guard let first = bands.first, layer != nil || first.radiometry.keepsSign == true else {
-                lines += limits.map { ratio(name, comparedWith: $0, isIndex: bands.isEmpty) }
+                lines += limits.map { ratioWarning(name, comparedWith: $0, isIndex: bands.isEmpty) }
                 continue
             }
-            let looks = Set([0, bands.count / 2]).sorted().map {
+            let samples = Set([0, bands.count / 2]).sorted().map {
                 (band: bands[$0], numbers: numbers(of: bands[$0]))
             }
-            let values = looks.flatMap { $0.numbers.compactMap($0.band.reflectance) }.sorted()
-            let scale = unscaled(
+            let values = samples.flatMap { $0.numbers.compactMap($0.band.reflectance) }.sorted()
+            let scale = unscaledIndexWarning(
                 name, values, isDeclared: ![.plain, .scaleOption].contains(first.radiometry.origin))
-            lines += scale.map { [$0] } ?? limits.map { unreached($0, by: name, bands, values) }
+            lines += scale.map { [$0] } ?? limits.map { unreachableThreshold($0, by: name, bands, values) }
             guard layer == nil else { continue }
-            lines.append(looks.lazy.compactMap { undeclaredFill(in: name, $0.band, $0.numbers) }.first)
+            lines.append(samples.lazy.compactMap { undeclaredFill(in: name, $0.band, $0.numbers) }.first)
             lines += [
-                blended(name, bands, looks[0].numbers), hiddenZero(in: name, first), units(of: name, bands),
-                scaledTwice(name, first, looks[0].numbers), unscaledBeside(name, first),
+                blendedClassesWarning(name, bands, samples[0].numbers), maskedZero(in: name, first),
+                units(of: name, bands),
+                scaledTwice(name, first, samples[0].numbers), unscaledBandWarning(name, first),
             ]
         }
         return lines.compactMap { $0.map { JobWarning(.scene, $0) } }
     }
 
-    /// Stored numbers that are data, sorted. Of a file that cannot be read none: its tasks say why.
+    /// Returns a sorted sample of valid raw values. It is empty for an unreadable file, which tasks report.
     func numbers(of band: Band) -> [Double] {
-        let sample = try? sources.sampled(band.file).look(band: band.number, side: Self.side, rest: .nan)
+        let sample = try? sources.sampled(band.file).sparseSample(
+            band: band.number, side: Self.side, rest: .nan)
         return (sample?.values ?? []).filter { band.reflectance(of: $0) != nil }.sorted()
     }
 
-    private func ratio(_ name: String, comparedWith limit: Double, isIndex: Bool) -> String? {
+    private func ratioWarning(_ name: String, comparedWith limit: Double, isIndex: Bool) -> String? {
         guard abs(limit) > (isIndex && request.clamp == .zero && name.hasPrefix("n") ? 1 : Self.maxRatio),
             isIndex || request.scale ?? 0 < 0.01
         else { return nil }
         return
             "\(name) is \(isIndex ? "an index from -1" : "reflectance from 0") to 1, "
             + "and never reaches \(limit.brief); "
-            + "write a threshold such as \((limit / (abs(limit) > 100 ? 1e4 : 100)).brief)"
+            + "use a threshold such as \((limit / (abs(limit) > 100 ? 1e4 : 100)).brief)"
     }
 
-    private func unscaled(_ name: String, _ values: [Double], isDeclared: Bool) -> String? {
-        let word = String(name.split(separator: "_").last ?? "")
-        guard (SpectralIndex.builtInNames + ["evi2"]).contains(word), request.scale != 1,
+    private func unscaledIndexWarning(_ name: String, _ values: [Double], isDeclared: Bool) -> String? {
+        let suffix = String(name.split(separator: "_").last ?? "")
+        guard (OutputLayer.builtInNames + ["evi2"]).contains(suffix), request.scale != 1,
             let low = values.first, let high = values.last,
             4 * values.count(where: { abs($0) > Self.maxRatio }) > values.count
         else { return nil }
         let factor = high > 255 ? "0.0001" : "0.01"
-        return "\(name) has values from \(low.brief) to \(high.brief), far beyond the -1 to 1 of an index; "
+        return "\(name) has values from \(low.brief) to \(high.brief), far outside the range of an index "
+            + "(-1 to 1); "
             + (isDeclared
-                ? "overrule its scale, such as `product='{name: own, scale: \(factor)}'`"
-                : "set its factor, such as `scale=\(factor)`, or `scale=1` to keep these numbers")
+                ? "override its scale, for example with `product='{name: own, scale: \(factor)}'`"
+                : "set its scale factor, such as `scale=\(factor)`, or use `scale=1` to keep these values")
     }
 
-    /// A sample may lack the storm or the frost that a threshold looks for, so only another order of
-    /// magnitude counts.
-    private func unreached(_ limit: Double, by name: String, _ bands: [Band], _ values: [Double]) -> String? {
+    /// Warns of a threshold that the band's values cannot reach. A sample may lack the extremes that a
+    /// threshold looks for, such as a storm, so only a difference in order of magnitude counts.
+    private func unreachableThreshold(_ limit: Double, by name: String, _ bands: [Band], _ values: [Double])
+        -> String?
+    {
         let ends = bands.flatMap { band in
-            let range = band.gaps?.valid ?? band.sample.range
+            let range = band.nodata.gaps?.valid ?? band.sample.range
             return [range.low, range.high].map { band.radiometry.scale * ($0 + band.radiometry.offset) }
         }
         let unit = bands[0].unit.map { " \($0)" } ?? ""
-        let remedy = "write the threshold in its unit, or set `scale` and `offset`"
+        let remedy = "give the threshold in the band's unit, or set `scale` and `offset`"
         if let low = ends.min(), let high = ends.max(),
             Float(limit) < Float(low) || Float(limit) > Float(high)
         {
@@ -95,33 +102,35 @@ struct PixelCheck {
             || (250...330).contains(limit) && low != 0 && high < 60 && limit != limit.rounded()
         guard isBelow || isAbove else { return nil }
         return
-            "\(name) is compared with \(limit.brief), and a sample of it has \(low.brief) to "
+            "\(name) is compared with \(limit.brief), but its sampled values range from \(low.brief) to "
             + "\(high.brief)\(unit); \(remedy)"
     }
 
-    /// Numbers that makers use as codes, and that lie far from all others.
+    /// Warns of outliers that equal commonly used fill values.
     private func undeclaredFill(in name: String, _ band: Band, _ numbers: [Double]) -> String? {
-        guard request.nodata == nil, band.gaps?.valid == nil, band.isClasses != true else { return nil }
-        func isCode(_ number: Double) -> Bool {
+        guard request.nodata == nil, band.nodata.gaps?.valid == nil, band.isClasses != true else {
+            return nil
+        }
+        func isFillValue(_ number: Double) -> Bool {
             [-99, -99.9, -999, -999.9, -3000, 9999, -9999, -9999.9, -99_999, -999_999].contains(Float(number))
                 || abs(number) > 1e19
                 || (32_760...32_768).contains(abs(number)) || (65_528...65_535).contains(number)
                 || band.sample == .uint8 && number >= 248
         }
-        let others = numbers.filter { !isCode($0) }
+        let others = numbers.filter { !isFillValue($0) }
         guard let low = others.first, let high = others.last, low != 0 || high != 0 else { return nil }
         let gap = max(high - low, abs(high)) / 2
         let codes = Set(numbers.filter { $0 < low - gap || $0 > high + gap }).sorted()
         guard !codes.isEmpty, codes.count <= 8 else { return nil }
-        let declared = [band.nodata].compactMap(\.self) + (band.gaps?.values ?? [])
+        let declared = [band.nodata.value].compactMap(\.self) + (band.nodata.gaps?.values ?? [])
         return
-            "\(name) has the stored numbers \(codes.map(\.brief).joined(separator: ", ")), "
-            + "far from its others (\(low.brief) to \(high.brief)), "
-            + "and they count as values; if they mean no data, set "
+            "\(name) has the stored values \(codes.map(\.brief).joined(separator: ", ")), "
+            + "which are far from its other values (\(low.brief) to \(high.brief)) but are treated as "
+            + "valid; if they mean nodata, set "
             + "`nodata=\((codes + declared).map(\.brief).joined(separator: ","))` or `valid`"
     }
 
-    private func blended(_ name: String, _ bands: [Band], _ numbers: [Double]) -> String? {
+    private func blendedClassesWarning(_ name: String, _ bands: [Band], _ numbers: [Double]) -> String? {
         let grids = plan.zones?.map(\.grid) ?? [plan.grid]
         guard bands[0].resampling(plan.rules.resampling) != .nearest, bands[0].unit == nil,
             bands[0].radiometry.scale == 1,
@@ -129,25 +138,23 @@ struct PixelCheck {
             bands.contains(where: { band in grids.allSatisfy { $0.offset(in: band.grid) == nil } })
         else { return nil }
         return
-            "\(name) has only \(Set(numbers).count) different whole numbers, "
-            + "and is blended onto another grid; "
-            + "if they are classes, set `resampling=nearest`"
+            "\(name) has only \(Set(numbers).count) distinct integer values, and is interpolated onto "
+            + "another grid; if the values are classes, set `resampling=nearest`"
     }
 
-    /// Programs keep the tags of a packed file when they write its unpacked values.
+    /// Warns if a band seems to be scaled already. Some programs keep the scale tag when they unpack values.
     private func scaledTwice(_ name: String, _ band: Band, _ numbers: [Double]) -> String? {
         guard band.radiometry.origin == .fileScaleAndOffset, abs(band.radiometry.scale) < 1,
             2 * numbers.count(where: { $0 != $0.rounded() }) > numbers.count
         else { return nil }
         return
             "\(name) is multiplied by the scale \(band.radiometry.scale.brief) that its file "
-            + "declares, although its "
-            + "numbers have fractions; if they are scaled already, "
+            + "declares, although its stored values are not integers; if they are already scaled, "
             + "set `product='{name: own, scale: 1, offset: 0}'`"
     }
 
-    /// A scale that is assumed for reflectance does not reach a band whose name is unknown.
-    private func unscaledBeside(_ name: String, _ band: Band) -> String? {
+    /// Warns if a band with an unknown name stays unscaled, while a similar band is scaled as reflectance.
+    private func unscaledBandWarning(_ name: String, _ band: Band) -> String? {
         guard band.radiometry.origin == .plain, band.isClasses != true, band.unit == nil,
             let scene = plan.scenes.first(where: { $0.bands[name] != nil }),
             let other = scene.bands.sorted(by: { $0.key < $1.key }).first(where: {
@@ -157,16 +164,16 @@ struct PixelCheck {
         else { return nil }
         let (scale, offset) = (other.value.radiometry.scale, other.value.radiometry.offset)
         return
-            "\(other.key) is scaled by \(scale.brief) as reflectance, and \(name) is not; "
-            + "if it is reflectance too, set "
+            "\(other.key) is scaled by \(scale.brief) as reflectance, but \(name) is not scaled; "
+            + "if \(name) is reflectance too, set "
             + "`scale=\(scale)`" + (offset == 0 ? "" : " and `offset=\(offset.brief)`")
     }
 
-    private func hiddenZero(in name: String, _ band: Band) -> String? {
+    private func maskedZero(in name: String, _ band: Band) -> String? {
         guard uses.bits.contains(name), band.missing.contains(0) else { return nil }
         return
-            "\(name) declares 0 as no data, so pixels without any bit have no value; to keep them, "
-            + "give it nodata: none in a profile (`product`)"
+            "\(name) declares 0 as nodata, so pixels with no bit set are excluded; to keep them, set "
+            + "nodata: none for this band in a profile (`product`)"
     }
 
     private func units(of name: String, _ bands: [Band]) -> String? {
@@ -177,6 +184,6 @@ struct PixelCheck {
         return
             "the scenes have \(name) in different units "
             + "(\(units.sorted().prefix(4).joined(separator: ", "))), which are not converted; "
-            + "make a job of each"
+            + "run a separate job for each unit"
     }
 }

@@ -1,17 +1,18 @@
-import Raster
+import Basics
+import Files
 
-/// Makes planning all or nothing: a read that failed for the moment changes no result (Reading.md, Planning).
+/// Repeats planning after failed reads, so that a transient error cannot alter a plan (Reading.md, Planning).
 enum PlanningAttempts {
     private static let maxAttempts = 3
 
-    /// What `attempt` gives when all of its reads succeed, or when the same ones fail each time.
+    /// Returns the result of `attempt` once all its reads succeed, or the same reads fail each time.
     ///
     /// - Parameters:
-    ///   - key: is equal for equal results.
-    ///   - files: the addresses that a result is going to read.
-    /// - Throws: the `RasterError` of a source that cannot be reached, or not read as before; what `attempt`
-    ///   throws.
-    static func settled<Value, Key: Equatable>(
+    ///   - key: returns the value by which the results of two attempts are compared.
+    ///   - files: returns the addresses of the files that the job will read.
+    /// - Throws: a `RasterError` if a source is unreachable or the attempts keep disagreeing, and any error
+    ///   of `attempt`.
+    static func retryUntilStable<Value, Key: Equatable>(
         key: (Value) -> Key, files: (Value) -> Set<String> = { _ in [] }, _ attempt: () throws -> Value
     ) throws -> Value {
         var earlier: [(key: Key, faults: Set<RasterError>)] = []
@@ -22,41 +23,47 @@ enum PlanningAttempts {
             if case .failure(is JobCancelled) = result { return try result.get() }
             try check(faults, thrown: result)
             let value = try result.get()
-            guard !faults.isEmpty || watch.isBlind else { return value }
-            let (own, errors) = (key(value), Set(faults.map(\.error)))
-            if earlier.contains(where: { $0.key == own || !watch.isBlind && $0.faults == errors }) {
-                // Damaged bytes are the same for the tasks. A file that is withheld now may be given to them.
-                let withheld = faults.filter { $0.isThrown && $0.error.failure != .damaged }
-                let read = withheld.isEmpty ? [] : files(value)
-                if let fault = withheld.first(where: { read.contains($0.file?.address ?? "") }) {
+            guard !faults.isEmpty || watch.mayMissFailures else { return value }
+            let (resultKey, errors) = (key(value), Set(faults.map(\.error)))
+            if earlier.contains(where: {
+                $0.key == resultKey || !watch.mayMissFailures && $0.faults == errors
+            }) {
+                // Tasks will see the same damage, but may be able to read a file that is refused now.
+                let refused = faults.filter { $0.isThrown && $0.error.failure != .damaged }
+                let filesRead = refused.isEmpty ? [] : files(value)
+                if let fault = refused.first(where: { filesRead.contains($0.file?.address ?? "") }) {
                     throw fault.error
                 }
                 return value
             }
-            earlier.append((own, errors))
+            earlier.append((resultKey, errors))
             guard earlier.count < maxAttempts else {
                 throw faults.first?.error
                     ?? EngineError(
-                        "the job's files changed while they were read; try again when they are written")
+                        "the job's files changed while they were read; try again when they are complete")
             }
         }
     }
 
-    /// Throws the error of a source that may be there later, and lets the next attempt ask servers anew.
+    /// Throws any transient error, and clears cached responses so that the next attempt sends new requests.
     private static func check<Value>(_ faults: [ReadWatch.Fault], thrown result: Result<Value, any Error>)
         throws
     {
         var seen: Set<String> = []
-        let first = faults.filter { fault in fault.file.map { seen.insert($0.address).inserted } ?? false }
-        for fault in first {
+        let firstFaultPerFile = faults.filter { fault in
+            fault.file.map { seen.insert($0.address).inserted } ?? false
+        }
+        for fault in firstFaultPerFile {
             if let file = fault.file {
                 VirtualFile.forget(file.path, isDamaged: fault.error.failure == .damaged)
             }
         }
-        let passing = faults.filter { $0.error.failure?.passes == true }
+        let transient = faults.filter { $0.error.failure?.isTransient == true }
         // An error that names the scene says more than that of its file.
-        if case .failure(let error as RasterError) = result, error.failure?.passes == true { throw error }
-        if let fault = passing.first(where: \.isThrown) ?? passing.first { throw fault.error }
-        for fault in first { if let error = fault.diskError { throw error } }
+        if case .failure(let error as RasterError) = result, error.failure?.isTransient == true {
+            throw error
+        }
+        if let fault = transient.first(where: \.isThrown) ?? transient.first { throw fault.error }
+        for fault in firstFaultPerFile { if let error = fault.diskError { throw error } }
     }
 }

@@ -1,10 +1,11 @@
-public import Mosaic
-import Raster
+import Basics
+import Functions
+public import Requests
 
 extension MosaicRequest {
-    /// The request as others may see it: its URLs open nothing.
+    /// A copy of the request that is safe to show, with credentials and signatures removed from its URLs.
     public var withoutSecrets: MosaicRequest {
-        var request = self
+        var request = withoutFunctionCode
         request.items = withoutFieldText.items
         request.scenes = request.scenes.map(\.withoutSecrets)
         request.clip = request.clip?.withoutSecrets
@@ -24,6 +25,18 @@ extension MosaicRequest {
             for (name, band) in scene.bands { scene.bands[name]?.href = band.href.withoutSecrets }
             return scene
         }
+        return request
+    }
+
+    /// A copy with digests in place of a function's code and embedded files, which may hold secrets.
+    var withoutFunctionCode: MosaicRequest {
+        func digest(_ text: String) -> String {
+            PlannedModel.isAddress(text) ? text : "BLAKE2b \(FunctionFiles.digest(ofInline: text) ?? "")"
+        }
+        var request = self
+        (request.functionCode, request.functionFiles) = (
+            functionCode.map(digest), functionFiles?.mapValues(digest)
+        )
         return request
     }
 }

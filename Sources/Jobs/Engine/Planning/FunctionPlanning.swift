@@ -1,0 +1,63 @@
+public import Basics
+public import Functions
+public import Plans
+public import Requests
+
+/// Adds a user's function to the plan of its input, once a client has probed it (Functions.md).
+extension MosaicPlan {
+    /// Returns the plan whose tasks pass this plan's outputs through the request's function.
+    ///
+    /// - Parameter environment: the fingerprint of the Python environment that runs the tasks.
+    /// - Throws: `RequestError` if the request has no probe; `PlanError` if the outputs do not fit the job.
+    public func applying(_ program: PlannedFunction.Program, of request: MosaicRequest, environment: UInt64)
+        throws
+        -> MosaicPlan
+    {
+        guard let probe = request.functionProbe else {
+            throw RequestError(MosaicRequest.lacksProbe)
+        }
+        var function = PlannedFunction(input: self, of: request)
+        (function.program, function.probe, function.environment) = (program, probe, environment)
+        let variables = probe.outputs.map {
+            OutputLayer($0, of: request, inputs: indices, sampled: SampledRange.range(of: $0))
+        }
+        return try applying(function, giving: variables)
+    }
+}
+
+extension FunctionSession {
+    /// Tries the function on a sample, and returns its description and the warnings about it.
+    ///
+    /// - Throws: `FunctionFailure`; `RequestError` for an invalid output.
+    public func probe(_ sample: [UInt8], for request: MosaicRequest, memory: Int) throws -> (
+        probe: FunctionProbe, warnings: [JobWarning]
+    ) {
+        // The sample has a small fraction of a chunk's pixels, so an endless loop shows sooner.
+        let timeout = request.functionTimeout ?? MosaicRequest.defaultFunctionTimeout
+        let limits = FunctionProcess.Limits(bytes: memory, seconds: min(timeout, max(60, timeout / 10)))
+        do {
+            let (probe, warnings) = try withProcess(for: nil, limits) { try $0.probe(sample) }
+            return (probe, warnings.map { JobWarning(.function, $0) })
+        } catch let failure as FunctionFailure {
+            throw FunctionFailure(
+                "the function failed in a trial run: \(failure)", traceback: failure.traceback)
+        }
+    }
+}
+
+extension JobContent {
+    /// Returns the content with the function of the submitted request, whose code this content's request
+    /// lacks.
+    ///
+    /// - Throws: `RequestError` if the request names files of a node; `PlanError`.
+    public func applyingFunction(of submitted: MosaicRequest, environment: UInt64, warnings: [JobWarning])
+        throws
+        -> JobContent
+    {
+        var content = self
+        let program = try FunctionFiles.program(of: submitted, readsPaths: false)
+        content.plan = try plan.applying(program, of: submitted, environment: environment)
+        if !warnings.isEmpty { content.plan.jobWarnings = (plan.jobWarnings ?? []) + warnings }
+        return content
+    }
+}
