@@ -1,26 +1,27 @@
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Render
+import Requests
 
-/// The values that the colours of an expression span when its request names none: most of what a coarse
-/// sample of the scenes shows.
+/// Chooses the value range of an output's colour ramp when the request gives none, from the percentiles of a
+/// coarse sample of the scenes.
 ///
-/// It is decided once, in the plan: whoever renders a task finds it there, so that a cluster gives the bytes
-/// of one machine.
+/// The range is stored in the plan, so that a cluster produces the same bytes as one machine.
 enum SampledRange {
-    /// Scenes that are looked at, from the first in plan order.
+    /// The number of scenes to sample, starting with the first in the plan.
     private static let scenes = 4
-    /// Pixels a side.
+    /// The width and height of a sample in pixels.
     private static let side = 128
-    /// The share of the values left out at either end.
+    /// The fraction of the values that is ignored at each end.
     private static let tail = 0.02
 
-    /// The ranges of some of a plan's indices, by name: from their kind where that and the dates tell, else
-    /// from a sample.
+    /// Returns the ranges of the given outputs by name. Ranges of counts and years follow from the scene
+    /// dates, and all others are sampled.
     ///
     /// - Throws: `RasterError` when the plan's clip cannot be read.
     static func ranges(
-        of indices: [SpectralIndex], in plan: MosaicPlan, _ sources: any SourceOpener
+        of indices: [OutputLayer], in plan: MosaicPlan, _ sources: any SourceOpener
     ) throws -> [String: ValueRange] {
         var (ranges, rest) = ([String: ValueRange](), plan)
         rest.indices = []
@@ -31,7 +32,7 @@ enum SampledRange {
                 let years = plan.scenes.map { Double(DateNumbers(secondsSince1970: $0.acquired).year) }
                 let first = years.min() ?? 0
                 ranges[index.name] = ValueRange(low: first, high: max(first + 1, years.max() ?? 0))
-            } else if index.formula.isOfBands {
+            } else if index.formula.usesOnlyBands {
                 ranges[index.name] = range(
                     of: index.formula, in: plan.scenes, clamp: plan.rules.clamp, sources)
             } else {
@@ -47,7 +48,7 @@ enum SampledRange {
         return ranges
     }
 
-    /// −1 to 1 for a normalised difference, and where no scene has a value.
+    /// Samples a formula's range. Returns −1 to 1 for a normalised difference or an empty sample.
     static func range(
         of formula: IndexFormula, in scenes: [Scene], clamp: ClampRule, _ sources: any SourceOpener
     ) -> ValueRange {
@@ -58,11 +59,24 @@ enum SampledRange {
     }
 
     private static func range(of sample: [Double]) -> ValueRange {
-        let (values, usual) = (sample.sorted(), ValueRange(low: -1, high: 1))
-        guard let lowest = values.first, let highest = values.last else { return usual }
+        let (values, fallback) = (sample.sorted(), ValueRange(low: -1, high: 1))
+        guard let lowest = values.first, let highest = values.last else { return fallback }
         let skipped = Int(Double(values.count) * tail)
-        let (low, high) = (values[skipped], values[values.count - 1 - skipped])
-        return rounded(low, high) ?? rounded(lowest, highest) ?? rounded(low - 1, high + 1) ?? usual
+        return range(from: values[skipped], to: values[values.count - 1 - skipped], within: lowest, highest)
+            ?? fallback
+    }
+
+    /// Returns the range of a function's output from the values of its probe.
+    static func range(of output: FunctionProbe.Output) -> ValueRange {
+        guard let ends = output.quantiles, ends.count == 4 else { return range(of: [Double]()) }
+        return range(from: ends[1], to: ends[2], within: ends[0], ends[3]) ?? range(of: [Double]())
+    }
+
+    /// Returns a range for two percentiles, or for the extremes if the percentiles are equal.
+    private static func range(from low: Double, to high: Double, within lowest: Double, _ highest: Double)
+        -> ValueRange?
+    {
+        rounded(low, high) ?? rounded(lowest, highest) ?? rounded(low - 1, high + 1)
     }
 
     private static func values(
@@ -76,7 +90,7 @@ enum SampledRange {
                     band: band.number, side: side, isWhole: false)
                 planes.append((sample, band))
             } catch {
-                // The tasks meet this again and say why; the colours come from the other scenes.
+                // The tasks will report this error. The range comes from the other scenes.
                 return []
             }
         }
@@ -97,13 +111,13 @@ enum SampledRange {
         }
     }
 
-    /// The range outward to two digits of its width; nil when it is too narrow to spread colours over.
+    /// Rounds a range outward to two digits of its width. Returns nil if it is too narrow for a colour ramp.
     static func rounded(_ low: Double, _ high: Double) -> ValueRange? {
         guard (Float(high) - Float(low)).isNormal, high > low else { return nil }
         let digits = 1 - Int(log10(high - low).rounded(.down))
         let step = pow(10, Double(-digits))
         let ends = [(low / step).rounded(.down), (high / step).rounded(.up)].map { whole in
-            // As decimal text has it: 0.3 and not 0.30000000000000004.
+            // Formatting as a decimal gives 0.3 rather than 0.30000000000000004.
             Double(String(format: "%.\(max(0, digits))f", whole * step)) ?? whole * step
         }
         let range = ValueRange(low: ends[0], high: ends[1])
@@ -112,8 +126,8 @@ enum SampledRange {
 }
 
 extension IndexFormula {
-    /// Whether the bands of one scene alone give its values.
-    fileprivate var isOfBands: Bool {
+    /// Whether the formula needs only the bands of a single scene.
+    fileprivate var usesOnlyBands: Bool {
         switch self {
         case .program(let program):
             !program.usesDates && program.layers.isEmpty
@@ -125,8 +139,8 @@ extension IndexFormula {
 }
 
 extension Band {
-    /// nil for a sample that is no data.
+    /// Returns the clamped reflectance, or nil for nodata.
     fileprivate func reflectance(of number: Double, _ clamp: ClampRule) -> Float? {
-        reflectance(of: number).map { max(radiometry.least(clamp), Float($0)) }
+        reflectance(of: number).map { max(radiometry.lowerBound(clamp), Float($0)) }
     }
 }

@@ -1,22 +1,24 @@
+import Basics
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Projection
+import Requests
 
-/// Where scenes lie in the system of a mosaic, and which system that is.
+/// Chooses a mosaic's CRS, and computes the extent and pixel size of each scene in it.
 enum ScenePlacement {
-    /// The scenes' own system; the UTM zone of the centre of `area` when they have several.
+    /// Returns the scenes' common CRS, or the UTM zone at the centre of `area` if they have several.
     ///
-    /// - Parameter area: of the mosaic; nil: that of the scenes.
+    /// - Parameter area: the mosaic's area, or nil for the extent of the scenes.
     static func commonCRS(_ scenes: [Scene], _ bands: Set<String>, _ area: Area?) throws -> CRS {
-        let systems = Set(scenes.flatMap { scene in bands.compactMap { scene.bands[$0]?.grid.crs } })
-        if systems.count == 1, let only = systems.first { return only }
+        let sceneCRSs = Set(scenes.flatMap { scene in bands.compactMap { scene.bands[$0]?.grid.crs } })
+        if sceneCRSs.count == 1, let only = sceneCRSs.first { return only }
         let area = try area ?? Self.area(of: scenes, bands)
         let longitude = (area.west + area.unwrappedEast) / 2
         return CRS.utm(
             longitude: longitude > 180 ? longitude - 360 : longitude, latitude: (area.south + area.north) / 2)
     }
 
-    /// The area of all scenes together, on the side of the globe where the first one lies.
+    /// Returns the bounding box of all scenes, with longitudes unwrapped around the first scene.
     static func area(of scenes: [Scene], _ bands: Set<String>) throws -> Area {
         var union: (west: Double, south: Double, east: Double, north: Double)?
         var grids: Set<Grid> = []
@@ -28,10 +30,10 @@ enum ScenePlacement {
                 continue
             }
             let middle = (known.west + known.east) / 2
-            let turn = (((area.west + area.unwrappedEast) / 2 - middle) / 360).rounded() * 360
+            let shift = (((area.west + area.unwrappedEast) / 2 - middle) / 360).rounded() * 360
             union = (
-                min(known.west, area.west - turn), min(known.south, area.south),
-                max(known.east, area.unwrappedEast - turn), max(known.north, area.north)
+                min(known.west, area.west - shift), min(known.south, area.south),
+                max(known.east, area.unwrappedEast - shift), max(known.north, area.north)
             )
         }
         guard let union else { throw EngineError("the job has no scenes; add at least one") }
@@ -43,9 +45,9 @@ enum ScenePlacement {
         bands.sorted().compactMap { scene.bands[$0]?.grid }.min { $0.pixelWidth < $1.pixelWidth }
     }
 
-    /// Where each scene lies in `crs`, and how large its finest pixels are there.
+    /// Returns the extent of each scene in `crs`, and the size of its finest pixels there.
     ///
-    /// - Parameter area: of the mosaic. It stands for a scene that is too wide for `crs`.
+    /// - Parameter area: the mosaic's area, which replaces the extent of a scene too wide for `crs`.
     static func placements(of scenes: [Scene], _ bands: Set<String>, in crs: CRS, near area: Area? = nil)
         throws -> [Placement]
     {
@@ -74,24 +76,25 @@ enum ScenePlacement {
         var (extent, near) = (finest.bounds, finest)
         do { extent = try transform.bounds(of: finest.bounds) } catch {
             guard let area else { throw error }
-            let (own, wanted) = try (area.bounds(in: finest.crs).centre, area.bounds(in: crs))
-            (near.originX, near.originY, near.columns, near.rows) = (own.x, own.y, 0, 0)
+            let (centre, wanted) = try (area.bounds(in: finest.crs).centre, area.bounds(in: crs))
+            (near.originX, near.originY, near.columns, near.rows) = (centre.x, centre.y, 0, 0)
             // The mosaic's grid is rounded outward to whole pixels.
-            let margin = max(pixelSide(of: finest, at: own, by: transform), wanted.right - wanted.left)
+            let margin = max(pixelSide(of: finest, at: centre, by: transform), wanted.right - wanted.left)
             extent = wanted.widened(x: margin, y: margin)
         }
-        let metric = try CoordinateSystem(crs).metresPerUnit == CoordinateSystem(finest.crs).metresPerUnit
-        let width = metric ? finest.pixelWidth : Self.rounded(try pixelSide(of: near, by: transform))
+        let hasSameUnit =
+            try CoordinateSystem(crs).metresPerUnit == CoordinateSystem(finest.crs).metresPerUnit
+        let width = hasSameUnit ? finest.pixelWidth : Self.rounded(try pixelSide(of: near, by: transform))
         return Placement(
             extent: extent, finest: finest, pixelWidth: width,
-            pixelHeight: metric ? finest.pixelHeight : width)
+            pixelHeight: hasSameUnit ? finest.pixelHeight : width)
     }
 
-    /// The side of a square with the area that a pixel has in the target system at the raster's middle:
-    /// 10 m stay 10 m across zones.
+    /// Returns the side of a square with the area of the raster's central pixel in the target CRS, so that 10
+    /// m stay 10 m across UTM zones.
     ///
-    /// Around a pole pixels are as wide as a continent in degrees. Where one lies inside, the pixels halfway
-    /// to the edges count: as many of that side cover the raster as it has.
+    /// Near a pole, pixels span many degrees. If the raster contains a pole, the pixels halfway to its edges
+    /// are measured instead, which preserves the total pixel count.
     private static func pixelSide(of grid: Grid, by transform: CoordinateTransform) throws -> Double {
         let (bounds, centre) = (grid.bounds, grid.bounds.centre)
         guard transform.isTargetGeographic, try transform.hasPole(in: bounds) else {
@@ -115,12 +118,11 @@ enum ScenePlacement {
         return min(areas[0], areas[1]).squareRoot()
     }
 
-    /// Three significant digits.
+    /// Rounds to three significant digits.
     private static func rounded(_ value: Double) -> Double { Double(String(format: "%.2e", value)) ?? value }
 
-    /// Whether a system in metres ends at the 180° meridian, as web mercator does: places on both sides of it
-    /// lie a world apart.
-    private static func endsAtSeam(_ crs: CRS) throws -> Bool {
+    /// Returns whether a projected CRS is discontinuous at the antimeridian, as Web Mercator is.
+    private static func endsAtAntimeridian(_ crs: CRS) throws -> Bool {
         let system = try CoordinateSystem(crs)
         guard !system.isGeographic else { return false }
         var (x, y) = ([179.999, -179.999], [0.0, 0])
@@ -128,11 +130,13 @@ enum ScenePlacement {
         return abs(x[0] - x[1]) * system.metresPerUnit > 1e7
     }
 
-    /// - Parameter area: of the mosaic; nil: that of the scenes.
+    /// - Parameter area: the mosaic's area, or nil for the extent of the scenes.
     /// - Throws: `EngineError` when it crosses the meridian: its mosaic would reach around the globe.
-    static func checkSeam(of crs: CRS, _ area: Area?, _ scenes: [Scene], _ bands: Set<String>) throws {
-        // A corner of a tile may lie off the globe. In its own system it crosses nothing.
-        guard area != nil || scenes.contains(where: { finest($0, bands)?.crs != crs }), try endsAtSeam(crs)
+    static func checkAntimeridian(of crs: CRS, _ area: Area?, _ scenes: [Scene], _ bands: Set<String>) throws
+    {
+        // A tile's corner may lie off the globe, but in its native CRS the tile crosses no discontinuity.
+        guard area != nil || scenes.contains(where: { finest($0, bands)?.crs != crs }),
+            try endsAtAntimeridian(crs)
         else { return }
         let area = try area ?? Self.area(of: scenes, bands)
         guard area.crossesAntimeridian || area.west < -180 else { return }
@@ -141,32 +145,49 @@ enum ScenePlacement {
                 + "(EPSG:4326 or a UTM zone), or crop the mosaic there with `bbox`")
     }
 
-    /// Counts longitudes so that all scenes lie on the side of the globe where the mosaic does.
+    /// Gives scenes that extend past the edge of their projection an equivalent CRS that is centred on them.
     ///
-    /// - Parameter area: of the mosaic, in `crs`; nil: that of the scenes.
-    static func turn(
+    /// - Parameters:
+    ///   - area: the mosaic's area. Scenes keep their CRS if it overlaps them without crossing 180°.
+    ///   - kept: the CRS that the request prescribes.
+    static func recentred(_ scenes: [Scene], for area: Area?, keeping kept: CRS?) throws -> [Scene] {
+        var scenes = scenes
+        let grids = Set(scenes.lazy.flatMap { $0.bands.values.lazy.map(\.grid) })
+        for (crs, group) in Dictionary(grouping: grids, by: \.crs) where crs != kept {
+            let extent = group.reduce(group[0].bounds) { $0.union($1.bounds) }
+            guard let moved = try crs.recentred(on: extent, tolerance: group.map(\.pixelWidth).reduce(0, max))
+            else { continue }
+            if let area, !area.crossesAntimeridian, try area.bounds(in: crs).intersects(extent) { continue }
+            for number in scenes.indices { scenes[number].changeGrids(in: crs) { $0.crs = moved } }
+        }
+        return scenes
+    }
+
+    /// Shifts the scenes' longitudes by multiples of 360° to lie closest to the mosaic.
+    ///
+    /// - Parameter area: the mosaic's bounds in `crs`, or nil to use the first scene's.
+    static func shiftLongitudes(
         _ placements: inout [Placement], _ scenes: inout [Scene], to area: Bounds?, in crs: CRS
     ) {
         let middle = (area ?? placements[0].extent).centre.x
         for number in scenes.indices {
-            let turn = ((middle - placements[number].extent.centre.x) / 360).rounded() * 360
-            placements[number].turn(by: turn, in: crs)
-            scenes[number].turn(by: turn, in: crs)
+            let degrees = ((middle - placements[number].extent.centre.x) / 360).rounded() * 360
+            placements[number].shiftLongitudes(by: degrees, in: crs)
+            scenes[number].shiftLongitudes(by: degrees, in: crs)
         }
-        if let area { addTurned(&placements, &scenes, reaching: area, in: crs) }
+        if let area { addShiftedCopies(&placements, &scenes, reaching: area, in: crs) }
     }
 
-    /// A raster around the globe lies on both sides of its seam: where an area crosses that, it is laid
-    /// twice.
-    private static func addTurned(
+    /// Adds a copy of a global raster, shifted by 360°, where the area extends past the raster's edge.
+    private static func addShiftedCopies(
         _ placements: inout [Placement], _ scenes: inout [Scene], reaching area: Bounds, in crs: CRS
     ) {
         for number in scenes.indices.reversed() where placements[number].finest.crs == crs {
             for degrees in [-360.0, 360] {
                 var (placement, scene) = (placements[number], scenes[number])
-                placement.turn(by: degrees, in: crs)
+                placement.shiftLongitudes(by: degrees, in: crs)
                 guard placement.extent.intersects(area) else { continue }
-                scene.turn(by: degrees, in: crs)
+                scene.shiftLongitudes(by: degrees, in: crs)
                 placements.insert(placement, at: number + 1)
                 scenes.insert(scene, at: number + 1)
             }
@@ -174,12 +195,12 @@ enum ScenePlacement {
     }
 }
 
-/// Longitudes that go on counting past the 180° meridian, so that neighbours across it stay neighbours.
+/// Unwraps longitudes past the antimeridian, so that neighbours across it stay adjacent.
 extension Placement {
     /// - Parameters:
     ///   - degrees: a multiple of 360.
-    ///   - crs: geographic; a grid of another system is left alone.
-    mutating func turn(by degrees: Double, in crs: CRS) {
+    ///   - crs: a geographic CRS. A grid in another CRS is left unchanged.
+    mutating func shiftLongitudes(by degrees: Double, in crs: CRS) {
         extent.left += degrees
         extent.right += degrees
         if finest.crs == crs { finest.originX += degrees }
@@ -187,13 +208,17 @@ extension Placement {
 }
 
 extension Scene {
-    mutating func turn(by degrees: Double, in crs: CRS) {
-        for (name, band) in bands where band.grid.crs == crs { bands[name]?.grid.originX += degrees }
-        if classification?.grid.crs == crs {
-            classification?.grid.originX += degrees
-            for part in classification?.parts?.indices ?? 0..<0 {
-                classification?.parts?[part].grid.originX += degrees
-            }
+    mutating func shiftLongitudes(by degrees: Double, in crs: CRS) {
+        changeGrids(in: crs) { $0.originX += degrees }
+    }
+
+    fileprivate mutating func changeGrids(in crs: CRS, _ change: (inout Grid) -> Void) {
+        func changed(_ band: Band) -> Band {
+            var band = band
+            if band.grid.crs == crs { change(&band.grid) }
+            band.parts = band.parts?.map(changed)
+            return band
         }
+        (bands, classification) = (bands.mapValues(changed), classification.map(changed))
     }
 }

@@ -1,13 +1,14 @@
-public import Mosaic
-import Raster
+public import Basics
+import Projection
+public import Requests
 public import Scenes
 import Vectors
 
-/// A request whose scenes were looked for.
-public struct SettledRequest: Codable, Sendable {
-    /// With the scenes that were found: what a job plans with, keeps and shows.
+/// A request together with the results of its catalogue search for scenes.
+public struct SearchedRequest: Codable, Sendable {
+    /// The request including the scenes found. A job plans with, stores and shows this version.
     public var request: MosaicRequest
-    /// What the user should know of them, in sentences.
+    /// Messages for the user about the search results.
     public var notes: [String]
 
     /// A request with its scenes.
@@ -16,51 +17,50 @@ public struct SettledRequest: Codable, Sendable {
     }
 }
 
-/// A catalogue does not answer now and may do so soon.
-public struct SearchDelay: Error, CustomStringConvertible {
+/// A transient catalogue error, after which the search can be retried.
+public struct TransientSearchError: Error, CustomStringConvertible {
     public let description: String
 
-    /// A delay with its reason as a sentence.
+    /// Creates the error from its message.
     public init(_ description: String) { self.description = description }
 }
 
-/// Looks for the scenes of requests that have a search. May wait for the network.
-public typealias SceneSearching = @Sendable (MosaicRequest, Area, Set<String>) throws -> SettledRequest
+/// Searches a catalogue for a request's scenes, given the area and bands. It may block on the network.
+public typealias SceneSearching = @Sendable (MosaicRequest, Area, Set<String>) throws -> SearchedRequest
 
 extension MosaicRequest {
-    /// Whether somebody has to look for scenes.
-    public var wantsSearch: Bool { search != nil && found == nil }
+    /// Whether the request has a catalogue search that has not run yet.
+    public var hasPendingSearch: Bool { search != nil && found == nil }
 
-    /// The request with its scenes, looked for by `search`.
+    /// Runs the pending search, if any, and returns the request with the scenes found.
     ///
     /// - Parameter area: where to look, from `searchedArea`.
-    /// - Throws: a sentence when `search` finds nothing.
-    public func settled(by search: SceneSearching, in area: SearchedArea) throws -> SettledRequest {
-        guard wantsSearch else { return SettledRequest(self) }
+    /// - Throws: an error when `search` finds nothing.
+    public func searched(by search: SceneSearching, in area: SearchedArea) throws -> SearchedRequest {
+        guard hasPendingSearch else { return SearchedRequest(self) }
         let bands = try neededBands()
         return try area.search(for: self) { try search($0, $1, bands) }
     }
 
-    /// The area in which scenes are looked for: the rectangle around what the clip leaves of the one asked
-    /// for.
+    /// Returns the area to search: the bounding box of the part of the requested area inside the clip.
     ///
-    /// - Parameter owners: of the clip, and of the fields, which count where nothing else gives an area.
-    /// - Throws: `EngineError` when the clip cannot be read, or leaves nothing.
-    public func searchedArea(_ owners: SceneOwners) throws -> SearchedArea {
-        try PlanningAttempts.settled(key: \.self) { try readArea(owners) }
+    /// - Parameter providers: locates the clip and the fields. The fields are used if there is no other area.
+    /// - Throws: `EngineError` if the clip cannot be read or excludes the whole area.
+    public func searchedArea(_ providers: SceneProviders) throws -> SearchedArea {
+        try PlanningAttempts.retryUntilStable(key: \.self) { try readArea(providers) }
     }
 
-    private func readArea(_ owners: SceneOwners) throws -> SearchedArea {
-        let like = try SceneResolver(request: self, owners: owners).likeGrid()
+    private func readArea(_ providers: SceneProviders) throws -> SearchedArea {
+        let like = try SceneResolver(request: self, providers: providers).likeGrid()
         let area = try like.map { try Area(covering: $0.bounds, in: $0.crs) } ?? area
         let whole = area ?? Area(west: -180, south: -90, east: 180, north: 90)
-        if area == nil, clip == nil, let fields = try JobFields(self, owners) {
-            let boxes = try fields.naming {
+        if area == nil, clip == nil, let fields = try JobFields(self, providers) {
+            let boxes = try fields.withErrorContext {
                 try fields.file.bounds(of: fields.file.names.indices, in: .wgs84)
             }
             return SearchedArea(try fields.area(within: whole), around: boxes.compactMap(\.self))
         }
-        guard let clip, let file = try owners.clip(of: self) else { return SearchedArea(whole) }
+        guard let clip, let file = try providers.clip(of: self) else { return SearchedArea(whole) }
         do {
             guard let area = try Clip.read(file, near: whole).area(within: whole) else {
                 throw EngineError("cannot use the clip \(clip.onOneLine): it is outside \(whole.sentence)")

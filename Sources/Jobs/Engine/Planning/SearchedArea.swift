@@ -1,80 +1,84 @@
-public import Mosaic
+public import Basics
+public import Requests
 import Vectors
 
-/// Where a request's scenes are looked for: one area, or one around each group of fields that lie far apart.
+/// The area of a catalogue search for scenes: one bounding box, or one per group of widely scattered fields.
 public struct SearchedArea: Equatable, Sendable {
-    /// At least one.
+    /// The bounding boxes to search. There is at least one.
     public let parts: [Area]
-    /// Searches for one request, at most.
+    /// The maximum number of searches for one request.
     private static let maxParts = 400
 
     init(_ area: Area) { parts = [area] }
 
-    /// - Parameter boxes: around the fields, in degrees.
+    /// - Parameter boxes: the bounding boxes of the fields, in degrees.
     init(_ whole: Area, around boxes: [Bounds]) {
         func size(_ area: Area) -> Double {
             (area.unwrappedEast - area.west + 1) * (area.north - area.south + 1)
         }
-        // A degree is about a scene. Cells grow until the searches are few enough.
+        // A scene is about one degree wide. The cells grow until there are few enough searches.
         for side in [1.0, 2, 4, 8, 16] {
             let cells = Dictionary(grouping: boxes) {
                 [($0.centre.x / side).rounded(.down), ($0.centre.y / side).rounded(.down)]
             }
             guard cells.count <= Self.maxParts else { continue }
-            let areas = cells.sorted { $0.key.lexicographicallyPrecedes($1.key) }.compactMap { _, own in
-                Area(around: [own.reduce(own[0]) { $0.union($1) }.widened(x: 1e-4, y: 1e-4)], within: whole)
+            let areas = cells.sorted { $0.key.lexicographicallyPrecedes($1.key) }.compactMap { _, group in
+                Area(
+                    around: [group.reduce(group[0]) { $0.union($1) }.widened(x: 1e-4, y: 1e-4)], within: whole
+                )
             }
-            // Fields that fill their region are one search.
+            // A single search suffices if the fields cover much of the whole area.
             parts = !areas.isEmpty && 2 * areas.reduce(0) { $0 + size($1) } < size(whole) ? areas : [whole]
             return
         }
         parts = [whole]
     }
 
-    /// The request with the scenes of all parts, each once. A part without any leaves its fields without a
-    /// value.
+    /// Searches all parts and returns the request with the scenes found, without duplicates. Fields in a part
+    /// without scenes get no values.
     ///
     /// - Parameter find: searches one part.
-    /// - Throws: what `find` throws, unless that is about a part and others have scenes.
+    /// - Throws: the error of `find`, unless it concerns one part only and other parts have scenes.
     public func search(
-        for request: MosaicRequest, by find: (MosaicRequest, Area) throws -> SettledRequest
-    ) throws -> SettledRequest {
-        guard parts.count > 1, request.wantsSearch else { return try find(request, parts[0]) }
-        var (settled, lacks): (SettledRequest?, [RequestError]) = (nil, [])
+        for request: MosaicRequest, by find: (MosaicRequest, Area) throws -> SearchedRequest
+    ) throws -> SearchedRequest {
+        guard parts.count > 1, request.hasPendingSearch else { return try find(request, parts[0]) }
+        var (merged, failures): (SearchedRequest?, [RequestError]) = (nil, [])
         var known: Set<[String]> = []
         for part in parts {
-            let own: SettledRequest
-            do { own = try find(request, part) } catch let error as RequestError {
-                lacks.append(error)
+            let result: SearchedRequest
+            do { result = try find(request, part) } catch let error as RequestError {
+                failures.append(error)
                 continue
             }
-            let new = (own.request.found ?? []).filter {
+            let new = (result.request.found ?? []).filter {
                 known.insert([$0.collection, $0.id, $0.address ?? ""]).inserted
             }
-            guard var all = settled else {
-                settled = own
+            guard var combined = merged else {
+                merged = result
                 continue
             }
-            all.request.found? += new
-            let collections = all.request.search?.collections ?? []
-            all.request.search?.collections += (own.request.search?.collections ?? []).filter {
+            combined.request.found? += new
+            let collections = combined.request.search?.collections ?? []
+            combined.request.search?.collections += (result.request.search?.collections ?? []).filter {
                 !collections.contains($0)
             }
-            let notes = all.notes
-            all.notes += own.notes.filter { !notes.contains($0) }
-            settled = all
+            let notes = combined.notes
+            combined.notes += result.notes.filter { !notes.contains($0) }
+            merged = combined
         }
-        guard var settled else { throw lacks[0] }
-        if let first = lacks.first {
+        guard var merged else { throw failures[0] }
+        if let first = failures.first {
             let warning =
-                "no scenes for \(lacks.count) of \(parts.count) groups of fields; for the first: \(first)"
-            let others = settled.request.found?.first?.warnings ?? []
-            // So plans and outputs say it, too.
-            if settled.request.found?.isEmpty == false {
-                settled.request.found?[0].warnings = others + [warning]
+                "no scenes for \(failures.count) of \(parts.count) groups of fields; the search for the "
+                + "first group reported: \(first)"
+            let others = merged.request.found?.first?.warnings ?? []
+            // Attaching the warning to a scene carries it into the plan and the outputs.
+            if merged.request.found?.isEmpty == false {
+                merged.request.found?[0].warnings = others + [warning]
             }
-            settled.notes.append(warning)
+            merged.notes.append(warning)
         }
-        return settled
+        return merged
     }
 }

@@ -1,33 +1,35 @@
+import Basics
 import Blobs
-public import Mosaic
+public import Plans
+import Requests
 
-/// How a mosaic is cut into sheets. With the plan of its overview, which has all scenes, this is all that the
-/// plan of each sheet is made of (Jobs.md, Sheets).
+/// Describes how a large mosaic is split into sheets, square parts that run as separate jobs. Each sheet's
+/// plan is derived from this and from the overview's plan, which lists all scenes (Jobs.md, Sheets).
 public struct SheetCut: Codable, Hashable, Sendable {
-    /// One that a scene touches.
+    /// A sheet that at least one scene touches.
     public struct Sheet: Codable, Hashable, Sendable {
-        /// Counted row by row from 1, the empty places too.
+        /// The sheet's position, counted row by row from 1, including empty sheets.
         public let number: Int
-        /// A hash of all that decides its files, in hexadecimal.
+        /// The hexadecimal hash of everything that determines the sheet's files.
         public let key: String
-        /// The number in `InputPlaces` of the place with most of its scenes.
+        /// The index of the scene group in `InputLocality` that has most of the sheet's scenes.
         public var place: Int?
     }
 
-    /// The bytes that the largest sheet needs on its home node.
+    /// The memory and disk space that the largest sheet needs on the node that assembles it.
     public struct Need: Codable, Hashable, Sendable {
         public var memory = 0
-        /// Covers the results of its tasks and its files.
+        /// The disk space for the task results and the output files.
         public var diskBytes = 0
     }
 
-    /// Of a sheet, in pixels.
+    /// The width and height of a sheet in pixels.
     public let side: Int
-    /// Ascending.
+    /// The sheets in ascending order of number.
     public internal(set) var sheets: [Sheet] = []
-    /// Is nil in the plans of releases up to 0.5.0.
+    /// The requirements of the largest sheet, or nil in the plans of releases up to 0.5.0.
     public internal(set) var need: Need?
-    /// What is different in the overview's plan.
+    /// The full-resolution grid. It and the settings below differ from those in the overview's plan.
     let grid: Grid
     private let taskEdge: Int
     private let averaging: AveragingRule?
@@ -38,12 +40,12 @@ public struct SheetCut: Codable, Hashable, Sendable {
         (averaging, maskBuffer) = (whole.rules.averaging, whole.rules.maskBuffer)
     }
 
-    /// The place of a sheet; its window is empty when the mosaic has no such sheet.
-    public func place(of number: Int) -> SheetPlace {
-        SheetPlace(number: number, in: grid.window, side: side)
+    /// Returns a sheet's position in the mosaic. Its window is empty if there is no such sheet.
+    public func place(of number: Int) -> SheetPosition {
+        SheetPosition(number: number, in: grid.window, side: side)
     }
 
-    /// The plan of the whole mosaic, as far as `MosaicPlan.part` reads it.
+    /// Rebuilds the full-resolution plan from the overview's, with only what `MosaicPlan.part` needs.
     func whole(of overview: MosaicPlan) -> MosaicPlan {
         var whole = overview
         (whole.grid, whole.taskEdge) = (grid, taskEdge)
@@ -51,42 +53,42 @@ public struct SheetCut: Codable, Hashable, Sendable {
         return whole
     }
 
-    /// Whether a planner could have made it.
-    var isSound: Bool {
+    /// Whether the sizes, sheet numbers and keys are valid.
+    var isValid: Bool {
         let sizes = 1...Int(Int32.max)
         guard [side, grid.columns, grid.rows, taskEdge].allSatisfy(sizes.contains) else { return false }
         return zip(sheets, sheets.dropFirst()).allSatisfy { $0.number < $1.number }
             && sheets.allSatisfy {
-                (1...SheetPart.most).contains($0.number) && !place(of: $0.number).window.isEmpty
+                (1...SheetPart.maxCount).contains($0.number) && !place(of: $0.number).window.isEmpty
                     && ContentHash(hexadecimal: $0.key) != nil
             }
     }
 
-    /// The results of tasks and the files made of them take twice 4.5 bytes for a pixel of an output.
+    /// Returns the disk space per pixel. Each output takes 4.5 bytes in task results and 4.5 in its files.
     static func pixelBytes(of plan: MosaicPlan) -> Int { 9 * plan.indices.count * plan.mosaicCount }
 
-    /// The side of the sheets of a mosaic for which no node has room; nil: one has.
+    /// Returns the sheet size for a mosaic that fits on no node's disk, or nil if it fits on one.
     ///
-    /// - Parameter room: the most bytes that are free on the disk of any node, as far as that matters.
+    /// - Parameter room: returns the largest free space of any node, and may stop looking at `enough`.
     public static func side(for plan: MosaicPlan, room: (_ enough: Int) -> Int) -> Int? {
         let pixelBytes = pixelBytes(of: plan)
         let need = plan.grid.columns * plan.grid.rows * pixelBytes
         let free = room(need)
         guard need > free else { return nil }
-        var side = SheetPart.usualSide
-        while side > MosaicPlan.blockEdge, side * side * pixelBytes > free / 4 { side /= 2 }
+        var side = SheetPart.defaultSide
+        while side > Grid.blockEdge, side * side * pixelBytes > free / 4 { side /= 2 }
         return side
     }
 }
 
 extension JobContent {
-    /// What the job of a mosaic in sheets has: the plan of its overview, and the cut.
+    /// Returns the content of the job split into sheets: the overview's plan and the `SheetCut`.
     ///
     /// - Throws: `PlanError` when there would be too many sheets.
     public func inSheets(side: Int) throws -> JobContent {
         func hash(_ content: JobContent) -> String {
-            let words = content.job.keys.map { "\($0)" } + content.plan.scenes.map(\.id)
-            return "\(ContentHash(of: Array(words.joined(separator: "\n").utf8)))"
+            let lines = content.job.keys.map { "\($0)" } + content.plan.scenes.map(\.id)
+            return "\(ContentHash(of: Array(lines.joined(separator: "\n").utf8)))"
         }
         let name = hash(self)
         var (cut, need) = (SheetCut(plan, side: side), SheetCut.Need())
@@ -100,7 +102,8 @@ extension JobContent {
                 place: scenes.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.key)
         }
         var overview = try part(
-            SheetPart(plan: name, window: plan.grid.window, side: side, scale: plan.overviewScale))
+            SheetPart(plan: name, window: plan.grid.window, side: side, scale: plan.overviewScale),
+            isOverview: true)
         cut.need = need
         overview.cut = cut
         return overview

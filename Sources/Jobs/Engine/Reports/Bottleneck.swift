@@ -11,7 +11,7 @@ public struct Bottleneck: Codable, Equatable, Sendable {
     /// Tasks are limited by their input if they wait for this share of their time, and longer than they
     /// compute.
     private static let inputShare = 0.4
-    /// A job has mostly waited if not even one task ran for this share of a rendering phase of some length.
+    /// A job counts as waiting if its total task time is below this fraction of a long rendering phase.
     private static let idleShare = 0.25
     private static let minIdleSeconds = 5.0
 
@@ -46,8 +46,8 @@ public struct Bottleneck: Codable, Equatable, Sendable {
             kind = .cpu
             cause =
                 usage.tasks > slots
-                ? "CPU; more cores or nodes will help, up to one core for each of its \(usage.tasks) tasks"
-                : "CPU; more nodes will not help, because it has only "
+                ? "CPU; more cores or nodes will help, up to one core per task (\(usage.tasks) tasks)"
+                : "CPU; more nodes will not help, because the job has only "
                     + (usage.tasks == 1 ? "one task" : "\(usage.tasks) tasks")
         }
         text = "Limited by " + cause
@@ -56,7 +56,7 @@ public struct Bottleneck: Codable, Equatable, Sendable {
     private static func advice(on files: Files) -> String {
         switch files {
         case .one: "more nodes will not help, unless the mosaic is cut into sheets"
-        case .many: "more nodes help with large files, up to one node for each"
+        case .many: "more nodes help with large files, up to one node per file"
         case .table: "more nodes will not help"
         }
     }

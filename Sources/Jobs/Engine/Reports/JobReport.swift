@@ -1,15 +1,16 @@
-public import Mosaic
+public import Plans
+public import Requests
 
-/// Where a job stands, for a progress line.
+/// A snapshot of a running job's counters, from which the progress line is drawn.
 public struct RenderProgress: Sendable, Hashable {
     /// What the workers do now.
     public enum Phase: String, Sendable, Codable { case rendering, assembling }
 
     public var phase = Phase.rendering
     public var tasksTotal = 0
-    /// Reused and failed ones included.
+    /// The number of finished tasks, including reused and failed ones.
     public var tasksDone = 0
-    /// Found in the store.
+    /// The number of tasks whose results were cached.
     public var tasksReused = 0
     public var tasksFailed = 0
     public var pixelsTotal = 0
@@ -18,24 +19,23 @@ public struct RenderProgress: Sendable, Hashable {
     public var bytesRead = 0
     /// How often a source file was opened for its pixels.
     var filesOpened = 0
-    /// Output bytes written, and how many there will be about; only while assembling.
+    /// The output bytes written so far and their estimated total. Both are set only during assembly.
     public var bytesWritten = 0
     public var bytesExpected = 0
 
     public init() {}
-
 }
 
-/// What a job came to.
+/// The final report of a job: its outputs, statistics, timings and warnings.
 public struct JobSummary: Sendable, Codable {
-    /// `partial`: some tasks could not be made, and their pixels are marked.
+    /// How the job ended. `partial` means that some tasks failed and their pixels are marked.
     public enum State: String, Sendable, Codable { case done, partial }
 
-    /// One output index.
+    /// The statistics and files of one output.
     public struct Product: Sendable, Codable {
         public var name: String
         public var counts: ReasonCounts
-        /// Over the valid pixels; nil when there is none.
+        /// The statistics cover the valid pixels, and are nil if there are none.
         public var minimum: Double?
         public var maximum: Double?
         public var mean: Double?
@@ -44,14 +44,14 @@ public struct JobSummary: Sendable, Codable {
         public var files: [String]
     }
 
-    /// Of a table: how many fields it has, and how they are named.
+    /// For zonal statistics, the number of fields and how they are named.
     public var fields: Int?
     public var fieldNaming: String?
-    /// The other choices behind the rows of its tables.
+    /// Notes on how the fields were read and measured.
     public var fieldNotes: [String]?
     public var state: State
     public var output: String
-    /// Names of all files written there, in the order of their making.
+    /// The names of all output files, in the order of writing.
     public var files: [String]
     public var columns: Int
     public var rows: Int
@@ -59,9 +59,11 @@ public struct JobSummary: Sendable, Codable {
     public var products: [Product]
     /// Wall time from the end of planning.
     public var seconds: Double
-    /// Of these, the phase that reads, renders and compresses tasks.
+    /// The part of `seconds` spent reading, rendering and compressing tasks.
     public var renderSeconds: Double
     public var bytesRead: Int
+    /// The bytes received from servers, including file headers and blocks that were not needed.
+    public var bytesDownloaded: Int?
     /// Bytes of all output files.
     public var bytesWritten: Int
     public var tasks: Int
@@ -69,17 +71,24 @@ public struct JobSummary: Sendable, Codable {
     public var tasksFailed: Int
     /// Source blocks decoded; each block once when the cache sufficed. Clusters do not count them.
     public var blocksDecoded: Int?
-    /// Sentences about sources that could not be read.
+    /// Error messages about sources that could not be read.
     public var failures: [String]
     public var warnings: [String]
-    /// As what the scenes and their masks were read.
-    public var readAs: [ReadingCount]?
-    /// Samples that were taken for no data although their band declares none; nil without any.
+    /// The product types and masks that the scenes were recognised as having.
+    public var readAs: [RecognitionCount]?
+    /// The number of samples assumed to be nodata in bands that declare no nodata value, or nil if none.
     public var assumedNodata: Int?
-    /// Those of `warnings` that say why an output has no value at all.
+    /// The entries of `warnings` that explain why an output is empty.
     public var emptyOutputs: [String]?
     /// Where the time of the run went.
     public var usage: JobUsage?
-    /// What follows from `usage`.
+    /// The limiting factor, derived from `usage`.
     public var bottleneck: Bottleneck?
+}
+
+extension JobSummary {
+    /// Records the downloaded bytes. The tasks' own counters cover only the blocks that they decoded.
+    public mutating func count(downloaded bytes: Int) {
+        if bytes > 0 { (bytesDownloaded, bytesRead) = (bytes, max(bytesRead, bytes)) }
+    }
 }

@@ -1,12 +1,13 @@
+import Basics
 import Blobs
-import Mosaic
-import Raster
+import Files
+import Plans
 
-/// Says where the time of a run went. Tasks that were reused do not count.
+/// A breakdown of a run's time by phase and input source. Reused tasks do not count.
 public struct JobUsage: Codable, Equatable, Sendable {
-    /// A place that tasks read from. Each task counts for the one that it waited for longest.
+    /// A source of input. Each task is attributed to the source that it waited for longest.
     public struct Source: Codable, Equatable, Sendable {
-        /// Is `server`, `peer` or `disk`.
+        /// The kind of source: `server`, `peer` or `disk`.
         public let kind: Bottleneck.Kind
         /// The host, the bucket or the node's name. It is empty for a node's own disk.
         public let name: String
@@ -22,7 +23,7 @@ public struct JobUsage: Codable, Equatable, Sendable {
     /// The wall times of all tasks together.
     public var taskSeconds = 0.0
     public var cpuSeconds = 0.0
-    /// The longest wait comes first.
+    /// The sources, sorted by descending wait time.
     public var sources: [Source] = []
 
     var waitSeconds: Double { sources.reduce(0) { $0 + $1.waitSeconds } }
@@ -30,15 +31,15 @@ public struct JobUsage: Codable, Equatable, Sendable {
 
 extension JobUsage {
     init(of plan: MosaicPlan, _ run: RunFacts, tasks all: [TaskFacts]) {
-        let own = all.filter { run.hasRendered($0.counters) }
+        let rendered = all.filter { run.hasRendered($0.counters) }
         self.init(
             planningSeconds: run.planningSeconds,
             renderingSeconds: max(0, (run.rendered - run.started).inSeconds),
-            assemblySeconds: (.now - run.rendered).inSeconds, tasks: own.count,
-            taskSeconds: (run.makers?.values.map(\.seconds) ?? own.compactMap(\.seconds)).reduce(0, +),
-            cpuSeconds: Double(own.reduce(0) { $0 + $1.counters.cpuMilliseconds }) / 1000)
-        let known = own.contains { $0.counters.sourceTag != 0 } ? Self.sources(of: plan, run) : [:]
-        for counters in own.map(\.counters) where counters.waitMilliseconds > 0 {
+            assemblySeconds: (.now - run.rendered).inSeconds, tasks: rendered.count,
+            taskSeconds: (run.makers?.values.map(\.seconds) ?? rendered.compactMap(\.seconds)).reduce(0, +),
+            cpuSeconds: Double(rendered.reduce(0) { $0 + $1.counters.cpuMilliseconds }) / 1000)
+        let known = rendered.contains { $0.counters.sourceTag != 0 } ? Self.sources(of: plan, run) : [:]
+        for counters in rendered.map(\.counters) where counters.waitMilliseconds > 0 {
             var source = known[counters.sourceTag] ?? Source(kind: .disk, name: "")
             (source.waitSeconds, source.bytes) = (
                 Double(counters.waitMilliseconds) / 1000, counters.bytesRead
@@ -46,7 +47,7 @@ extension JobUsage {
             add(source)
         }
         // The wall times of tasks are unknown if another process or coordinator saw them end.
-        if run.isShared || run.makers?.count ?? .max < own.count {
+        if run.isShared || run.makers?.count ?? .max < rendered.count {
             taskSeconds = max(taskSeconds, cpuSeconds + waitSeconds)
         }
         add(sheets: run.sheets.compactMap(\.usage))
@@ -81,7 +82,8 @@ extension JobUsage {
         sources[known].bytes += source.bytes
     }
 
-    /// Sheets are rendered and assembled side by side, so their time is divided as it was within them.
+    /// Adds the usage of sheets. Their phases overlap, so the wall time is split between rendering and
+    /// assembly in the same ratio as within the sheets.
     private mutating func add(sheets: [JobUsage]) {
         for sheet in sheets {
             tasks += sheet.tasks

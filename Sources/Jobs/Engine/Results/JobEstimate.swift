@@ -1,34 +1,37 @@
+import Basics
 public import Blobs
-import Mosaic
+import Plans
+import Requests
 
-/// What a job will cost, from figures alone: nothing of a scene is read for it. `arbutus plan` and the web UI
-/// say the same.
+/// Estimates a job's input size and run time from its plan, without reading any scene. Both `arbutus plan`
+/// and the web UI show it.
 public struct JobEstimate: Codable, Equatable, Sendable {
-    /// Pixels of the tasks, each index counted once.
+    /// The number of pixels in all tasks, per output.
     public var pixels: Int
-    /// Bytes of scene files, at most: rules that stop at the first scene may read fewer. Files of unknown
-    /// size are counted as if they were not compressed.
+    /// An upper bound of the bytes read. Compositing methods that stop at the first scene may read fewer.
+    /// Files of unknown size count as uncompressed.
     public var bytesToRead: Int
-    /// The same samples when decoded.
+    /// The size of that input after decoding.
     public var bytesDecoded: Int
-    /// Seconds on a good day and on a bad one, when no server is waited for.
+    /// The optimistic and the pessimistic run time, excluding waits for servers.
     public var secondsLow: Double
     public var secondsHigh: Double
 
-    /// Seconds that are spent before and after the tasks, as measured.
+    /// The measured costs, in seconds, of the work before and after the tasks.
     private enum Cost {
-        /// To hash and copy a pixel's blocks and to compress its picture.
+        /// The time per pixel to hash and copy the COG blocks and to compress the PNG.
         static let outputPixel = 10e-9
-        /// For a pixel of the whole grid, where there is nothing, too.
+        /// The time per pixel of the whole grid, including its empty parts.
         static let emptyPixel = 2e-9
+        /// The time per row of a zonal statistics table.
         static let row = 3e-6
-        /// To start, and to plan a scene.
+        /// The times to start the job and to plan one scene.
         static let start = 0.15
         static let scene = 2e-4
     }
 
     /// - Parameters:
-    ///   - finished: keys of the tasks that the store has.
+    ///   - finished: the keys of the tasks whose results are cached.
     ///   - threads: workers, at least 1.
     public init(_ job: RenderPlan, finished: Set<ContentHash> = [], threads: Int) {
         let plan = job.plan
@@ -37,34 +40,38 @@ public struct JobEstimate: Codable, Equatable, Sendable {
         let areas = Self.areasRead(of: plan)
         for (scene, areas) in zip(plan.scenes, areas) {
             for band in plan.bandsRead(of: scene) {
-                let share = min(
+                let fraction = min(
                     max(1, Double(band.chunks?.depth ?? 1) / Double(plan.scenes.count)),
                     areas.reduce(0) { $0 + plan.share(of: band, at: $1.extent, inside: $1.read) })
                 let whole = Double(band.grid.columns) * Double(band.grid.rows) * Double(band.sample.bytes)
-                read += share * band.storedBytes
-                decoded += share * whole
+                read += fraction * band.storedBytes
+                decoded += fraction * whole
             }
         }
         bytesToRead = Int(min(read, 0x1p60))
         bytesDecoded = Int(min(decoded, 0x1p60))
-        let left = job.parts.flatMap { part in
+        let remainingCosts = job.parts.flatMap { part in
             zip(TaskEstimate.all(of: part), part.keys).filter { !finished.contains($0.1) }.map(\.0.cost)
         }
-        // All cores work at a single task of many dates.
-        let work =
-            left.reduce(0, +)
+        // A task with many dates can use all cores, so the number of tasks is no limit then.
+        let taskSeconds =
+            remainingCosts.reduce(0, +)
             / Double(
-                max(1, plan.tasks.contains(where: plan.readsBySweep) ? threads : min(threads, left.count)))
+                max(
+                    1,
+                    plan.tasks.contains(where: plan.readsBySweep)
+                        ? threads : min(threads, remainingCosts.count)))
         let grid = Double(plan.grid.columns) * Double(plan.grid.rows) * Double(plan.mosaicCount)
-        let outputs =
+        let secondsPerOutput =
             plan.fields.flatMap { $0.listsPixels ? nil : Double($0.count * plan.mosaicCount) * Cost.row }
             ?? Double(pixels) * Cost.outputPixel + (plan.fields == nil ? grid * Cost.emptyPixel : 0)
         let seconds =
-            Cost.start + Double(plan.scenes.count) * Cost.scene + work + outputs * Double(plan.indices.count)
+            Cost.start + Double(plan.scenes.count) * Cost.scene + taskSeconds + secondsPerOutput
+            * Double(plan.indices.count)
         (secondsLow, secondsHigh) = (0.7 * seconds, 2 * seconds)
     }
 
-    /// For each scene the rectangles that are read of it, each with its own extent in that system.
+    /// Returns for each scene the rectangles that are read, each with the scene's extent in the same CRS.
     private static func areasRead(of plan: MosaicPlan) -> [[(extent: Bounds, read: Bounds)]] {
         guard plan.fields != nil else { return plan.extents.map { [($0, plan.grid.bounds)] } }
         var areas = [[(extent: Bounds, read: Bounds)]](repeating: [], count: plan.scenes.count)

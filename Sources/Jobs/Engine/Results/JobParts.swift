@@ -1,13 +1,17 @@
+import Basics
 import Blobs
-import Mosaic
+import Plans
+import Requests
+
+// Splits a job into parts, groups of outputs that can be rendered and cached independently.
 
 extension RenderPlan {
-    /// The job as jobs over the same tasks, for indices that read no band in common: one machine finds the
-    /// tasks of an index that an earlier job had. The job itself where the indices share bands, a choice of
-    /// scenes, or a file of provenance.
+    /// One job for each group of outputs that shares no input file with the others, so that a local run can
+    /// reuse an output that an earlier job cached. A job is not split if its outputs share bands, a scene
+    /// selection, a function or a provenance raster.
     public var parts: [RenderPlan] {
-        guard !plan.rules.provenance, plan.rules.areas?.by == nil else { return [self] }
-        var groups: [(indices: [SpectralIndex], files: Set<String>)] = []
+        guard !plan.rules.provenance, plan.rules.areas?.by == nil, plan.function == nil else { return [self] }
+        var groups: [(indices: [OutputLayer], files: Set<String>)] = []
         let choices = plan.choices
         for (index, sources) in zip(plan.indices, choices.outputs) {
             let bands = Set(sources.flatMap { choices.all[$0.choice].reads })
@@ -25,9 +29,9 @@ extension RenderPlan {
         }
     }
 
-    /// The parts in the order in which one machine renders them: one after the other, so that the first is
-    /// laid out while the next is rendered, or side by side where the classification, which they all read,
-    /// would leave the cache of `cacheBytes` in between.
+    /// Groups the parts into rendering passes. Each part normally has its own pass, so that its files are
+    /// written while the next is rendered. All share one pass if the cloud classification, which they all
+    /// read, would otherwise be evicted from a cache of `cacheBytes`.
     func passes(cacheBytes: Int) -> [[RenderPlan]] {
         let parts = parts
         return plan.classificationBytes <= cacheBytes / 2 ? parts.map { [$0] } : [parts]
@@ -42,12 +46,12 @@ extension MosaicPlan {
     }
 }
 
-/// One mosaic of a part of a job whose tasks are done.
+/// The task results of one mosaic (one period) of a job's part, ready for assembly.
 struct RenderedPart: Sendable {
     let job: RenderPlan
     /// The numbers that its tasks have in the whole part.
     let tasks: [Int]
-    /// In task order.
+    /// The results in task order.
     let results: [StoredTask]
     let blobs: TaskBlobs
 

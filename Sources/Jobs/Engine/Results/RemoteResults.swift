@@ -1,13 +1,13 @@
 import Blobs
-import Mosaic
-import Raster
+import Plans
 import Synchronization
 import Threads
+import Writers
 
 /// Reads parts of the task results that other nodes store, ahead of the thread that writes them to a file.
 public final class RemoteResults: Sendable {
-    /// Appends a range of a result's file, whose offsets include the head, to an empty buffer; less where the
-    /// file ends. Throws `MissingBlobs` if no node sends it.
+    /// Appends a byte range of a result's file to an empty buffer, or fewer bytes if the file ends earlier.
+    /// Offsets include the header. Throws `MissingBlobs` if no node sends the bytes.
     public typealias Read =
         @Sendable (_ task: Int, _ range: Range<Int>, _ buffer: inout [UInt8]) throws -> Void
 
@@ -15,14 +15,14 @@ public final class RemoteResults: Sendable {
     private static let requestsPerSource = 8
     fileprivate static let maxPartsAhead = 512
 
-    /// A file has long runs of blocks from one node, whose link both holders share. They can only fill their
-    /// own links if they read ahead into the run of the next node.
+    /// The limit of each file's read-ahead. A file has long runs of blocks from one node, and both nodes that
+    /// assemble a replica share that node's link. To fill their own links, they must read into the next run.
     public let maxBytesAhead: Int
     private let source: @Sendable (_ task: Int) -> Int
 
     private let read: Read
     /// Buffers are reused, because the page faults of a new one cost more than decrypting its bytes.
-    private let spare = Mutex<[[UInt8]]>([])
+    private let spareBuffers = Mutex<[[UInt8]]>([])
     private let queues = Mutex<[Int: WorkThreads<@Sendable () -> Void>]>([:])
     private static let maxQueues = 8
 
@@ -50,29 +50,29 @@ public final class RemoteResults: Sendable {
         }
     }
 
-    fileprivate func request(_ task: Int, _ range: Range<Int>) -> Awaited<[UInt8]> {
-        let answer = Awaited<[UInt8]>()
+    fileprivate func request(_ task: Int, _ range: Range<Int>) -> BlockingFuture<[UInt8]> {
+        let future = BlockingFuture<[UInt8]>()
         queue(for: task).add { [weak self, read] in
-            var buffer = self?.spare.withLock { $0.popLast() } ?? []
+            var buffer = self?.spareBuffers.withLock { $0.popLast() } ?? []
             buffer.removeAll(keepingCapacity: true)
             if buffer.capacity < range.count { buffer.reserveCapacity(range.count + range.count / 4) }
-            answer.give(Result { try read(task, range, &buffer) }.map { buffer })
+            future.resolve(Result { try read(task, range, &buffer) }.map { buffer })
         }
-        return answer
+        return future
     }
 
     fileprivate func recycle(_ buffer: [UInt8]) {
-        spare.withLock { if buffer.capacity > 0, $0.count < maxBytesAhead >> 20 { $0.append(buffer) } }
+        spareBuffers.withLock { if buffer.capacity > 0, $0.count < maxBytesAhead >> 20 { $0.append(buffer) } }
     }
 
-    /// Reads the heads and directories of results. Results that cannot be read are left out, so that all of
-    /// them can be reported at once.
+    /// Reads the headers and directories of results. Unreadable results are omitted, so that the caller can
+    /// report all of them at once.
     func directories(of tasks: [Int], of job: RenderPlan) throws -> [Int: StoredTask] {
         let end = BlobHead.byteCount + Blob.maxDirectoryBytes(of: job.plan)
         var results: [Int: StoredTask] = [:]
-        for (task, answer) in tasks.map({ ($0, request($0, 0..<end)) }) {
+        for (task, future) in tasks.map({ ($0, request($0, 0..<end)) }) {
             let bytes: [UInt8]
-            do { bytes = try answer.wait() } catch is MissingBlobs { continue }
+            do { bytes = try future.wait() } catch is MissingBlobs { continue }
             guard let head = BlobHead(bytes) else { continue }
             let blob = try bytes[BlobHead.byteCount...].withUnsafeBytes {
                 try Blob(parsing: $0, byteCount: head.length)
@@ -89,7 +89,7 @@ public final class RemoteResults: Sendable {
 final class RemoteParts {
     private let results: RemoteResults
     private let parts: [(task: Int, part: Blob.Part)]
-    private var answers: [Awaited<[UInt8]>] = []
+    private var pendingReads: [BlockingFuture<[UInt8]>] = []
     private var (delivered, bytesAhead) = (0, 0)
     private var lastBytes: [UInt8] = []
 
@@ -101,16 +101,16 @@ final class RemoteParts {
     func next(_ part: Blob.Part, of task: Int) throws -> [UInt8] {
         precondition(parts[delivered] == (task, part), "\(part) of task \(task) is read out of order")
         results.recycle(exchange(&lastBytes, with: []))
-        while delivered + answers.count < parts.count, bytesAhead < results.maxBytesAhead,
-            answers.count < RemoteResults.maxPartsAhead
+        while delivered + pendingReads.count < parts.count, bytesAhead < results.maxBytesAhead,
+            pendingReads.count < RemoteResults.maxPartsAhead
         {
-            let (task, part) = parts[delivered + answers.count]
+            let (task, part) = parts[delivered + pendingReads.count]
             let start = BlobHead.byteCount + part.offset
-            answers.append(results.request(task, start..<start + part.length))
+            pendingReads.append(results.request(task, start..<start + part.length))
             bytesAhead += part.length
         }
         (delivered, bytesAhead) = (delivered + 1, bytesAhead - part.length)
-        lastBytes = try answers.removeFirst().wait()
+        lastBytes = try pendingReads.removeFirst().wait()
         guard lastBytes.count == part.length else { throw MissingBlobs(tasks: [task]) }
         return lastBytes
     }

@@ -1,11 +1,11 @@
 import Blobs
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Writers
 
-/// One task's outcome, as the assembly needs it.
+/// A task's stored result (blob) with its parsed directory, from which the output files are assembled.
 struct StoredTask: Sendable {
-    /// Is nil if the blob is stored on another node.
+    /// The entry in the local store, or nil if the blob is on another node.
     let entry: BlobStore.Entry?
     let blob: Blob
     var facts: TaskFacts
@@ -22,7 +22,7 @@ struct TaskFacts: Codable, Sendable {
 }
 
 extension StoredTask {
-    /// A task's blob as the store has it; nil when it is not there, or is no blob of this task and was
+    /// Looks up a task's blob in the store. Returns nil if it is missing, or does not fit the task and was
     /// removed.
     ///
     /// - Throws: `StoreError` when the blob vanishes meanwhile.
@@ -43,7 +43,7 @@ extension StoredTask {
             entry: entry, blob: blob, facts: TaskFacts(digest: "\(entry.digest)", counters: entry.counters))
     }
 
-    /// The directory of a stored blob; nil when we did not write it.
+    /// Reads the directory of a stored blob. Returns nil if it cannot be parsed.
     private static func directory(of entry: BlobStore.Entry, in store: BlobStore) throws -> Blob? {
         let file = try store.open(entry)
         defer { close(file) }
@@ -58,10 +58,7 @@ extension StoredTask {
         guard pread(file, buffer.baseAddress!, wanted, off_t(BlobStore.Entry.headBytes)) == wanted else {
             return nil
         }
-        guard let blob = try? Blob(parsing: UnsafeRawBufferPointer(buffer), byteCount: entry.length) else {
-            return nil
-        }
-        return blob
+        return try? Blob(parsing: UnsafeRawBufferPointer(buffer), byteCount: entry.length)
     }
 }
 

@@ -1,18 +1,21 @@
+import Basics
 import Blobs
 import Foundation
-import Mosaic
-import Raster
+import Plans
+import Platform
+import Requests
 import Synchronization
+import Writers
 
-/// The blobs of a mosaic's tasks, found by where they lie in it. Their bytes can be read while somebody has
-/// them `opened`: a series has more than a process may keep open.
+/// Reads the task results (blobs) of one mosaic by their position in it. The files are open only while a
+/// caller retains the result of `opened()`, because a time series may exceed the limit on open files.
 final class TaskBlobs: Sendable {
     let plan: MosaicPlan
     private let results: [StoredTask]
     private let store: BlobStore
     /// Reads the results that are not in the store, by the numbers that their tasks have in the whole job.
     private let remote: (results: RemoteResults, tasks: [Int])?
-    private let open = Mutex(Shared())
+    private let openFiles = Mutex(WeakFiles())
     /// Task number by cell (row × columns + column).
     private let cells: [Int: Int]
     private let cellColumns: Int
@@ -35,7 +38,7 @@ final class TaskBlobs: Sendable {
         deinit { for case let file? in descriptors { close(file) } }
     }
 
-    private struct Shared { weak var files: Files? }
+    private struct WeakFiles { weak var files: Files? }
 
     init(plan: MosaicPlan, results: [StoredTask], store: BlobStore, remote: (RemoteResults, [Int])?) {
         (self.plan, self.results, self.store, self.remote) = (plan, results, store, remote)
@@ -50,11 +53,11 @@ final class TaskBlobs: Sendable {
 
     /// Opens every blob, unless they are open.
     ///
-    /// - Throws: a sentence when one is gone or too many files are open.
+    /// - Throws: an error when one is gone or too many files are open.
     func opened() throws -> Files {
-        try open.withLock { open in
-            let files = try open.files ?? Files(results, store)
-            open.files = files
+        try openFiles.withLock { openFiles in
+            let files = try openFiles.files ?? Files(results, store)
+            openFiles.files = files
             return files
         }
     }
@@ -70,7 +73,7 @@ final class TaskBlobs: Sendable {
         return { try reader.next($0, of: remote.tasks[$1]) }
     }
 
-    /// Prepares to read the remnants of an index in Z-order, which is the order of `TopLevels`.
+    /// Prepares to read the tasks' remnants (downsampled pixels) in Z-order, as `TopLevels` needs them.
     func prefetchRemnants(index: Int) -> Prefetch {
         func position(_ cell: Int) -> Int {
             let (row, column) = cell.quotientAndRemainder(dividingBy: cellColumns)
@@ -85,18 +88,18 @@ final class TaskBlobs: Sendable {
 
     /// Returns nil for a result on another node.
     private func descriptor(_ number: Int) -> Int32? {
-        guard let files = open.withLock({ $0.files }) else {
+        guard let files = openFiles.withLock({ $0.files }) else {
             preconditionFailure("blob \(number) is not open")
         }
         return files.descriptors[number]
     }
 
-    /// Levels that tasks hold whole.
+    /// The number of COG levels whose blocks each lie within one task.
     var levelCount: Int { Blob.levelCount(taskEdge: plan.taskEdge) }
 
     /// Counts and statistics of an index over the mosaic, folded in block order (Indices.md, Arithmetic).
     ///
-    /// - Parameter rest: pixels that no task has, but for those that the clip leaves out.
+    /// - Parameter rest: the number of pixels inside the clip that no task covers.
     func totals(of index: Int, rest: Int) -> (counts: ReasonCounts, statistics: PixelStatistics) {
         var counts = ReasonCounts()
         var statistics = PixelStatistics.none
@@ -127,8 +130,8 @@ final class TaskBlobs: Sendable {
         }
     }
 
-    /// Where the framed block of a level that tasks hold whole stands; nil: no valid pixel.
-    func place(index: Int, level: Int, row: Int, column: Int) -> BlockPlace? {
+    /// Locates a compressed block of a level below `levelCount`. Returns nil if it has no valid pixel.
+    func place(index: Int, level: Int, row: Int, column: Int) -> BlockLocation? {
         let shift = levelCount - 1 - level
         guard let number = task(row: row >> shift, column: column >> shift) else { return nil }
         let blob = results[number].blob
@@ -136,13 +139,13 @@ final class TaskBlobs: Sendable {
         let mask = (1 << shift) - 1
         let part = blob.layers[index].levels[level][(row & mask) * across + (column & mask)]
         guard part.length > 0 else { return nil }
-        guard let file = descriptor(number) else { return BlockPlace(part, ofRemoteTask: number) }
-        return BlockPlace(
+        guard let file = descriptor(number) else { return BlockLocation(part, ofRemoteTask: number) }
+        return BlockLocation(
             fileDescriptor: file, offset: BlobStore.Entry.headBytes + part.offset,
             length: part.length)
     }
 
-    /// Fills a task's remnant, row by row; nil when none of its pixels has data.
+    /// Reads a task's remnant (downsampled pixels) row by row. Returns its size, or nil if all are nodata.
     func remnant<Pixel: OutputPixel>(
         index: Int, column: Int, row: Int, from ahead: @escaping Prefetch,
         into target: UnsafeMutablePointer<Pixel>
@@ -161,7 +164,7 @@ final class TaskBlobs: Sendable {
         return (size.columns, size.rows)
     }
 
-    /// Fills a strip of the mosaic's picture: the 512 rows (fewer at the end) of block row `row`.
+    /// Fills a strip of the mosaic's image: the 512 rows (fewer at the end) of block row `row`.
     ///
     /// - Parameters:
     ///   - pixelBytes: 1 for palette indices, 3 for colours.
@@ -170,7 +173,7 @@ final class TaskBlobs: Sendable {
         index: Int, row: Int, pixelBytes: Int, into target: UnsafeMutablePointer<UInt8>, scratch: ByteSink
     ) throws {
         let width = plan.grid.columns * pixelBytes
-        let edge = MosaicPlan.blockEdge
+        let edge = Grid.blockEdge
         let rows = min(edge, plan.grid.rows - row * edge)
         let shift = levelCount - 1
         target.update(repeating: 0, count: rows * width)
@@ -206,8 +209,8 @@ final class TaskBlobs: Sendable {
 
     func blob(_ number: Int) -> Blob { results[number].blob }
 
-    /// Reads a part of a blob that need not be open: tables go through more tasks at a time than can be.
-    func bytesOnce(_ part: Blob.Part, of number: Int) throws -> [UInt8] {
+    /// Opens a blob just to read one part, because tables use more blobs at once than can stay open.
+    func readWithoutKeepingOpen(_ part: Blob.Part, of number: Int) throws -> [UInt8] {
         guard let entry = results[number].entry else { return try prefetch([(number, part)])(part, number) }
         let file = try store.open(entry)
         defer { close(file) }
@@ -239,8 +242,7 @@ final class TaskBlobs: Sendable {
     func damaged(_ number: Int) -> EngineError {
         let name = results[number].entry?.path ?? results[number].facts.digest
         return EngineError(
-            "the cached result \(name) is damaged; remove it and run the "
-                + "job again to compute it anew"
+            "the cached result \(name) is damaged; remove it and run the job again to recompute it"
         )
     }
 }

@@ -1,73 +1,80 @@
-import Mosaic
+import Basics
+import Plans
+import Requests
 import Synchronization
 
-/// Which tasks are unfinished, by their mosaic and where they lie: what the cache of source blocks had better
-/// keep.
-final class OpenTasks: Sendable {
+/// Tracks a job's unfinished tasks by mosaic and position, so that the block cache can tell which source
+/// blocks are still needed.
+final class UnfinishedTasks: Sendable {
     private let grid: PixelWindow
     private let edge: Int
+    /// How far from its window a function's task reads, in pixels of a grid that may itself begin earlier.
+    private let reach: Int
     private let columns: Int
     private let rows: Int
-    /// Of each task: its cell, counted through the grids of all mosaics.
+    /// The grid cell of each task, numbered consecutively across all mosaics.
     private let cells: [Int]
-    /// The mosaics that read each scene; nil: the plan has one.
-    private let readers: [Set<Int>]?
-    /// The same by the addresses of files, for the scenes that are decoded.
-    private let mosaics = Mutex<[String: Set<Int>]>([:])
-    private let open: Mutex<Set<Int>>
+    /// The mosaics that read each scene, or nil if the plan has only one mosaic.
+    private let mosaicsOfScene: [Set<Int>]?
+    /// The mosaics that read each file, for the scenes that have been decoded from the plan so far.
+    private let mosaicsOfFile = Mutex<[String: Set<Int>]>([:])
+    private let unfinishedCells: Mutex<Set<Int>>
 
     init(_ plan: MosaicPlan) {
         let edge = plan.taskEdge
-        // Zones count as one grid, in which each has mosaics of its own.
+        reach = plan.function.map { $0.margin == 0 ? 0 : 2 * $0.margin + FunctionInput.alignment } ?? 0
+        // All zones (fields with a common grid) share one cell layout, and each counts as separate mosaics.
         let grids = plan.zones?.map(\.grid) ?? [plan.grid]
         let grid = PixelWindow(
             x: 0, y: 0, width: grids.map(\.columns).max() ?? 0, height: grids.map(\.rows).max() ?? 0)
         let (columns, rows) = ((grid.width + edge - 1) / edge, (grid.height + edge - 1) / edge)
         (self.grid, self.edge, self.columns, self.rows) = (grid, edge, columns, rows)
-        let owners = zip(plan.mosaicsOfTasks, plan.tasks).map { $0 * grids.count + ($1.zone ?? 0) }
-        cells = zip(owners, plan.tasks).map {
+        let taskMosaics = zip(plan.mosaicsOfTasks, plan.tasks).map { $0 * grids.count + ($1.zone ?? 0) }
+        cells = zip(taskMosaics, plan.tasks).map {
             ($0 &* rows &+ $1.window.y / edge) &* columns &+ $1.window.x / edge
         }
-        open = Mutex(Set(cells))
+        unfinishedCells = Mutex(Set(cells))
         guard plan.periods != nil || plan.zones != nil else {
-            readers = nil
+            mosaicsOfScene = nil
             return
         }
         let layers = plan.layers.filter { $0.chunks != nil }.reduce(into: [String: Set<Int>]()) {
-            $0[$1.cacheName] = Set(owners)
+            $0[$1.cacheName] = Set(taskMosaics)
         }
-        var readers = [Set<Int>](repeating: [], count: plan.scenes.count)
-        for (owner, task) in zip(owners, plan.tasks) {
-            for scene in task.scenes { readers[scene].insert(owner) }
+        var mosaicsOfScene = [Set<Int>](repeating: [], count: plan.scenes.count)
+        for (mosaic, task) in zip(taskMosaics, plan.tasks) {
+            for scene in task.scenes { mosaicsOfScene[scene].insert(mosaic) }
         }
-        self.readers = readers
-        mosaics.withLock { $0 = layers }
+        self.mosaicsOfScene = mosaicsOfScene
+        mosaicsOfFile.withLock { $0 = layers }
         add(plan.scenes.indices.filter { plan.scenes[$0].isDecoded }, of: plan)
     }
 
-    /// Learns the files of some scenes.
+    /// Registers the files of the given scenes.
     func add(_ scenes: [Int], of plan: MosaicPlan) {
-        guard let readers else { return }
+        guard let mosaicsOfScene else { return }
         for scene in scenes {
             for band in plan.scenes[scene].allBands {
-                mosaics.withLock { $0[band.cacheName, default: []].formUnion(readers[scene]) }
+                mosaicsOfFile.withLock { $0[band.cacheName, default: []].formUnion(mosaicsOfScene[scene]) }
             }
         }
     }
 
-    func finished(_ number: Int) { open.withLock { _ = $0.remove(cells[number]) } }
+    func finished(_ number: Int) { unfinishedCells.withLock { _ = $0.remove(cells[number]) } }
 
     /// Whether an unfinished task that may read a file touches a window of the job grid.
-    func read(_ file: String, in window: PixelWindow) -> Bool {
-        let window = window.intersection(grid)
+    func mayRead(_ file: String, in window: PixelWindow) -> Bool {
+        let window = window.padded(by: reach).intersection(grid)
         guard !window.isEmpty else { return false }
         let (left, top) = (window.x / edge, window.y / edge)
         let (right, bottom) = ((window.endX - 1) / edge, (window.endY - 1) / edge)
-        let reading = readers == nil ? [0] : mosaics.withLock { $0[file] ?? [] }
-        return open.withLock { open in
+        let reading = mosaicsOfScene == nil ? [0] : mosaicsOfFile.withLock { $0[file] ?? [] }
+        return unfinishedCells.withLock { unfinishedCells in
             reading.contains { mosaic in
                 (top...bottom).contains { row in
-                    (left...right).contains { open.contains((mosaic &* rows &+ row) &* columns &+ $0) }
+                    (left...right).contains {
+                        unfinishedCells.contains((mosaic &* rows &+ row) &* columns &+ $0)
+                    }
                 }
             }
         }

@@ -1,43 +1,50 @@
+public import Basics
+import Formats
 import Foundation
-public import Mosaic
-import Raster
+public import Plans
+import Projection
+import Render
+public import Requests
 public import Scenes
+import Writers
 
-/// The land in an area as some scenes show it, for a map to draw on: true colour in Web Mercator, clouds and
-/// all.
+/// Renders a true-colour preview of a few scenes in Web Mercator, as a background for the web map.
 public enum Backdrop {
-    /// Pixels of the longer side, at most.
-    private static let side = 1024.0
-    /// Metres of Web Mercator: smaller pixels show no more.
-    private static let finest = 4.0
-    /// It is made while somebody waits.
+    /// The maximum length of the image's longer side, in pixels.
+    private static let maxSide = 1024.0
+    /// The smallest pixel size in Web Mercator metres. Smaller pixels would show no more detail.
+    private static let minPixelSize = 4.0
+    /// These limits keep rendering fast, because a user is waiting.
     private static let maxScenes = 8
     private static let maxBytes = 256 << 20
 
-    /// The request for the picture of another one's scenes and area.
+    /// Returns the request for an unmasked preview of another request's scenes and area.
     ///
-    /// - Throws: `RequestError` without an area that a web map has, and for too many scenes.
+    /// - Throws: `RequestError` if the area is missing or outside Web Mercator, or there are too many scenes.
     public static func request(like other: MosaicRequest) throws -> MosaicRequest {
         guard let area = other.area, !area.crossesAntimeridian, area.south >= -85, area.north <= 85,
-            !other.wantsSearch,
+            !other.hasPendingSearch,
             other.scenes.count + (other.found?.count ?? 0) <= maxScenes
         else {
             throw RequestError(
-                "a picture needs a `bbox` on one side of 180° and within 85° of the equator, and at most "
-                    + "\(maxScenes) scenes in `scenes` or `found`")
+                "an image needs a `bbox` on one side of 180° and within 85° of the equator, and at most "
+                    + "\(maxScenes) scenes in `scenes` or `found`"
+            )
         }
         try area.validate()
         var request = MosaicRequest()
         (request.scenes, request.search, request.found) = (other.scenes, other.search, other.found)
         (request.product, request.bands, request.offset) = (other.product, other.bands, other.offset)
-        (request.indices, request.mask, request.averaging) = ([SpectralIndex.trueColour], .none, .overviews)
+        (request.indices, request.mask, request.averaging) = ([OutputLayer.trueColour], .none, .overviews)
         let heights = [area.south, area.north].map { asinh(tan($0 * .pi / 180)) }
         let span = max((area.east - area.west) * .pi / 180, heights[1] - heights[0]) * 6_378_137
-        (request.area, request.crs, request.resolution) = (area, "EPSG:3857", max(finest, span / side))
+        (request.area, request.crs, request.resolution) = (
+            area, "EPSG:3857", max(minPixelSize, span / maxSide)
+        )
         return request
     }
 
-    /// The request for the land below a job's result: the median of its newest clear scenes.
+    /// Returns the request for the background of a job's result: the median of its newest clear scenes.
     ///
     /// - Throws: `RequestError` where no scene of it lies in the area.
     public static func request(below job: JobContent, in area: Area) throws -> MosaicRequest {
@@ -46,7 +53,9 @@ public enum Backdrop {
         var request = try request(like: bare)
         let bounds = try area.bounds(in: job.plan.grid.crs)
         let near = zip(job.plan.scenes, job.plan.extents).filter { $1.intersects(bounds) }.map(\.0)
-        guard !near.isEmpty, job.plan.hasScenes else { throw RequestError("the job has no scene there") }
+        guard !near.isEmpty, job.plan.hasScenes else {
+            throw RequestError("no scene of the job covers this area")
+        }
         let limit = max(30, near.compactMap(\.cloudCover).min() ?? 0)
         let chosen = near.filter { $0.cloudCover ?? 0 <= limit }.sorted {
             $0.acquired ?? 0 < $1.acquired ?? 0
@@ -58,14 +67,14 @@ public enum Backdrop {
         if let first = times.first, let last = times.last {
             request.datetime = DateRange(from: first.rounded(.down), to: last)
         }
-        // What was found has only the bands of the job.
+        // The search is repeated, because the job's search results list only the bands that it used.
         request.search?.datetime = request.datetime
         request.search?.limit = maxScenes
         (request.mask, request.select) = (.automatic, .median)
         return request
     }
 
-    /// - Throws: `EngineError` when too much would be read; `RasterError` when a scene cannot be.
+    /// - Throws: `EngineError` if too much data would be read; `RasterError` if a scene is unreadable.
     public static func png(_ plan: MosaicPlan, of request: MosaicRequest, from sources: PlanSources) throws
         -> [UInt8]
     {
@@ -73,9 +82,9 @@ public enum Backdrop {
             JobEstimate(RenderPlan(request: request, plan: plan, fingerprint: ""), threads: 1).bytesToRead
                 <= maxBytes
         else {
-            throw EngineError("the scenes are too large for a picture of this area; choose a smaller one")
+            throw EngineError("the scenes are too large for an image of this area; choose a smaller area")
         }
-        let (columns, rows, edge) = (plan.grid.columns, plan.grid.rows, MosaicPlan.blockEdge)
+        let (columns, rows, edge) = (plan.grid.columns, plan.grid.rows, Grid.blockEdge)
         let renderer = try PaletteRenderer(plan: plan, cache: BlockCache(limit: 64 << 20), sources: sources)
         let count = columns * rows
         let colours = UnsafeMutablePointer<UInt8>.allocate(capacity: 3 * count)
@@ -89,6 +98,6 @@ public enum Backdrop {
             (planes[pixel], planes[count + pixel], planes[2 * count + pixel]) = (red, green, blue)
             planes[3 * count + pixel] = red | green | blue == 0 ? 0 : 255
         }
-        return try SmallPicture.png(columns: columns, rows: rows, planes: planes)
+        return try SmallImage.png(columns: columns, rows: rows, planes: planes)
     }
 }
