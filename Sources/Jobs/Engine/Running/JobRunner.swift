@@ -1,48 +1,55 @@
+import Basics
 public import Blobs
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import Plans
+public import Platform
+import Requests
 import Synchronization
 import Threads
 
 /// Runs a whole job in this process: it starts every task on a `TaskPool`, and gives the results to a
 /// `JobAssembler`. On a node, the cluster protocol drives the same two.
 ///
-/// Killed at any moment, it goes on with the next run of the same request: finished tasks are found in the
-/// store.
+/// If the process is killed, the next run of the same request resumes from the task results in the store.
 public final class JobRunner: Sendable {
     private let job: RenderPlan
     private let store: BlobStore
     private let limits: MachineLimits
-    private let isWhole: Bool
+    private let isUnsplit: Bool
+    private let functions: FunctionTasks?
     private let state = Monitor(State())
 
     private struct State: Sendable {
         var progress = RenderProgress()
-        /// The finished pixels of the deep tasks that are running, by task number.
-        var pixelsAtWork: [Int: Int] = [:]
+        /// The finished pixels of running tasks with many scenes, by task number.
+        var pixelsInProgress: [Int: Int] = [:]
         /// Counts the tasks that were started and have not been reported.
-        var pending = 0
+        var pendingTasks = 0
         var results: [ContentHash: StoredTask] = [:]
-        /// The keys of the blobs with gaps, which are removed after the run.
+        /// The keys of results with unreadable sources, which are removed after the run.
         var partialBlobs: [ContentHash] = []
         var failure: (any Error)?
         weak var assembly: AssemblyPhase?
     }
 
-    /// - Parameter isWhole: each task has one result for all indices, as nodes render it.
-    public init(job: RenderPlan, store: BlobStore, limits: MachineLimits, isWhole: Bool = false) {
-        (self.job, self.store, self.limits, self.isWhole) = (job, store, limits, isWhole)
+    /// - Parameter isUnsplit: whether each task has one result for all outputs, as on cluster nodes.
+    public init(
+        job: RenderPlan, store: BlobStore, limits: MachineLimits, isUnsplit: Bool = false,
+        functions: FunctionTasks? = nil
+    ) {
+        self.functions = functions
+        (self.job, self.store, self.limits, self.isUnsplit) = (job, store, limits, isUnsplit)
     }
 
-    /// Where the job stands; may be asked from any thread.
+    /// The current progress, which any thread may read.
     public var progress: RenderProgress {
         state.withLock { state in
             if let bytes = state.assembly?.progress {
                 (state.progress.bytesWritten, state.progress.bytesExpected) = bytes
             }
             var progress = state.progress
-            progress.pixelsDone += state.pixelsAtWork.values.reduce(0, +)
+            progress.pixelsDone += state.pixelsInProgress.values.reduce(0, +)
             return progress
         }
     }
@@ -53,28 +60,28 @@ public final class JobRunner: Sendable {
     ///   - output: folder of the outputs; made when it is missing.
     ///   - inputs: files that no output may replace, besides those that the request names.
     ///   - before: what is known of the run so far, such as the time of its planning.
-    ///   - stop: asked often, from several threads; true ends the job with `JobCancelled` within about two
+    ///   - stop: is polled from several threads; true ends the job with `JobCancelled` within about two
     ///     seconds. A worker that waits for a server then is left behind.
-    /// - Throws: a sentence; nothing is left in `output` then.
+    /// - Throws: an error; nothing is left in `output` then.
     public func run(
         into output: String, keeping inputs: [String] = [], after before: RunFacts? = nil,
         stop: @escaping @Sendable () -> Bool = { false }
     ) throws -> JobSummary {
         var facts = before ?? RunFacts()
-        (facts.tag, facts.isShared) = (.random(in: 1...TaskCounters.maxRunTag), isWhole)
+        (facts.tag, facts.isShared) = (.random(in: 1...TaskCounters.maxRunTag), isUnsplit)
         let assembler = try JobAssembler(
             job: job, store: store, limits: limits, into: output, bypassingCache: true, stop: stop)
         facts.slots = assembler.threads
         let assembly = assembler.phase
         defer { assembly.waitForCogs() }
         let cacheBytes = assembler.need.maxCacheBytes(within: limits, threads: assembler.threads)
-        let passes = isWhole ? [[job]] : job.passes(cacheBytes: cacheBytes)
+        let passes = isUnsplit ? [[job]] : job.passes(cacheBytes: cacheBytes)
         let keys = passes.joined().flatMap(\.keys)
         for key in keys { store.pin(key) }
         var isDone = false
         defer {
             for key in state.withLock({ $0.partialBlobs }) { store.forget(key) }
-            // A job that was stopped finds its tasks when it goes on, whatever the store's limit is.
+            // A stopped job's results stay pinned during eviction, so it can resume despite the size limit.
             if !isDone { store.collect() }
             for key in keys { store.unpin(key) }
             if isDone { store.collect() }
@@ -88,7 +95,7 @@ public final class JobRunner: Sendable {
             facts.blocksDecoded = try render(passes, cacheBytes: cacheBytes, for: assembler, tag: facts.tag) {
                 stop() || assembly.hasFailed
             }
-        } catch { throw assembly.give(up: error) }
+        } catch { throw assembly.fail(with: error) }
         facts.rendered = .now
         state.withLock { ($0.progress.phase, $0.assembly) = (.assembling, assembly) }
         let summary = try assembler.finish(facts).summary
@@ -105,13 +112,17 @@ public final class JobRunner: Sendable {
     ) throws -> Int {
         let readers = passes.map { parts in
             parts.map {
-                (files: $0.plan.files.union($0.plan.cubeBands.map(\.cacheName)), tasks: OpenTasks($0.plan))
+                (
+                    files: $0.plan.files.union($0.plan.cubeBands.map(\.cacheName)),
+                    tasks: UnfinishedTasks($0.plan)
+                )
             }
         }
         let cache = BlockCache(
-            limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache, spillFolder: store.folder
+            limit: cacheBytes, trimThreshold: MemoryNeed.cacheTrimThreshold, spillFolder: store.folder,
+            spillsAllBlocks: passes.joined().contains { $0.plan.function != nil }
         ) { file, window in
-            readers.joined().contains { $0.files.contains(file) && $0.tasks.read(file, in: window) }
+            readers.joined().contains { $0.files.contains(file) && $0.tasks.mayRead(file, in: window) }
         }
         let threads = assembler.threads
         for (number, parts) in passes.enumerated() {
@@ -124,9 +135,9 @@ public final class JobRunner: Sendable {
                     isStored: { [store] in store.find(part.keys[$0], verify: false) != nil }, isStopped: stop,
                     progress: { [state] task, fraction in
                         let pixels = Int(fraction * Double(part.plan.tasks[task].window.count))
-                        state.withLock { $0.pixelsAtWork[task] = pixels }
+                        state.withLock { $0.pixelsInProgress[task] = pixels }
                     })
-                return OpenJob(part, local, resources: resources, runTag: tag)
+                return OpenJob(part, local, resources: resources, runTag: tag, functions: functions)
             }
             try render(opened, on: pool, queueing: 4 * threads + 8, stop: stop)
             let files = opened.reduce(0) { $0 + $1.filesOpened.load(ordering: .relaxed) }
@@ -138,17 +149,17 @@ public final class JobRunner: Sendable {
         return cache.decoded
     }
 
-    /// Renders all tasks of the parts, place by place, and closes the pool.
+    /// Renders all tasks of the parts, window by window, and closes the pool.
     private func render(_ parts: [OpenJob], on pool: TaskPool, queueing limit: Int, stop: () -> Bool) throws {
         defer {
             pool.close()
             // A worker that takes longer is waiting for a silent server.
-            _ = state.wait(atMost: .seconds(1)) { $0.pending == 0 ? true : nil }
+            _ = state.wait(atMost: .seconds(1)) { $0.pendingTasks == 0 ? true : nil }
         }
         for number in job.plan.tasks.indices {
             for part in parts {
                 try wait(forFewerThan: limit, stop: stop)
-                state.withLock { $0.pending += 1 }
+                state.withLock { $0.pendingTasks += 1 }
                 pool.start(number, of: part, report: { [self] in record($0, ofTask: number, of: part.job) })
             }
         }
@@ -158,7 +169,7 @@ public final class JobRunner: Sendable {
     private func wait(forFewerThan limit: Int, stop: () -> Bool) throws {
         while true {
             let isReady = state.wait(atMost: .seconds(1)) {
-                $0.pending < limit || $0.failure != nil ? true : nil
+                $0.pendingTasks < limit || $0.failure != nil ? true : nil
             }
             if let failure = state.withLock({ $0.failure }) { throw failure }
             if stop() { throw JobCancelled() }
@@ -169,8 +180,8 @@ public final class JobRunner: Sendable {
     private func record(_ outcome: TaskPool.Outcome, ofTask number: Int, of part: RenderPlan) {
         let result = Result { try self.result(of: outcome, ofTask: number, of: part) }
         state.change { state in
-            state.pending -= 1
-            state.pixelsAtWork[number] = nil
+            state.pendingTasks -= 1
+            state.pixelsInProgress[number] = nil
             switch result {
             case .failure(let error): state.failure = state.failure ?? error
             case .success(let task):
@@ -197,19 +208,15 @@ public final class JobRunner: Sendable {
             result?.facts.seconds = seconds
         case .unreadable(let errors, let partial):
             if let partial { state.withLock { $0.partialBlobs.append(partial.key) } }
-            guard let partial, job.request.onError != .fail else { throw errors[0] }
+            guard let partial, job.request.allowsGaps else { throw errors[0] }
             result = try StoredTask(partial, ofTask: number, of: part, in: store)
             result?.facts.failures = errors.map(\.description)
         case .failed(let reason): throw RasterError(reason)
-        case .noRoom(let reason): throw StoreError(reason)
+        case .functionFailed(let failure): throw failure
+        case .diskFull(let reason): throw StoreError(reason)
         case .stopped: throw JobCancelled()
         }
         guard let result else { throw MissingBlobs(tasks: [number]) }
         return result
     }
-}
-
-extension Duration {
-    /// As a number of seconds.
-    public var inSeconds: Double { Double(components.seconds) + Double(components.attoseconds) * 1e-18 }
 }

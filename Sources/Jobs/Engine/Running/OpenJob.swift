@@ -1,63 +1,71 @@
-import Mosaic
-public import Raster
+import Files
+public import Formats
+import Plans
+public import Render
+import Requests
 import Synchronization
 import Threads
 
-/// A job whose tasks a `TaskPool` renders: the plan, and decoded source blocks that the workers share.
+/// The state that a `TaskPool`'s workers share while rendering a job: its plan, block cache and renderers.
 public final class OpenJob: Sendable {
     public let job: RenderPlan
-    /// Says how the plan's files are read here. It is asked on workers' threads.
+    /// Opens the plan's input files. It is called on worker threads.
     public let sources: any SourceOpener
     let context: RenderContext
-    /// Those that this node has not finished.
-    let openTasks: OpenTasks
-    /// nil when no file is remote.
+    /// The tasks that this node has not finished.
+    let openTasks: UnfinishedTasks
+    /// Prefetches remote input. It is nil if all files are local.
     let ahead: ReadAhead?
+    /// Is set if the job has a function, and this process can compute its tasks.
+    let functions: FunctionTasks?
     /// Marks the results of this run (`TaskCounters.runTag`).
     public let runTag: UInt32
-    /// Is set if this process renders all tasks of the job.
+    /// The settings of a local run, if this process renders all tasks of the job.
     let local: LocalRun?
     /// Counts how often a source file was opened for its pixels.
     let filesOpened = Atomic(0)
     private let idle = Mutex(Idle())
-    /// Is true while a task reserves its memory and loads the models. Tasks do that in turn, or one would
-    /// hold memory that another needs for the models of both.
+    /// Is true while a task reserves its memory and loads the models. Tasks do that one at a time, or else
+    /// one could hold the memory that another needs to load the models that both use.
     private let isPreparing = Monitor(false)
 
-    /// What a job needs that no other process works on. Its results are hashed in batches, and results with
-    /// unreadable sources are kept, because nobody else will retry them.
+    /// The settings of a job that only this process works on. Its results are hashed in batches, and results
+    /// with unreadable sources are kept, because no other node will retry them.
     struct LocalRun: Sendable {
         let cache: BlockCache
-        let openTasks: OpenTasks
+        let openTasks: UnfinishedTasks
         let isStored: @Sendable (_ task: Int) -> Bool
         let isStopped: @Sendable () -> Bool
-        /// Receives the fraction of a deep task that is done.
+        /// Receives the completed fraction of a task with many scenes.
         let progress: @Sendable (_ task: Int, _ fraction: Double) -> Void
     }
 
-    /// Renderers with their buffers, that no worker uses now. `@unchecked` stands for what `withRenderer`
-    /// does: one worker at a time has a renderer, which the compiler cannot see through a list.
+    /// The renderers that no worker is using. `@unchecked` is safe, because `withRenderer` lends each to one
+    /// worker at a time, which the compiler cannot verify.
     private struct Idle: @unchecked Sendable {
         var renderers: [TaskRenderer] = []
         var inUse = 0
     }
 
     /// - Parameters:
-    ///   - cacheBytes: of decoded samples to keep.
-    ///   - sources: says how files are read here; nil: where planning found them.
-    ///   - resources: for deep tasks, those of the pool that renders them.
+    ///   - cacheBytes: the size limit of the cache of decoded blocks.
+    ///   - sources: opens the input files; nil: where planning found them.
+    ///   - resources: the pool's spare cores and memory, which tasks with many scenes borrow.
     public init(
         _ job: RenderPlan, cacheBytes: Int, sources: (any SourceOpener)? = nil,
-        resources: RenderResources = RenderResources(), runTag: UInt32 = 0, readsPeers: Bool = false
+        resources: RenderResources = RenderResources(), runTag: UInt32 = 0, readsPeers: Bool = false,
+        functions: FunctionTasks? = nil
     ) {
+        self.functions = functions
         (self.job, self.runTag, local) = (job, runTag, nil)
-        self.sources = RememberedAccesses(sources ?? job.sources)
-        openTasks = OpenTasks(job.plan)
+        self.sources = CachingSourceOpener(sources ?? job.sources)
+        openTasks = UnfinishedTasks(job.plan)
         // A node may render only a few tasks of a job, so it reuses the memory of blocks sooner than `run`.
         let cache = BlockCache(
-            limit: cacheBytes, tidyingAbove: MemoryNeed.tidyCache / 8, spillFolder: resources.spillFolder
+            limit: cacheBytes, trimThreshold: MemoryNeed.cacheTrimThreshold / 8,
+            spillFolder: resources.spillFolder, spillsAllBlocks: job.plan.function != nil
         ) { [openTasks] in
-            openTasks.read($0, in: $1)
+            openTasks.mayRead($0, in: $1)
         }
         context = RenderContext(plan: job.plan, cache: cache, sources: self.sources, resources: resources)
         ahead = ReadAhead([context], readsPeers: readsPeers)
@@ -65,12 +73,19 @@ public final class OpenJob: Sendable {
     }
 
     /// Opens a job whose tasks will all be started here, in their order.
-    init(_ job: RenderPlan, _ local: LocalRun, resources: RenderResources, runTag: UInt32) {
+    init(
+        _ job: RenderPlan, _ local: LocalRun, resources: RenderResources, runTag: UInt32,
+        functions: FunctionTasks?
+    ) {
+        self.functions = functions
         (self.job, self.local, self.runTag, openTasks) = (job, local, runTag, local.openTasks)
-        sources = RememberedAccesses(job.sources)
+        sources = CachingSourceOpener(job.sources)
         context = RenderContext(plan: job.plan, cache: local.cache, sources: sources, resources: resources)
-        ahead = ReadAhead([context], isStored: local.isStored)
-        ahead?.add(job.plan.tasks.indices)
+        let chunkOfRead = context.input?.chunks.enumerated().flatMap { number, chunk in
+            chunk.tasks.map { _ in number }
+        }
+        ahead = ReadAhead([context]) { local.isStored(chunkOfRead?[$0] ?? $0) }
+        ahead?.add(context.plan.tasks.indices)
         MemoryBudget.shared.onShortage(.idle, of: self) { job, _ in job.releaseMemory() }
     }
 
@@ -81,6 +96,11 @@ public final class OpenJob: Sendable {
         var used = job.plan
         used.scenes.removeAll { !$0.isDecoded }
         for file in used.files { VirtualFile.forget(file) }
+    }
+
+    /// Returns the numbers under which `ahead` knows a task. That of a function has one for each period.
+    func prefetchSteps(ofTask number: Int) -> Range<Int> {
+        context.input?.chunks[number].tasks ?? number..<number + 1
     }
 
     /// Reserves the memory of a task, and hands `body` a renderer that nobody else uses meanwhile.
