@@ -1,10 +1,10 @@
-// Protocol faults that the tests switch on one at a time, to prove that the simulator's checks can fail. The
-// protocol asks for them as `fault.is.epochReused`. A release build has none: there the question is the
-// constant `false`, and the compiler drops the faulty branch together with its name.
+// Fault injection: tests switch these protocol bugs on one at a time, to prove that the simulator's checks
+// can fail. The protocol tests for one with `fault.isInjected.epochReused`. In a release build that is the
+// constant `false`, so the compiler drops the faulty branch and its name.
 
 #if DEBUG
-    /// A fault in this node's protocol, and the invariant (Invariants.md) that must notice it. The tests
-    /// check that it is this one.
+    /// An injected protocol bug. The tables name the safety (S) or liveness (L) invariant in Invariants.md
+    /// that must detect each one, which the tests verify.
     ///
     /// Membership and keys:
     ///
@@ -19,20 +19,20 @@
     /// | `rumourToItsSubject` | a member's own alive rumour is sent to it | S11 |
     /// | `relayUnbounded` | probes relayed for others are not bounded | S11 |
     /// | `selfInTable` | our own record is taken into our table | S2 |
-    /// | `replayedAckAccepted` | an ack counts without its random | S12 |
+    /// | `replayedAckAccepted` | an ack counts without its nonce | S12 |
     /// | `suspicionNeverEnds` | a suspect is never declared dead | L1 |
     /// | `deadForgottenAtOnce` | a dead member is not redialled | L6 |
     /// | `seedsTriedOnce` | a seed that does not answer is given up | L6 |
     /// | `neverRefutes` | a node lets others call it suspect or dead | L6 |
     /// | `refutesWithoutRaise` | a refutation keeps its incarnation | L6 |
     /// | `noAntiEntropy` | tables are never compared | L6 |
-    /// | `clonesBothStay` | no clone gives way | L1 |
-    /// | `rollbackNotNoticed` | a restored snapshot goes on with its old epoch | L1 |
+    /// | `clonesBothStay` | no clone exits | L1 |
+    /// | `rollbackNotNoticed` | a restored snapshot continues with its old epoch | L1 |
     /// | `restartSaysLeft` | a restarting node says that it left | S2 |
     /// | `keyUsedTooEarly` | a key is used before every live node holds it | L5 |
     /// | `keyRetiredTooEarly` | a key is retired while a member lacks its successor | L5 |
     /// | `deniedLetIn` | a denied node's frames are accepted | S12 |
-    /// | `forgeryAccepted` | a record is believed without its subject's signature (the shell's check) | S2 |
+    /// | `forgeryAccepted` | a record is believed without a valid signature (the runtime's check) | S2 |
     ///
     /// Jobs:
     ///
@@ -41,17 +41,17 @@
     /// | `lowerTermObeyed` | an order under a lower term is carried out | S8 |
     /// | `termUsedBeforeDisk` | a coordinator speaks before its term is on disk | S8 |
     /// | `termsByCounter` | terms are compared by their counters alone | L2 |
-    /// | `loserStaysCoordinator` | whoever lost the term goes on coordinating | L2 |
-    /// | `nobodyTakesOver` | a keeper does not replace a dead coordinator | L3 |
-    /// | `acknowledgedOnOneDisk` | a job counts as on two disks before a keeper confirmed | S10 |
-    /// | `keepersNeverReplaced` | a dead keeper stays keeper | S10 |
-    /// | `outputsNeverCopiedAgain` | a mosaic whose holder died stays on one disk | S10 |
+    /// | `loserStaysCoordinator` | whoever lost the term continues coordinating | L2 |
+    /// | `nobodyTakesOver` | a record replica does not replace a dead coordinator | L3 |
+    /// | `acknowledgedOnOneDisk` | a job counts as on two disks before a record replica confirmed | S10 |
+    /// | `keepersNeverReplaced` | a dead record replica stays record replica | S10 |
+    /// | `outputsNeverCopiedAgain` | a mosaic whose replica node died stays on one disk | S10 |
     /// | `booksNeverCompared` | what rumours missed is never found | S10 |
     /// | `manifestOrderIgnored` | a lower manifest replaces a higher one | S7 |
     /// | `cancelNamesNoRun` | a cancel is obeyed by a later run | S7 |
     /// | `deletedJobsReturn` | a node that was away brings a deleted job back | S7 |
-    /// | `digestLostInMerge` | a keeper drops a digest that it was told | S6 |
-    /// | `doneForgottenAtTakeOver` | a keeper that takes over forgets what is done | S6 |
+    /// | `digestLostInMerge` | a record replica drops a digest that it was told | S6 |
+    /// | `doneForgottenAtTakeOver` | a record replica that takes over forgets what is done | S6 |
     /// | `lostBlobsIgnored` | a done task that nobody holds is not recomputed | S5 |
     /// | `mismatchAccepted` | a blob that does not match its digest counts as held | S5 |
     /// | `assembledWithHoles` | a job with a task missing is assembled | S9 |
@@ -69,7 +69,7 @@
     /// | `sheetsOutliveDeletion` | the sheets of a deleted mosaic stay | L10 |
     /// | `guestsTakeRoles` | guests coordinate, keep and hold like other nodes | S16 |
     /// | `oldJobsForgotten` | a start passes over jobs and deletions of long ago | S10 |
-    /// | `damagedCopiesCount` | a node with a damaged copy stays a holder | S10 |
+    /// | `damagedCopiesCount` | a node with a damaged copy stays a replica node | S10 |
     /// | `completeWithoutReplica` | a job is complete while its files are on one node | S17 |
     public enum DeliberateFault: String, CaseIterable, Sendable {
         case lowerVersionAccepted, epochReused, recordMadeForAnother, deadRevivedBySync, frameRevivesTheDead
@@ -99,7 +99,7 @@
 
     @inlinable init(_ fault: DeliberateFault?) { self.fault = fault }
 
-    /// Whether it is the fault of this name.
+    /// Returns whether the fault with this name is switched on.
     @inlinable @inline(__always) public subscript(dynamicMember name: StaticString) -> Bool {
         #if DEBUG
             guard let fault else { return false }
@@ -111,6 +111,6 @@
 }
 
 extension DeliberateFault? {
-    /// What the protocol asks: `fault.is.epochReused`.
-    @inlinable @inline(__always) public var `is`: FaultSwitch { FaultSwitch(self) }
+    /// Tests for a fault by name, as in `fault.isInjected.epochReused`.
+    @inlinable @inline(__always) public var isInjected: FaultSwitch { FaultSwitch(self) }
 }

@@ -1,38 +1,40 @@
-// The two sides of the one entry: what the shell tells a node, and what a node wants done.
+// This file defines the inputs and outputs of the `Node` state machine. The runtime, which does all I/O,
+// passes events in as `Input` values and carries out the `Effect` values that come back.
 
-/// How a node takes its leave.
+/// The kind of shutdown that a node announces to its peers.
 public enum Farewell: Equatable, Sendable {
-    /// SIGTERM: dead at once for work and take-over, redialled, still a member for key rotation.
+    /// The node got SIGTERM. Its work and jobs are taken over at once, but peers keep redialling it, and it
+    /// still counts in key rotation.
     case restarting
-    /// Decommissioned: never redialled.
+    /// The node is decommissioned, and peers never redial it.
     case left
 }
 
-/// How a link ended.
+/// How a link (an encrypted TCP connection to a peer) ended.
 public enum LinkEnd: Equatable, Sendable {
-    /// The peer said so.
+    /// The peer closed the link in an orderly way.
     case closed
-    /// Without a word: reset, or unacknowledged for too long.
+    /// The connection was reset, or data was unacknowledged for too long.
     case broken
 }
 
-/// Why a dial led to no link.
+/// The reason why a connection attempt failed.
 public enum DialFailure: Equatable, Sendable {
     /// The host answers and nobody listens.
     case refused
-    /// Silence for the connect limit (3 s), or no way there.
+    /// The host is unreachable, or did not answer within the connect timeout (3 s).
     case timedOut
-    /// Something else, which is no silence: somebody answers there.
+    /// The host answered, but the attempt failed for another reason.
     case noLink
-    /// The handshake met our own key and our own start id.
+    /// The address leads to this very process.
     case ourselves
-    /// The handshake met our own key with another start id.
+    /// The address leads to another process with this node's key.
     case otherStart
 }
 
 /// A fact that must survive a restart.
 public enum DurableFact: Equatable, Sendable {
-    /// Our epoch; on disk before the first packet that carries it.
+    /// This node's restart counter, which must be on disk before any packet carries it.
     case epoch(UInt32)
     /// A peer to dial after a restart; kept 30 days.
     case peer(AliveRecord)
@@ -57,9 +59,11 @@ public struct Persisted: Equatable, Sendable {
 
 /// Why a node stops by its own decision.
 public enum ExitReason: Equatable, Sendable {
+    /// The node has announced its shutdown to its peers.
     case farewellSaid
-    /// "Another machine runs with this node's key."
+    /// Another machine runs with this node's key.
     case anotherMachineHasOurKey
+    /// An operator has banned this node.
     case denied
 }
 
@@ -72,14 +76,14 @@ public enum DropReason: Equatable, Sendable {
     case deniedNode
 }
 
-/// What the shell tells a node.
+/// An event that the runtime passes to a node.
 public enum Input: Equatable, Sendable {
-    /// The process starts. The first call.
+    /// The process starts. This is always the first input.
     case start
-    /// A datagram whose seal and records the shell has verified.
+    /// A datagram arrived. The runtime has decrypted it and verified the signatures of its records.
     case datagram(Datagram, from: Address)
     case frame(Frame, from: NodeID, start: StartID)
-    /// A link stands. `target` is what we dialled, nil if the peer dialled us.
+    /// A link is established. `target` is what we dialled, or nil if the peer dialled us.
     case linkUp(NodeID, StartID, seenAt: Address, target: DialTarget?)
     case linkLost(NodeID, LinkEnd)
     case dialFailed(DialTarget, DialFailure)
@@ -92,34 +96,34 @@ public enum Input: Equatable, Sendable {
     case job(JobEvent)
     /// An operator says that this dead member will not come back.
     case remove(NodeID)
-    /// Seeds beside the configured ones, in the place of those that were found before: the addresses of a
+    /// Replaces the discovered seeds, which supplement the configured ones. They are the addresses of a DNS
     /// name that has several, or of the processes that share a folder.
     case seedsFound([Address])
     case shutDown(Farewell)
-    /// `nextDeadline` is reached. Inputs that wait are handed in before it.
+    /// `nextDeadline` was reached. All queued inputs must be passed in before this one.
     case timer
 }
 
-/// What a node wants done, in order.
+/// An action that a node asks the runtime to carry out, in order.
 public enum Effect: Equatable, Sendable {
     case sendDatagram(Datagram, to: Address)
-    /// A node was not found where this address led: if it is a name, look it up anew before the next use.
+    /// The expected node was not at this address. If it is a host name, resolve it again before the next use.
     case lookUp(Address)
-    /// On the link to this peer, which stands.
+    /// Send a frame on the established link to this peer.
     case sendFrame(Frame, to: NodeID)
     case dial(DialTarget)
     /// Ends the link with a goodbye.
     case closeLink(NodeID)
-    /// Sign this with the node's key and hand it back.
+    /// Sign this with the node's key, and answer with `.signed`.
     case sign(AliveClaim)
-    /// Write this; the ticket comes back.
+    /// Write this to disk, and answer with `.persisted` and the same ticket.
     case persist(DurableFact, ticket: UInt64)
     /// A member's row changed.
     case publish(MemberChange)
-    /// The keys changed: seal with the one in use, open with the others.
+    /// The cluster keys changed: encrypt with the key in use, and also decrypt with the others.
     case useKeys(KeyTable)
     case keysRefused(KeyRefusal)
-    /// What a job needs; each case names the event that answers it.
+    /// Perform an action for a job. Each `JobAction` names the event that answers it.
     case job(JobAction)
     /// Every seed was tried once.
     case ready

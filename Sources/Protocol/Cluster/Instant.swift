@@ -1,6 +1,6 @@
 /// A moment on a node's monotonic clock (time in suspend included). The wall clock decides nothing.
 ///
-/// `Cluster` never reads a clock: every event is handed the instant at which the shell saw it.
+/// `Cluster` never reads a clock: the caller passes the time with every event.
 public struct Instant: Hashable, Comparable, Sendable {
     /// Nanoseconds since an arbitrary origin, fixed for the process.
     public let nanoseconds: Int64
@@ -9,7 +9,7 @@ public struct Instant: Hashable, Comparable, Sendable {
 
     public static let zero = Instant(nanoseconds: 0)
 
-    /// Later than any moment that comes: the deadline of a machine that waits for nothing.
+    /// The deadline of a state machine that waits for nothing; it is later than any real time.
     public static let never = Instant(nanoseconds: .max)
 
     public static func < (a: Instant, b: Instant) -> Bool { a.nanoseconds < b.nanoseconds }
@@ -33,16 +33,16 @@ public struct Span: Hashable, Comparable, Sendable {
 
     public static let zero = Span(nanoseconds: 0)
 
-    /// Whole seconds.
+    /// Returns a span of `n` seconds.
     public static func seconds(_ n: Int) -> Span { Span(nanoseconds: Int64(n) * 1_000_000_000) }
 
-    /// Seconds, rounded towards zero to a nanosecond; at most a billion of them, either way, and none when
-    /// `n` is not a number: predictions and measurements of other nodes come this way.
+    /// Returns a span of `n` seconds, truncated to nanoseconds. Since `n` may come from another node, it is
+    /// clamped to ±1 billion, and NaN gives zero.
     public static func seconds(_ n: Double) -> Span {
         n.isNaN ? .zero : Span(nanoseconds: Int64(max(-1e9, min(1e9, n)) * 1_000_000_000))
     }
 
-    /// Whole milliseconds.
+    /// Returns a span of `n` milliseconds.
     public static func milliseconds(_ n: Int) -> Span { Span(nanoseconds: Int64(n) * 1_000_000) }
 
     /// The length in seconds, for arithmetic on rates and for messages.

@@ -1,106 +1,115 @@
-// The end of a run at its coordinator: sheets and partitions are followed in the book, the job's own outputs
-// are assembled, and the run ends when every file has a replica (Jobs.md, Outputs).
+// This extension finishes a run at its coordinator. It tracks sheets (sub-jobs) and partitions (groups of
+// files assembled elsewhere), assembles the job's own outputs, and ends the run once every file has a replica
+// (Jobs.md, Outputs). Assembly belongs to the stage `.granting`, in which tasks are also granted to nodes.
 
-extension Work {
+extension ActiveRun {
     // MARK: Sheets and partitions
 
-    /// Compares the job's sheets or partitions with the book, and hands out the next ones. A job that has any
-    /// ends only here, so it never ends with outdated knowledge of their holders.
+    /// Compares the job's sheets or partitions with the job table, and hands out the next ones. A job that
+    /// has any ends only here, so it never ends with outdated knowledge of their replica nodes.
     ///
     /// - Parameter replaced: gets the sheets and partitions of earlier runs that are to be deleted.
     mutating func review(
-        _ book: JobTable, _ record: inout KeptRecord, _ view: PeerView, replaced: inout [JobID], now: Instant
+        _ jobTable: JobTable, _ record: inout ReplicatedRecord, _ view: PeerView, replaced: inout [JobID],
+        now: Instant
     ) -> [JobAction] {
         defer {
             nextReview =
                 stage == .granting && plan.sheets.isEmpty && partitions == nil ? nil : now + Self.reviewEvery
         }
-        // Without room or engine `Succession` has the word.
-        guard view.own.takesRoles, view.own.fingerprint == record.header.reign.fingerprint else { return [] }
+        // Without disk space or the right engine, `Succession` hands the job over instead.
+        guard view.localPeer.canCoordinateAndStore,
+            view.localPeer.fingerprint == record.header.termState.fingerprint
+        else { return [] }
         var actions =
             plan.sheets.isEmpty
-            ? reviewPartitions(book, &record, view, now: now) : reviewSheets(book, &record, view, now: now)
+            ? reviewPartitions(jobTable, &record, view, now: now)
+            : reviewSheets(jobTable, &record, view, now: now)
         guard stage == .granting else { return actions }
         replaced = sheets?.replaced ?? []
-        let mayEnd =
+        // The run may end once its partitions or sheets have their replicas, or have none left to copy.
+        let areChildrenReplicated =
             partitions?.isReplicated(view)
             ?? (sheets?.finished ?? []).allSatisfy {
-                !$0.outputHolders.contains(where: view.mayAnswer)
+                !$0.outputReplicas.contains(where: view.isAliveOrSuspect)
                     || view.isReplicated($0, bytes: plan.sheetNeed.diskBytes / 2)
             }
         actions += complete(&record, now: now)
         actions += perform(
-            publication.advance(record, view, now: now), &record, mayEnd: mayEnd || record.hasObjectStore)
+            publication.advance(record, view, now: now), &record,
+            mayEnd: areChildrenReplicated || record.hasObjectStore)
         if record.header.isComplete, let used = partitions?.finished?.map(\.id) {
             let run = record.header.state.run
-            replaced = book.partitions(of: record.header.id).filter {
+            replaced = jobTable.partitions(of: record.header.id).filter {
                 $0.sheet?.run ?? run < run && !used.contains($0.id)
             }.map(\.id)
         }
         return actions
     }
 
-    /// Hands out sheets, and says how far they are. A sheet with holes makes the whole partial.
+    /// Assigns sheets and records their progress. A sheet with missing tasks makes the whole job partial.
     private mutating func reviewSheets(
-        _ book: JobTable, _ record: inout KeptRecord, _ view: PeerView, now: Instant
+        _ jobTable: JobTable, _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
-        var verdict = dealer.look(at: plan, of: record.header, book, view, now: now)
-        if record.fault.is.sheetGapsIgnored { verdict.faulty = [] }
-        let (tally, isOver) = (verdict.tally, verdict.tally.ended == verdict.tally.count)
-        sheets = isOver ? verdict : nil
-        if assembly?.sheets.map(\.state.manifest) != sheets?.finished.map(\.state.manifest) {
+        var progress = sheetAssigner.review(sheetsOf: plan, of: record.header, jobTable, view, now: now)
+        if record.fault.isInjected.sheetGapsIgnored { progress.faulty = [] }
+        let (tally, haveAllEnded) = (progress.tally, progress.tally.ended == progress.tally.count)
+        sheets = haveAllEnded ? progress : nil
+        if assembly?.sheets.map(\.state.outcome) != sheets?.finished.map(\.state.outcome) {
             publication.discard()
         }
-        if isOver, stage == .granting { return [] }
+        if haveAllEnded, stage == .granting { return [] }
         stage = .sheets
         let actions = record.change {
-            ($0.reign.phase, $0.reign.sheets) = (.running, tally)
-            // Older nodes read the numbers from this sentence.
-            $0.reign.reason =
-                isOver
+            ($0.termState.phase, $0.termState.sheets) = (.running, tally)
+            // Older releases parse the numbers from this text.
+            $0.termState.reason =
+                haveAllEnded
                 ? .none
                 : JobReason(
                     "\(tally.ended) of \(tally.count) sheets are complete", code: .makingSheets,
                     tally: JobReason.Tally(tally.ended, of: tally.count))
         }
-        if let note = verdict.note, !plan.allowsHoles || isOver && verdict.finished.isEmpty {
+        if let note = progress.note, !plan.allowsHoles || haveAllEnded && progress.finished.isEmpty {
             return actions + fail(note, &record)
         }
-        if isOver { return actions + start(&record, view, now: now) }
+        if haveAllEnded { return actions + start(&record, view, now: now) }
         return actions
-            + verdict.orders.map {
+            + progress.orders.map {
                 record.send(.order(.takeSheet($0.id, $0.sheet, plan: plan.digest)), to: $0.node)
             }
     }
 
     /// Closes the tasks of finished partitions, reopens those of lost ones, and hands out the ready ones.
     private mutating func reviewPartitions(
-        _ book: JobTable, _ record: inout KeptRecord, _ view: PeerView, now: Instant
+        _ jobTable: JobTable, _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         if stage == .sheets, !record.hasObjectStore {
-            partitions = PartitionDealer(plan, of: record.header, book, view)
+            partitions = PartitionAssigner(plan, of: record.header, jobTable, view)
             results.staysInPlace = partitions != nil
         }
         let before = partitions?.assembledTasks ?? TaskSet()
         partitions?.update(
-            from: book.partitions(of: record.header.id), givenUp: scheduler.failures.poison, view)
+            from: jobTable.partitions(of: record.header.id), givenUp: scheduler.failures.poison, view)
         let actions = stage == .sheets ? start(&record, view, now: now) : []
         guard stage == .granting, let assembled = partitions?.assembledTasks else { return actions }
         for task in assembled.subtracting(before).tasks { scheduler.failures.succeeded(task) }
         scheduler.claims.close(assembled)
         scheduler.claims.reopen(before.subtracting(assembled).subtracting(results.available))
         if assembly?.partitions.map(\.id) != partitions?.finished?.map(\.id) { publication.discard() }
-        var deaths = record.header.reign.deaths
+        var deaths = record.header.termState.deaths
         let orders =
-            partitions?.deal(results, givenUp: scheduler.failures.poison, deaths: &deaths, view, now: now)
+            partitions?.assignReadyPartitions(
+                results, givenUp: scheduler.failures.poison, deaths: &deaths, view, now: now)
             ?? []
-        return actions + record.change { $0.reign.deaths = deaths }
+        return actions + record.change { $0.termState.deaths = deaths }
             + orders.map { record.send(.order(.assemble($0.order)), to: $0.home) }
     }
 
-    /// A home node is still at work, or has failed. Results that it could not read are computed again.
+    /// Handles the progress or failure of a node that assembles a partition. Results that it could not read
+    /// are computed again.
     mutating func partitionReported(
-        _ key: Digest, _ failure: PartitionFailure?, by node: NodeID, _ record: inout KeptRecord,
+        _ key: Digest, _ failure: PartitionFailure?, by node: NodeID, _ record: inout ReplicatedRecord,
         _ view: PeerView, now: Instant
     ) -> [JobAction] {
         guard stage == .granting, let outcome = partitions?.reported(key, failure, by: node, now: now),
@@ -120,7 +129,7 @@ extension Work {
                     }
                 }
             }
-            return actions + explainRetry(failure.reason, &record) + followHolders(record, view, now: now)
+            return actions + explainRetry(failure.reason, &record) + reconcileBlobs(record, view, now: now)
         }
     }
 
@@ -129,42 +138,44 @@ extension Work {
     /// Returns the nodes that could assemble the job, if this one lacks the memory or the disk space.
     func betterAssemblers(_ view: PeerView) -> [NodeID] {
         guard stage == .granting, !publication.isWritingOrWritten else { return [] }
-        // The disk takes the results, and the files that are made of them.
+        // The disk must hold both the task results and the output files.
         let need = AssemblyNeed(
             memory: plan.assemblyMemory, diskBytes: partitions == nil ? 2 * plan.resultBytes(plan.all) : 0)
-        var own = need
-        own.diskBytes -= plan.resultBytes(results.here(view.me))
-        guard !own.isMet(by: view.own) else { return [] }
-        let able = view.assemblers(with: plan.fingerprint, need)
-        return able.filter {
+        var remainingNeed = need
+        remainingNeed.diskBytes -= plan.resultBytes(results.here(view.me))
+        guard !remainingNeed.isMet(by: view.localPeer) else { return [] }
+        let assemblers = view.assemblers(with: plan.fingerprint, need)
+        return assemblers.filter {
             $0.id != view.me
-                && (need.isMet(by: $0) || need.memory > view.own.memory && need.memory <= $0.memory)
+                && (need.isMet(by: $0) || need.memory > view.localPeer.memory && need.memory <= $0.memory)
         }.map(\.id)
     }
 
-    /// Begins the assembly when everything is there that the run can have. Where no holes are allowed, the
-    /// first ends the run.
-    mutating func complete(_ record: inout KeptRecord, now: Instant) -> [JobAction] {
+    /// Begins the assembly once every task has a result or was given up. If the plan allows no missing tasks,
+    /// the first task that is given up fails the run.
+    mutating func complete(_ record: inout ReplicatedRecord, now: Instant) -> [JobAction] {
         guard stage == .granting, publication.state == .idle else { return [] }
         let poison = scheduler.failures.poison
         guard poison.isEmpty || plan.allowsHoles && poison != plan.all else {
-            return fail(poisonNote, &record)
+            return fail(failedTasksNote, &record)
         }
         if partitions?.hasWork(available: results.available.union(poison), now: now) == true {
             nextReview = now
         }
         guard isRendered else { return [] }
         if let partitions {
-            guard partitions.finished != nil, partitions.missing == poison else { return settle(&record) }
+            guard partitions.finished != nil, partitions.missing == poison else {
+                return updatePhase(&record)
+            }
         } else {
             let absent = plan.all.subtracting(results.here(record.me)).subtracting(poison)
-            guard absent.count <= (record.fault.is.assembledWithHoles ? 1 : 0) else { return [] }
+            guard absent.count <= (record.fault.isInjected.assembledWithHoles ? 1 : 0) else { return [] }
         }
         return record.enter(.assembling) + perform(publication.begin(), &record)
     }
 
     /// Retries the assembly or the replication, and ends a job without sheets or partitions.
-    mutating func advancePublication(_ record: inout KeptRecord, _ view: PeerView, now: Instant)
+    mutating func advancePublication(_ record: inout ReplicatedRecord, _ view: PeerView, now: Instant)
         -> [JobAction]
     {
         perform(
@@ -172,46 +183,48 @@ extension Work {
             mayEnd: plan.sheets.isEmpty && partitions == nil)
     }
 
-    /// The shell has written the outputs.
+    /// The runtime has written the outputs.
     mutating func assembled(
-        _ outputs: Digest, bytes: Int, _ record: inout KeptRecord, _ view: PeerView, now: Instant
+        _ outputs: Digest, bytes: Int, _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         publication.assembled(outputs, bytes: bytes)
         nextReview = nextReview.map { _ in now }
         return advancePublication(&record, view, now: now)
     }
 
-    /// The shell could not write the outputs.
-    mutating func assemblyFailed(_ reason: String, _ record: inout KeptRecord, now: Instant) -> [JobAction] {
+    /// The runtime could not write the outputs.
+    mutating func assemblyFailed(_ reason: String, _ record: inout ReplicatedRecord, now: Instant)
+        -> [JobAction]
+    {
         let steps = publication.failed(reason: reason, now: now)
         return explainRetry(reason, &record) + perform(steps, &record)
     }
 
     /// Another node has stored the outputs.
     mutating func replicated(
-        _ outputs: Digest, by node: NodeID, _ record: inout KeptRecord, _ view: PeerView, now: Instant
+        _ outputs: Digest, by node: NodeID, _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         if let peer = view[node] { publication.replicated(outputs, by: peer) }
         nextReview = nextReview.map { _ in now }
         return advancePublication(&record, view, now: now)
     }
 
-    /// Ends the run without outputs, loudly.
-    mutating func fail(_ reason: JobReason, _ record: inout KeptRecord) -> [JobAction] {
+    /// Fails the run without outputs.
+    mutating func fail(_ reason: JobReason, _ record: inout ReplicatedRecord) -> [JobAction] {
         guard stage != .over else { return [] }
         stage = .over
         return record.end(.partial(done: results.done.done.count, outputs: nil), note: reason)
     }
 
-    private func explainRetry(_ reason: String, _ record: inout KeptRecord) -> [JobAction] {
-        guard record.header.reign.phase == .assembling else { return [] }
+    private func explainRetry(_ reason: String, _ record: inout ReplicatedRecord) -> [JobAction] {
+        guard record.header.termState.phase == .assembling else { return [] }
         return record.change {
-            $0.reign.reason = JobReason("trying again: \(reason)", code: .waitingToRetry).forHeader
+            $0.termState.reason = JobReason("trying again: \(reason)", code: .waitingToRetry).forHeader
         }
     }
 
     private mutating func perform(
-        _ steps: [Publication.Action], _ record: inout KeptRecord, mayEnd: Bool = false
+        _ steps: [Publication.Action], _ record: inout ReplicatedRecord, mayEnd: Bool = false
     ) -> [JobAction] {
         var actions: [JobAction] = []
         for step in steps where stage == .granting {
@@ -222,34 +235,34 @@ extension Work {
                 // A blob may have been lost since the last attempt.
                 guard
                     missing.subtracting(scheduler.failures.poison).isEmpty
-                        || record.fault.is.assembledWithHoles
+                        || record.fault.isInjected.assembledWithHoles
                 else {
                     publication = Publication()
                     continue
                 }
                 for task in missing.tasks { new.failures[task] = scheduler.failures.reason(task) }
-                (new.makers, new.partitions, new.sheets) = (
-                    results.makers, partitions?.finished ?? [], sheets?.finished ?? []
+                (new.executions, new.partitions, new.sheets) = (
+                    results.executions, partitions?.finished ?? [], sheets?.finished ?? []
                 )
-                new.isIsolated = record.header.reign.deaths.isolates(.assembling)
+                new.isIsolated = record.header.termState.deaths.isolates(.assembling)
                 assembly = new
                 actions.append(.assemble(record.header.id, record.header.state.run, new))
             case .replicate(let outputs, let node):
                 actions.append(record.send(.order(.keepOutputs(outputs)), to: node))
-            case .publish(let outputs, let holders):
+            case .publish(let outputs, let replicas):
                 guard mayEnd, let missing = assembly?.failures.count else { continue }
-                let note = sheets?.note ?? (missing == 0 ? nil : poisonNote)
+                let note = sheets?.note ?? (missing == 0 ? nil : failedTasksNote)
                 stage = .over
                 actions += record.end(
                     note == nil
                         ? .complete(outputs: outputs)
                         : .partial(done: plan.count - missing, outputs: outputs),
-                    note: note ?? .none, holders: holders)
+                    note: note ?? .none, replicas: replicas)
             case .giveUp(let reason): actions += fail(JobReason(reason), &record)
             }
         }
         return actions
     }
 
-    private var poisonNote: JobReason { scheduler.failures.note(ofTasks: plan.count) }
+    private var failedTasksNote: JobReason { scheduler.failures.note(ofTasks: plan.count) }
 }

@@ -1,23 +1,22 @@
-// The work of one run at its coordinator, from the plan to the manifest: tasks are handed out (`Scheduler`),
-// results come in, and the outputs are made of them (`Work+Outputs.swift`).
-
-/// A run whose plan is known.
-struct Work: Sendable {
-    static let gatherFor = Span.seconds(3)
+/// The coordinator's state for one planned run of a job. It assigns tasks through `Scheduler`, collects their
+/// results, and has the outputs assembled.
+struct ActiveRun: Sendable {
+    static let reportTimeout = Span.seconds(3)
     static let reviewEvery = Span.seconds(1)
 
     enum Stage: Equatable, Sendable {
-        /// The plan goes to the keepers before its first task starts. → sheets, granting
+        /// The plan is being replicated before the first task starts. → sheets, granting
         case sharing
-        /// After a take-over: logs unite and claims are reported anew, until then nothing is granted. →
-        /// sheets, granting
+        /// After a takeover, nodes report their results and claims before any task is granted. → sheets,
+        /// granting
         case gathering(until: Instant)
-        /// The plan's sheets are made, each by a job of its own, or its finished partitions are looked up. →
+        /// The sheets (sub-jobs of a tiled mosaic) are running, or finished partitions are looked up. →
         /// granting, over
         case sheets
-        /// Tasks are granted, results come in, outputs are made. → over, or sheets if one is lost
+        /// The main stage: tasks are granted to nodes, results come in, and outputs are assembled. → over, or
+        /// sheets if one is lost
         case granting
-        /// The manifest says how it ended.
+        /// The run has ended.
         case over
     }
 
@@ -25,20 +24,20 @@ struct Work: Sendable {
     var results: PlanResults
     var scheduler: Scheduler
     var publication = Publication()
-    /// What the outputs that are being written are made of.
+    /// The inputs of the assembly that is in progress.
     var assembly: Assembly?
-    var dealer = SheetDealer()
-    /// How the sheets stand, once all have ended.
-    var sheets: SheetDealer.Verdict?
-    /// Is nil if this node assembles all files.
-    var partitions: PartitionDealer?
-    /// When the sheets or partitions are next looked up in the book; nil without any.
+    var sheetAssigner = SheetAssigner()
+    /// The outcome of the sheets, once all have ended.
+    var sheets: SheetAssigner.Verdict?
+    /// Assigns groups of output files to other nodes. It is nil if this node assembles all files.
+    var partitions: PartitionAssigner?
+    /// When the sheets or partitions are next looked up in the job table; nil without any.
     var nextReview: Instant?
-    /// Another coordinator, or an earlier run, had the job before: nodes may be at work.
+    /// Whether an earlier coordinator or run had the job, so that nodes may already be working on it.
     private let isInherited: Bool
 
-    /// A run with these results so far.
-    init(_ stage: Stage, _ results: PlanResults, _ inherited: InheritedState, _ record: KeptRecord) {
+    /// Creates a run that starts with the given results.
+    init(_ stage: Stage, _ results: PlanResults, _ inherited: InheritedState, _ record: ReplicatedRecord) {
         (self.stage, self.results, isInherited) = (stage, results, inherited.isInherited)
         scheduler = Scheduler(of: results.plan, inherited.speeds, fault: record.fault)
         self.results.staysInPlace = false
@@ -49,7 +48,7 @@ struct Work: Sendable {
     /// Whether no task is left to compute.
     var isRendered: Bool { scheduler.claims.open.isEmpty && scheduler.failures.waiting.isEmpty }
 
-    /// When `advance` has something to do.
+    /// The time at which `advance` must next be called.
     var nextDeadline: Instant? {
         switch stage {
         case .sharing: scheduler.claims.nextDeadline
@@ -61,7 +60,7 @@ struct Work: Sendable {
         }
     }
 
-    /// Our own stall extends every deadline.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
         scheduler.stalled(length)
         results.stalled(length)
@@ -72,75 +71,83 @@ struct Work: Sendable {
 
     // MARK: Time
 
-    /// Moves on with time, or after the view changed.
-    mutating func advance(_ record: inout KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
+    /// Handles deadlines and membership changes.
+    mutating func advance(_ record: inout ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         scheduler.claims.advance(now: now)
         switch stage {
         case .sharing: return startWhenShared(&record, view, now: now)
         case .gathering(let until):
-            // Every live node told what it holds and owns: no reason to wait longer.
-            let isOver = until <= now || results.hasHeard(record.able(view))
+            // The wait ends early once every live node has reported.
+            let isOver = until <= now || results.hasHeard(record.nodesWithEngine(view))
             return isOver ? begin(&record, view, now: now) : []
         case .granting: return advanceGrants(&record, view, now: now)
         case .sheets, .over: return []
         }
     }
 
-    /// The plan is on every keeper's disk: the first task may start.
-    mutating func startWhenShared(_ record: inout KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
-        guard view.own.takesRoles, record.keepers.copies > 0 || isInherited,
-            record.keepers.allHave(
-                plan: plan.digest, view, needing: record.header.reign.fingerprint, now: now)
+    /// Starts the run once the plan is on the disk of every record replica.
+    mutating func startWhenShared(_ record: inout ReplicatedRecord, _ view: PeerView, now: Instant)
+        -> [JobAction]
+    {
+        guard view.localPeer.canCoordinateAndStore,
+            record.recordReplicas.acknowledgedReplicas > 0 || isInherited,
+            record.recordReplicas.allHave(
+                plan: plan.digest, view, needing: record.header.termState.fingerprint, now: now)
         else { return [] }
         return begin(&record, view, now: now)
     }
 
-    private mutating func begin(_ record: inout KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
+    private mutating func begin(_ record: inout ReplicatedRecord, _ view: PeerView, now: Instant)
+        -> [JobAction]
+    {
         guard !plan.sheets.isEmpty || !plan.partitions.isEmpty else { return start(&record, view, now: now) }
         (stage, nextReview) = (.sheets, now)
         return []
     }
 
-    /// Opens what is undone. A fresh run is offered at once; after a take-over nodes keep what they have.
-    mutating func start(_ record: inout KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
+    /// Makes the unfinished tasks available. A new run assigns them at once; after a takeover, nodes keep the
+    /// tasks that they have.
+    mutating func start(_ record: inout ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         let isFresh = !isInherited && !scheduler.hasBegun
         stage = .granting
         scheduler.begin(done: results.done.done, fault: record.fault)
-        if !record.fault.is.lostBlobsIgnored { scheduler.claims.reopen(results.lost) }
+        if !record.fault.isInjected.lostBlobsIgnored { scheduler.claims.reopen(results.lost) }
         scheduler.claims.close(partitions?.assembledTasks ?? TaskSet())
         var actions = record.enter(.running)
-        if isFresh, view.own.hasRoom { actions += scheduler.offer(record, view, now: now) }
+        if isFresh, view.localPeer.hasRoom { actions += scheduler.offer(record, view, now: now) }
         return actions + advanceGrants(&record, view, now: now)
     }
 
-    /// Claims end, inputs are tried again, holders vanish.
+    /// Expires claims, retries inputs and handles lost blobs.
     private mutating func advanceGrants(
-        _ record: inout KeptRecord, _ view: PeerView, now: Instant
+        _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
-        var actions = scheduler.advance(record, view, now: now) + followHolders(record, view, now: now)
+        var actions = scheduler.advance(record, view, now: now) + reconcileBlobs(record, view, now: now)
         actions += advancePublication(&record, view, now: now)
-        if stage == .granting { actions += settle(&record) + complete(&record, now: now) }
+        if stage == .granting { actions += updatePhase(&record) + complete(&record, now: now) }
         return actions
     }
 
-    /// Names the phase, unless the job waits for more than inputs: that `Succession` names, and ends.
-    mutating func settle(_ record: inout KeptRecord) -> [JobAction] {
-        let named: [JobPhase] = [.running, .waitingForInput, .assembling]
-        guard named.contains(record.header.reign.phase), !publication.isAtWork else { return [] }
+    /// Updates the phase in the header, except for the waits that `Succession` manages.
+    mutating func updatePhase(_ record: inout ReplicatedRecord) -> [JobAction] {
+        let managedPhases: [JobPhase] = [.running, .waitingForInput, .assembling]
+        guard managedPhases.contains(record.header.termState.phase), !publication.isAtWork else { return [] }
         if partitions != nil, isRendered { return record.enter(.assembling) }
         let (phase, wait) = (scheduler.lacksInputs ? JobPhase.waitingForInput : .running, scheduler.wait)
-        guard phase != record.header.reign.phase || wait != record.header.reign.reason else { return [] }
+        guard phase != record.header.termState.phase || wait != record.header.termState.reason else {
+            return []
+        }
         return record.change {
-            $0.reign.phase = phase
-            $0.reign.reason = wait.forHeader
+            $0.termState.phase = phase
+            $0.termState.reason = wait.forHeader
         }
     }
 
     // MARK: Workers
 
-    /// A worker's heartbeat.
-    mutating func heard(
-        _ beat: Heartbeat, from node: NodeID, _ record: inout KeptRecord, _ view: PeerView, now: Instant
+    /// Handles a worker's heartbeat.
+    mutating func handleHeartbeat(
+        _ beat: Heartbeat, from node: NodeID, _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         scheduler.begin(done: results.done.done, fault: record.fault)
         scheduler.started(node, start: beat.start, now: now)
@@ -149,27 +156,30 @@ struct Work: Sendable {
             actions += accept(
                 result, from: node, start: beat.start, sequence: nil, &record, view, now: now)
         }
-        guard stage != .over, let answer = scheduler.heard(beat, from: node, now: now) else { return actions }
+        guard stage != .over, let answer = scheduler.handleHeartbeat(beat, from: node, now: now) else {
+            return actions
+        }
         let reply = results.reply(to: beat, of: node, over: answer.over, elsewhere: answer.elsewhere)
         actions.append(record.send(.order(.reply(reply)), to: node))
         return actions + complete(&record, now: now)
     }
 
-    /// An idle node asks.
+    /// Handles an idle node's request for work.
     mutating func asked(
-        _ ask: AskForWork, by thief: NodeID, _ record: KeptRecord, _ view: PeerView, now: Instant
+        _ ask: AskForWork, by thief: NodeID, _ record: ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         let peer = view[thief]
         guard stage == .granting, let peer, peer.start == ask.start || thief == record.me, peer.hasRoom,
-            peer.fingerprint == record.header.reign.fingerprint, view.own.hasRoom || thief == record.me
-        else { return [record.send(.talk(.nothing(request: ask.request, byVictim: false)), to: thief)] }
+            peer.fingerprint == record.header.termState.fingerprint,
+            view.localPeer.hasRoom || thief == record.me
+        else { return [record.send(.peer(.nothing(request: ask.request, byVictim: false)), to: thief)] }
         return scheduler.asked(ask, by: thief, record, view, now: now)
     }
 
-    /// A worker finished a task; `took` is nil when it has but a copy of the blob.
+    /// A worker finished a task. `took` is nil if it only fetched the blob.
     mutating func finished(
         _ result: TaskResult, took: Span?, from node: NodeID, start: UInt64, sequence: UInt64,
-        _ record: inout KeptRecord, _ view: PeerView, now: Instant
+        _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         let isNew = results.done[result.task] == nil
         let actions = accept(result, from: node, start: start, sequence: sequence, &record, view, now: now)
@@ -182,78 +192,85 @@ struct Work: Sendable {
 
     /// A task failed on `node`.
     mutating func failed(
-        _ task: TaskID, _ kind: FailureKind, from node: NodeID, _ record: inout KeptRecord, _ view: PeerView,
-        now: Instant
+        _ task: TaskID, _ kind: FailureKind, from node: NodeID, _ record: inout ReplicatedRecord,
+        _ view: PeerView, now: Instant
     ) -> [JobAction] {
         guard stage == .granting else { return [] }
         guard plan.all.contains(task) else {
             return [.drop(node, reason: "task \(task) of \(plan.count) failed")]
         }
         guard scheduler.failed(task, kind, on: node, record, view, now: now) else { return [] }
-        return settle(&record) + complete(&record, now: now)
+        return updatePhase(&record) + complete(&record, now: now)
     }
 
     // MARK: Results
 
-    /// One result, from a worker. `sequence` numbers the change of the sender's blobs.
+    /// Records a worker's result. `sequence` is the change counter of the sender's `StoredBlobs`.
     private mutating func accept(
         _ result: TaskResult, from node: NodeID, start: UInt64, sequence: UInt64?,
-        _ record: inout KeptRecord, _ view: PeerView, now: Instant
+        _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         let (task, outcome) = (result.task, results.add(result))
         switch outcome {
         case .outside: return [.drop(node, reason: "a result of task \(task) of \(plan.count)")]
-        case .conflict where !results.holders.held.contains(task):
+        case .conflict where plan.python != nil:
+            let reason =
+                "task \(task) gave two different results, the second on \(node). The function probably "
+                + "uses random numbers; give it a fixed seed, or check that the scenes have not changed"
+            return fail(JobReason(reason, code: .conflict, nodes: [node]), &record)
+        case .conflict where !results.blobLocations.held.contains(task):
             let reason =
                 "the input of task \(task) changed: its lost result was computed again on \(node), "
                 + "and differs; restore the scenes, or submit the job again"
             return fail(JobReason(reason, code: .inputChanged, nodes: [node]), &record)
-        case .conflict(let kept):
-            let reason = "\(task) gave two digests, \(kept) and \(result.digest), the second on \(node)"
-            return [.conflict(record.header.id, task, kept, result.digest)]
+        case .conflict(let known):
+            let reason = "\(task) gave two digests, \(known) and \(result.digest), the second on \(node)"
+            return [.conflict(record.header.id, task, known, result.digest)]
                 + fail(JobReason(reason, code: .conflict, nodes: [node]), &record)
         case .new, .known: break
         }
         if view.isSameStart(node, start) {
             results.hold(task, at: node, start: start, sequence: sequence)
         }
-        // A fact without a blob leaves the task undone: it is computed again, and its digest has to match.
-        if results.holders.held.contains(task) { scheduler.claims.close(TaskSet([task])) }
+        // A result without a blob is computed again, and its digest has to match.
+        if results.blobLocations.held.contains(task) { scheduler.claims.close(TaskSet([task])) }
         scheduler.failures.succeeded(task)
         var actions: [JobAction] = []
         if outcome == .new {
             actions.append(.persistResults(record.header.id, plan: plan.digest, [result]))
-            actions += record.keepers.confirmed.filter { $0.plan == plan.digest && $0.id != node }
-                .map { record.send(.talk(.results(plan: plan.digest, [result])), to: $0.id) }
+            actions += record.recordReplicas.confirmed.filter { $0.plan == plan.digest && $0.id != node }
+                .map { record.send(.peer(.results(plan: plan.digest, [result])), to: $0.id) }
         }
         return stage == .granting ? actions + results.copy(task, record, view, now: now) : actions
     }
 
-    /// Facts from a log: a keeper's, or that of a coordinator who lost the term. They say nothing about
-    /// holders.
-    mutating func united(
-        _ told: [TaskResult], from node: NodeID, _ record: inout KeptRecord, _ view: PeerView, now: Instant
+    /// Merges results from the log of a record replica or a former coordinator. Logs have no blob locations.
+    mutating func mergeResults(
+        _ logged: [TaskResult], from node: NodeID, _ record: inout ReplicatedRecord, _ view: PeerView,
+        now: Instant
     ) -> [JobAction] {
-        guard told.allSatisfy({ plan.all.contains($0.task) }) else {
+        guard logged.allSatisfy({ plan.all.contains($0.task) }) else {
             return [.drop(node, reason: "results of tasks beyond \(plan.count)")]
         }
-        let (new, conflicts) = results.unite(told)
-        if let first = conflicts.first, let kept = results.done[first.task] {
-            let reason = "\(first.task) gave two digests, \(kept) and \(first.digest), in the log of \(node)"
-            return [.conflict(record.header.id, first.task, kept, first.digest)]
+        let (new, conflicts) = results.unite(logged)
+        if let first = conflicts.first, let known = results.done[first.task] {
+            let reason =
+                "\(first.task) gave two digests, \(known) and \(first.digest), in the log of \(node)"
+                + (plan.python == nil ? "" : "; the function probably uses random numbers")
+            return [.conflict(record.header.id, first.task, known, first.digest)]
                 + fail(JobReason(reason, code: .conflict, nodes: [node]), &record)
         }
         guard !new.isEmpty else { return [] }
         let tasks = TaskSet(new.map(\.task))
         for task in tasks.tasks { scheduler.failures.succeeded(task) }
-        scheduler.claims.close(tasks.intersection(results.holders.held))
+        scheduler.claims.close(tasks.intersection(results.blobLocations.held))
         return [.persistResults(record.header.id, plan: plan.digest, new)]
-            + followHolders(record, view, now: now) + complete(&record, now: now)
+            + reconcileBlobs(record, view, now: now) + complete(&record, now: now)
     }
 
-    /// A node tells all that it holds.
+    /// Handles a node's full list of its stored blobs.
     mutating func holdings(
-        _ held: TaskSet, from node: NodeID, start: UInt64, sequence: UInt64, _ record: inout KeptRecord,
+        _ held: TaskSet, from node: NodeID, start: UInt64, sequence: UInt64, _ record: inout ReplicatedRecord,
         _ view: PeerView, now: Instant
     ) -> [JobAction] {
         results.report(of: node, start: start, sequence: sequence, held: held)
@@ -262,21 +279,21 @@ struct Work: Sendable {
             actions.append(record.send(results.question(about: held, checksum: nil), to: node))
         }
         scheduler.claims.close(held.intersection(results.done.done))
-        return actions + followHolders(record, view, now: now) + complete(&record, now: now)
+        return actions + reconcileBlobs(record, view, now: now) + complete(&record, now: now)
     }
 
-    /// An attempt to copy a blob to us ended. `sequence` numbers our own blobs.
+    /// Handles the end of an attempt to fetch a blob. `sequence` is the change counter of our `StoredBlobs`.
     mutating func pulled(
         _ task: TaskID, from node: NodeID, _ outcome: PullOutcome, sequence: UInt64,
-        _ record: inout KeptRecord, _ view: PeerView, now: Instant
+        _ record: inout ReplicatedRecord, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         results.pulled(task)
         guard stage == .granting, plan.all.contains(task) else { return [] }
         var actions: [JobAction] = []
         switch outcome {
         case .held,
-            .mismatch where record.fault.is.mismatchAccepted:
-            // The common case, and the one that must not look at the whole table.
+            .mismatch where record.fault.isInjected.mismatchAccepted:
+            // This is the common case, so it must not scan all tasks.
             results.hold(task, at: record.me, start: record.start, sequence: sequence)
             return results.pullNext(record, now: now) + complete(&record, now: now)
         case .unreachable: results.drop(task, at: node)
@@ -285,17 +302,17 @@ struct Work: Sendable {
             scheduler.failures.avoid(task, on: node)
             actions.append(record.send(.order(.damaged(plan: plan.digest, task)), to: node))
         }
-        return actions + followHolders(record, view, now: now) + complete(&record, now: now)
+        return actions + reconcileBlobs(record, view, now: now) + complete(&record, now: now)
     }
 
-    /// Drops holders that are gone, recomputes what nobody holds, and copies what is needed here.
-    mutating func followHolders(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
+    /// Forgets the blobs of dead nodes, reopens tasks without a blob, and fetches the blobs needed here.
+    mutating func reconcileBlobs(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         guard stage == .granting else { return [] }
-        results.forgetTheGone(view)
+        results.forgetDeadNodes(view)
         let orphans = results.lost.subtracting(scheduler.claims.open)
             .subtracting(scheduler.failures.poison).subtracting(scheduler.failures.waiting).subtracting(
                 partitions?.assembledTasks ?? TaskSet())
-        if !orphans.isEmpty, !record.fault.is.lostBlobsIgnored {
+        if !orphans.isEmpty, !record.fault.isInjected.lostBlobsIgnored {
             publication.interrupt()
             scheduler.claims.reopen(orphans)
         }

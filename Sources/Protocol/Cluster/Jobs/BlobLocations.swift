@@ -1,8 +1,6 @@
-// Which node holds which blob: soft knowledge that nodes report anew, tied to a start of the node. The facts
-// (task → digest) are in the done log; here is only where a fact's bytes can be had (Jobs.md, Results).
-
-/// The coordinator's table of blobs and their live holders.
-public struct Holders: Equatable, Sendable {
+/// The coordinator's table of which nodes store the result blob of each task. It is soft state, which nodes
+/// report again after a restart; the digests themselves are in `DoneLog` (Jobs.md, Results).
+public struct BlobLocations: Equatable, Sendable {
 
     private struct Node: Equatable, Sendable {
         let start: UInt64
@@ -11,26 +9,25 @@ public struct Holders: Equatable, Sendable {
     }
 
     private var nodes: [NodeID: Node] = [:]
-    private var holdersOf: [[NodeID]]
-    /// Tasks with at least one holder.
+    private var nodesByTask: [[NodeID]]
+    /// The tasks whose blob is on at least one node.
     public private(set) var held = TaskSet()
 
-    /// No holders of any of `count` tasks.
-    init(count: Int) { holdersOf = Array(repeating: [], count: count) }
+    /// Creates an empty table for `count` tasks.
+    init(count: Int) { nodesByTask = Array(repeating: [], count: count) }
 
-    /// The known holders of a task, sorted.
-    public func holders(of task: TaskID) -> [NodeID] { holdersOf[task.index] }
+    /// Returns the nodes that store a task's blob, sorted.
+    public func nodesWithBlob(of task: TaskID) -> [NodeID] { nodesByTask[task.index] }
 
-    /// What a node holds.
+    /// Returns the tasks whose blobs a node stores.
     public func held(by node: NodeID) -> TaskSet { nodes[node]?.held ?? TaskSet() }
 
-    /// The sequence of the last change that `node` told in this start; nil asks for a full report.
+    /// Returns the last sequence number from this process of `node`, or nil if a full report is needed.
     func sequence(of node: NodeID, start: UInt64) -> UInt64? {
         nodes[node].flatMap { $0.start == start ? $0.sequence : nil }
     }
 
-    /// One more blob at `node`, its change number `sequence`. A gap in the numbers asks for a full report
-    /// later.
+    /// Records a new blob on `node`. A gap in the sequence numbers leads to a full report later.
     mutating func add(_ task: TaskID, at node: NodeID, start: UInt64, sequence: UInt64) {
         if nodes[node]?.start != start { forget(node) }
         var entry = nodes[node] ?? Node(start: start, sequence: 0, held: TaskSet())
@@ -42,7 +39,7 @@ public struct Holders: Equatable, Sendable {
         nodes[node] = entry
     }
 
-    /// All that `node` holds, as of its change number `sequence`; an older report says nothing.
+    /// Replaces the list of a node's blobs, unless the report is outdated.
     mutating func replace(_ node: NodeID, start: UInt64, sequence: UInt64, held: TaskSet) {
         let old = nodes[node]
         if let old, old.start == start, old.sequence > sequence { return }
@@ -52,15 +49,15 @@ public struct Holders: Equatable, Sendable {
         nodes[node] = Node(start: start, sequence: sequence, held: held)
     }
 
-    /// A blob is gone there, or did not match its digest.
+    /// Forgets a blob that `node` has lost, or that did not match its digest.
     mutating func drop(_ task: TaskID, at node: NodeID) {
         guard nodes[node]?.held.contains(task) == true else { return }
         nodes[node]?.held.remove(task)
         remove(node, task)
     }
 
-    /// Nodes that are gone, or started anew, hold nothing that we know of.
-    mutating func forgetTheGone(_ view: PeerView) {
+    /// Forgets the blobs of nodes that have died or restarted.
+    mutating func forgetDeadNodes(_ view: PeerView) {
         for (id, node) in nodes.sorted(by: { $0.key < $1.key }) where !view.isSameStart(id, node.start) {
             forget(id)
         }
@@ -72,12 +69,12 @@ public struct Holders: Equatable, Sendable {
     }
 
     private mutating func insert(_ node: NodeID, _ task: TaskID) {
-        holdersOf[task.index] = (holdersOf[task.index] + [node]).sorted()
-        if holdersOf[task.index].count == 1 { held.insert(task) }
+        nodesByTask[task.index] = (nodesByTask[task.index] + [node]).sorted()
+        if nodesByTask[task.index].count == 1 { held.insert(task) }
     }
 
     private mutating func remove(_ node: NodeID, _ task: TaskID) {
-        holdersOf[task.index].removeAll { $0 == node }
-        if holdersOf[task.index].isEmpty { held.remove(task) }
+        nodesByTask[task.index].removeAll { $0 == node }
+        if nodesByTask[task.index].isEmpty { held.remove(task) }
     }
 }

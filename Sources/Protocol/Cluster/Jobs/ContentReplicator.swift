@@ -1,61 +1,59 @@
-// Files alone are no mosaic: to show it, point at it or resume it takes the job's request and plan. So
-// whoever holds what a run left holds these too, and gets what it lacks from any node that has it (Jobs.md,
-// Outputs).
+// Viewing, querying or resuming a mosaic needs the job's request and plan (its "contents") as well as its
+// output files. Each replica node therefore fetches them from any node that has them (Jobs.md, Outputs).
 
-/// What an ended run leaves.
+/// The digests of the files that an ended run of a job leaves behind.
 public struct RunFiles: Hashable, Sendable {
-    /// The job's request.
     public let request: Digest
-    /// Its plan, if it came to one.
+    /// The plan, if planning succeeded.
     public let plan: Digest?
-    /// Its outputs, if it came to some.
+    /// The outputs, if the run produced any.
     public let outputs: Digest?
 
     /// The request, and the plan if there is one.
     public var contents: [Digest] { [request, plan].compactMap(\.self) }
 
-    /// What nodes call them when they ask each other to keep them.
+    /// The digest that identifies these files in replication messages.
     public var name: Digest { outputs ?? request }
 }
 
 extension JobHeader {
-    /// What the present run left; nil while it goes on, and for a deleted job.
+    /// The files of the current run, or nil if it is still running or the job is deleted.
     public var files: RunFiles? {
         isLive || isDeleted
-            ? nil : RunFiles(request: request, plan: reign.plan, outputs: state.manifest.outputs)
+            ? nil : RunFiles(request: request, plan: termState.plan, outputs: state.outcome.outputs)
     }
 }
 
-/// Decides for which ended jobs this node gathers request and plan next.
-struct ContentCopies: Sendable {
-    /// A start looks at every job that the node holds: so many at a time.
+/// Schedules the fetching of the requests and plans of ended jobs, with retries.
+struct ContentReplicator: Sendable {
+    /// Limits concurrent fetches, since a restart checks every job that the node stores.
     static let atOnce = 4
-    /// What nobody has is asked for later each time, and again soon when nodes come or go.
+    /// Failed fetches back off exponentially from this pause, which is reset when membership changes.
     static let firstPause = Span.seconds(1)
     static let longestPause = Span.seconds(600)
 
-    /// The last one goes first: a copy that another node waits for passes the backlog of a start.
+    /// The newest job goes first, so a replica that another node waits for passes the backlog of a restart.
     private var stack: [JobID] = []
     private var waiting: Set<JobID> = []
     private var underWay: Set<JobID> = []
-    private var resting: [JobID: (until: Instant, pause: Span)] = [:]
+    private var retries: [JobID: (until: Instant, pause: Span)] = [:]
 
-    /// When a job has rested enough.
+    /// The time of the next retry.
     private(set) var nextDeadline: Instant?
 
-    /// The job's contents are to be gathered as soon as there is a turn.
+    /// Queues a job for fetching.
     mutating func want(_ id: JobID) {
         if !underWay.contains(id), waiting.insert(id).inserted { stack.append(id) }
     }
 
-    /// The job whose turn it is; `ended` has to follow.
+    /// Returns the next job to fetch. The caller must report the outcome with `ended`.
     mutating func next(now: Instant) -> JobID? {
         if let due = nextDeadline, due <= now {
-            for id in resting.filter({ $0.value.until <= now }).keys.sorted() {
-                resting[id]?.until = .never
+            for id in retries.filter({ $0.value.until <= now }).keys.sorted() {
+                retries[id]?.until = .never
                 want(id)
             }
-            nextDeadline = resting.values.map(\.until).filter { $0 != .never }.min()
+            nextDeadline = retries.values.map(\.until).filter { $0 != .never }.min()
         }
         guard underWay.count < Self.atOnce, let id = stack.popLast() else { return nil }
         waiting.remove(id)
@@ -63,28 +61,28 @@ struct ContentCopies: Sendable {
         return id
     }
 
-    /// An attempt ended.
+    /// Records the end of an attempt to fetch.
     ///
-    /// - Parameter isDone: nothing is missing, or nothing is wanted any more.
+    /// - Parameter isDone: whether nothing is missing, or the files are no longer needed.
     mutating func ended(_ id: JobID, isDone: Bool, now: Instant) {
         guard !isDone else { return forget(id) }
         underWay.remove(id)
-        let pause = resting[id].map { min($0.pause * 2, Self.longestPause) } ?? Self.firstPause
-        resting[id] = (now + pause, pause)
+        let pause = retries[id].map { min($0.pause * 2, Self.longestPause) } ?? Self.firstPause
+        retries[id] = (now + pause, pause)
         nextDeadline = min(nextDeadline ?? .never, now + pause)
     }
 
-    /// No answer about this job is awaited, and no further attempt is made.
+    /// Stops tracking a job: no answer is awaited, and no further attempt is made.
     mutating func forget(_ id: JobID) {
         underWay.remove(id)
-        resting[id] = nil
+        retries[id] = nil
     }
 
-    /// A node that has what is missing may have come.
+    /// Retries soon, because a node with the missing contents may have joined.
     mutating func viewChanged(now: Instant) {
-        guard !resting.isEmpty else { return }
+        guard !retries.isEmpty else { return }
         let soon = now + Self.firstPause
-        resting = resting.mapValues { (min($0.until, soon), Self.firstPause) }
+        retries = retries.mapValues { (min($0.until, soon), Self.firstPause) }
         nextDeadline = min(nextDeadline ?? soon, soon)
     }
 }

@@ -26,14 +26,15 @@ extension Coordinator {
     func largerPlanners(_ view: PeerView) -> [Peer] {
         guard isPlanning, let shortage else { return [] }
         return view.peers.filter {
-            $0.standing != .left && !$0.onlyRenders && $0.fingerprint == header.reign.fingerprint
-                && $0.memory >= shortage.bytes && $0.memory > view.own.memory
+            $0.status != .left && !$0.isRenderOnlyGuest && $0.fingerprint == header.termState.fingerprint
+                && $0.memory >= shortage.bytes && $0.memory > view.localPeer.memory
         }
     }
 
-    /// Returns nil if the job can still be planned.
+    /// Fails the job if no node with the memory to plan it takes over in time, or else returns nil.
     mutating func endIfTooLarge(_ view: PeerView, now: Instant) -> [JobAction]? {
-        guard isPlanning, let shortage, largerPlanners(view).isEmpty || now - shortage.since >= Self.planFor
+        guard isPlanning, let shortage,
+            largerPlanners(view).isEmpty || now - shortage.since >= Self.planTimeout
         else { return nil }
         return end(.partial(done: 0, outputs: nil), note: JobReason(shortage.reason, code: .noMemory))
     }

@@ -1,18 +1,18 @@
-// Users cancel a run and begin the next one (Jobs.md, Runs and their state).
+// The coordinator handles users' requests to cancel or resume a job here. Each attempt at a job is a numbered
+// run (Jobs.md, Runs and their state).
 
 extension Coordinator {
-    /// Stops the run that the user means.
+    /// Cancels `run` if it is the current one and still running.
     mutating func cancel(_ run: RunID) -> (UserAnswer, [JobAction]) {
-        let run = fault.is.cancelNamesNoRun ? header.state.run : run
+        let run = fault.isInjected.cancelNamesNoRun ? header.state.run : run
         if let known = header.answer(to: .cancel, of: run) { return (known, []) }
         return (.accepted, end(.cancelled, note: .none))
     }
 
-    /// Starts run k + 1 after run k failed, ended partial, was cancelled, or lost its outputs. What was
-    /// wrong with the sources may be mended since a partial run planned, so the next one plans anew; tasks
-    /// that come out the same keep their results.
+    /// Starts run k + 1 after run k failed, ended partial, was cancelled, or lost its outputs. A partial run
+    /// is planned again, because its sources may have been repaired; unchanged tasks keep their results.
     ///
-    /// - Parameter isAtWork: whether run k went on before this node began a reign to answer.
+    /// - Parameter isAtWork: whether run k was running before this node began a term to handle the request.
     mutating func resume(
         _ run: RunID, isAtWork: Bool, lacksSheets: Bool = false, _ view: PeerView, now: Instant
     ) -> (UserAnswer, [JobAction]) {
@@ -20,11 +20,11 @@ extension Coordinator {
         let refusal = header.nothingToResume(
             view, hasObjectStore: record.hasObjectStore, lacksSheets: lacksSheets)
         if let refusal { return (refusal, []) }
-        switch header.state.manifest {
+        switch header.state.outcome {
         case .partial:
-            let old = record.able(view).isEmpty ? nil : header.reign.plan
+            let old = record.nodesWithEngine(view).isEmpty ? nil : header.termState.plan
             let former = old.map {
-                InheritedState.FormerPlan(digest: $0, fingerprint: header.reign.fingerprint)
+                InheritedState.FormerPlan(digest: $0, fingerprint: header.termState.fingerprint)
             }
             return (.accepted, startRun(keepingPlan: false, former: former, view, now: now))
         case .complete, .cancelled, .running:
@@ -32,28 +32,31 @@ extension Coordinator {
         }
     }
 
-    /// The next run. The plan stays as long as a live node has its engine: then every result so far counts.
+    /// Starts the next run. The plan and its results can be kept only if a live node has the same rendering
+    /// engine.
     mutating func startRun(
         keepingPlan: Bool, former: InheritedState.FormerPlan? = nil, _ view: PeerView, now: Instant
     ) -> [JobAction] {
-        let keeps = keepingPlan && !record.able(view).isEmpty
-        var actions = keeps ? [] : record.unpin()
+        let reusesPlan = keepingPlan && !record.nodesWithEngine(view).isEmpty
+        var actions = reusesPlan ? [] : record.unpin()
         var inherited = phase.inherited
-        inherited.isInherited = keeps
+        inherited.isInherited = reusesPlan
         inherited.formerPlan = former ?? inherited.formerPlan
-        if keeps { inherited.results?.forgetCopies() } else { inherited.results = nil }
+        if reusesPlan { inherited.results?.forgetPulls() } else { inherited.results = nil }
         succession.runBegins()
         hasTurn = false
         actions += record.change {
-            $0.state = RunState(run: $0.state.run.next, manifest: .running, author: $0.term)
+            $0.state = RunState(run: $0.state.run.next, outcome: .running, author: $0.term)
             $0.note = .none
-            ($0.outputHolders, $0.holderChanges) = ([], 0)
-            $0.reign.phase = .accepted
-            if !keeps { ($0.reign.plan, $0.reign.fingerprint, $0.reign.sheets) = (nil, nil, nil) }
+            ($0.outputReplicas, $0.replicaRemovals) = ([], 0)
+            $0.termState.phase = .accepted
+            if !reusesPlan {
+                ($0.termState.plan, $0.termState.fingerprint, $0.termState.sheets) = (nil, nil, nil)
+            }
         }
         phase = isStored ? .accepted(inherited) : .storing(inherited)
-        if keeps, let digest = header.reign.plan, inherited.results == nil {
-            actions.append(.fetchPlan(job, digest, from: record.keepers.ids))
+        if reusesPlan, let digest = header.termState.plan, inherited.results == nil {
+            actions.append(.fetchPlan(job, digest, from: record.recordReplicas.ids))
         }
         return actions + advance(view, now: now)
     }

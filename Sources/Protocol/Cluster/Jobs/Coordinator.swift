@@ -1,27 +1,26 @@
-// One job at the node that coordinates it: from the accepted record to the manifest. It owns no pixel and
-// does no work; it knows who does, and loses nothing when they, or it itself, die (Jobs.md).
-//
-// What it always has is the record (`KeptRecord`) and a way out when it cannot go on (`Succession`); the rest
-// is in the phase. Calls: one method an event, `advance` on time and after each change of the view. The
-// actions come back in order; nothing is done before `persisted` tells that the term is on disk.
-
-/// The coordinator of one job under one term.
+/// The state machine that leads one job from acceptance to its outcome, during one term (as in Raft). It
+/// assigns tasks and tracks results but computes nothing, and survives the loss of any node (Jobs.md).
+///
+/// Call one method per event, and `advance` at each deadline and membership change. Perform the returned
+/// actions in order. Nothing happens until `persisted` reports that the term is on disk.
 public struct Coordinator: Sendable {
-    static let planFor = Span.seconds(15 * 60)
+    static let planTimeout = Span.seconds(15 * 60)
 
+    /// The phases of a coordinator. An arrow names the phases that can follow.
     enum Phase: Sendable {
-        /// The term goes to our disk; nothing is said under it before. → accepted, ended
+        /// The term is being written to disk, and no message may use it yet. → accepted, ended
         case storing(InheritedState)
-        /// Waits for a second disk, an engine, room, or the request's or plan's content. → planning, working
+        /// The job waits for a replica, a matching engine, disk space, or its request or plan. → planning,
+        /// working
         case accepted(InheritedState)
-        /// The shell plans with this engine. → working, accepted
+        /// The runtime is planning the job for this engine fingerprint. → working, accepted
         case planning(InheritedState, engine: Digest)
         /// The plan is here: tasks are granted and outputs made. → ended
-        case working(Work)
-        /// The manifest says how it ended; the next run may begin. → accepted
+        case working(ActiveRun)
+        /// The run has ended, and the next may begin. → accepted
         case ended(InheritedState, Failures)
 
-        /// What the next phase, or the next run, begins with.
+        /// The state that the next phase, or the next run, begins with.
         var inherited: InheritedState {
             switch self {
             case .storing(let inherited), .accepted(let inherited), .planning(let inherited, _): inherited
@@ -31,24 +30,25 @@ public struct Coordinator: Sendable {
         }
     }
 
-    var record: KeptRecord
+    var record: ReplicatedRecord
     var phase: Phase
     /// When this coordinator began: jobs wait for their turn in this order.
     let since: Instant
-    /// The job may be planned; others wait in the book (Jobs.md, Overload).
+    /// Whether admission control allows the job to be planned (Jobs.md, Overload).
     var hasTurn = false
     var succession = Succession()
-    /// Is set once planning has found this node too small.
+    /// This is set once planning has found this node too small.
     var shortage: PlanningShortage?
-    /// The protocol fault that is switched on: for tests only.
+    /// The injected protocol bug, for tests only.
     var fault: DeliberateFault? {
         get { record.fault }
         set { record.fault = newValue }
     }
 
-    /// A new job, accepted here.
+    /// Creates the coordinator of a newly submitted job.
     init(accepting header: JobHeader, hasObjectStore: Bool, now: Instant) {
-        record = KeptRecord(of: header, start: header.term.start, hasObjectStore: hasObjectStore, now: now)
+        record = ReplicatedRecord(
+            of: header, start: header.term.start, hasObjectStore: hasObjectStore, now: now)
         phase = .storing(InheritedState())
         since = now
     }
@@ -58,36 +58,36 @@ public struct Coordinator: Sendable {
         takingOver old: JobHeader, plan: JobPlan?, done: DoneLog?, me: NodeID, start: UInt64,
         hasObjectStore: Bool, now: Instant
     ) {
-        record = KeptRecord(
+        record = ReplicatedRecord(
             takingOver: old, knowing: plan?.digest, me: me, start: start, hasObjectStore: hasObjectStore,
             now: now)
         var inherited = InheritedState(isInherited: true)
-        if let plan, plan.digest == record.header.reign.plan {
+        if let plan, plan.digest == record.header.termState.plan {
             inherited.results = PlanResults(of: plan, known: done)
         }
         phase = .storing(inherited)
         since = now
     }
 
-    /// The first actions of a new coordinator: its term goes to its disk, its candidates are asked meanwhile.
+    /// Returns the first action of a new coordinator, which writes its term to disk.
     mutating func begin(contentFrom peer: NodeID?) -> [JobAction] {
         [.persist(header, contentFrom: peer)]
     }
 
     // MARK: Time
 
-    /// When `advance` has something to do.
+    /// The time at which `advance` must next be called.
     public var nextDeadline: Instant? {
-        let own: Instant? =
+        let phaseDeadline: Instant? =
             switch phase {
             case .storing, .ended: nil
             case .accepted, .planning: record.nextDeadline
             case .working(let work): min(record.nextDeadline, work.nextDeadline ?? .never)
             }
-        return [own, record.storeAgain].compactMap { $0 }.min()
+        return [phaseDeadline, record.storeAgain].compactMap { $0 }.min()
     }
 
-    /// Moves on with time, or after the view changed.
+    /// Handles deadlines and membership changes.
     mutating func advance(_ view: PeerView, now: Instant) -> [JobAction] {
         #if DEBUG
             if let flaw { preconditionFailure("job \(job): \(flaw)") }
@@ -114,7 +114,7 @@ public struct Coordinator: Sendable {
         }
     }
 
-    /// Our own stall extends every deadline.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
         record.stalled(length)
         succession.stalled(length)
@@ -134,7 +134,7 @@ public struct Coordinator: Sendable {
         if case .working(let work) = phase {
             work.betterAssemblers(view)
         } else {
-            largerPlanners(view).filter { view.isAlive($0.id) && $0.takesRoles }.map(\.id)
+            largerPlanners(view).filter { view.isAlive($0.id) && $0.canCoordinateAndStore }.map(\.id)
         }
     }
 
@@ -142,15 +142,15 @@ public struct Coordinator: Sendable {
         if case .working(let work) = phase { work.stage == .sharing } else { false }
     }
 
-    /// One event, in place: the tables of a large job are never copied.
+    /// Applies an event in place, so that the tables of a large job are never copied.
     mutating func handle(
         _ event: (inout Coordinator, PeerView) -> [JobAction], _ view: PeerView
     ) -> [JobAction] { event(&self, view) }
 
-    /// Lets the work on `plan` go on, in place too: the phase gives its value away meanwhile. Nothing happens
-    /// when there is no such work.
+    /// Applies an event to the work on `plan`, if there is any. The value is moved out of `phase` meanwhile,
+    /// to avoid a copy.
     mutating func work(
-        on plan: Digest? = nil, _ event: (inout Work, inout KeptRecord) -> [JobAction]
+        on plan: Digest? = nil, _ event: (inout ActiveRun, inout ReplicatedRecord) -> [JobAction]
     ) -> [JobAction] {
         guard case .working(var work) = phase, plan == nil || plan == work.plan.digest else { return [] }
         phase = .storing(InheritedState())
@@ -160,28 +160,28 @@ public struct Coordinator: Sendable {
         return actions
     }
 
-    /// Nothing more is granted or copied.
+    /// Stops granting tasks and copying results.
     private mutating func stop() {
         var inherited = phase.inherited
-        inherited.results?.forgetCopies()
+        inherited.results?.forgetPulls()
         phase = .ended(inherited, failures)
     }
 
-    /// Gives the run its manifest.
-    mutating func end(_ manifest: Manifest, note: JobReason) -> [JobAction] {
+    /// Ends the run with the given outcome.
+    mutating func end(_ outcome: RunOutcome, note: JobReason) -> [JobAction] {
         stop()
-        return record.end(manifest, note: note)
+        return record.end(outcome, note: note)
     }
 
-    /// Ends a run that does not get as far as to work.
+    /// Fails a run before any task has started.
     private mutating func fail(_ reason: JobReason) -> [JobAction] {
         end(.partial(done: 0, outputs: nil), note: reason)
     }
 
     // MARK: The record
 
-    /// Our disk holds the header of `term`; `plan` is its plan, if the header names one, and `log` what this
-    /// node has learnt of results.
+    /// Handles the header of `term` reaching the local disk. `plan` is the plan that the header names, if
+    /// any, and `log` has the results that this node knows.
     mutating func persisted(
         term: Term, plan known: JobPlan?, log: DoneLog?, _ view: PeerView, now: Instant
     ) -> [JobAction] {
@@ -193,45 +193,45 @@ public struct Coordinator: Sendable {
         }
         if let known {
             actions += planKnown(known, known: log, now: now)
-        } else if plan == nil, let digest = header.reign.plan {
-            let others = record.able(view).filter { $0 != record.me }
-            actions.append(.fetchPlan(job, digest, from: record.keepers.ids + others.prefix(8)))
+        } else if plan == nil, let digest = header.termState.plan {
+            let others = record.nodesWithEngine(view).filter { $0 != record.me }
+            actions.append(.fetchPlan(job, digest, from: record.recordReplicas.ids + others.prefix(8)))
         }
         return actions + advance(view, now: now)
     }
 
-    /// A keeper or candidate has the record on disk.
+    /// A record replica or candidate has the record on disk.
     mutating func kept(
         by peer: NodeID, isNewest: Bool, plan: Digest?, done logged: TaskSet, checksum: UInt64,
         _ view: PeerView, now: Instant
     ) -> [JobAction] {
         guard isStored else { return [] }
         let count = self.plan?.count ?? 0
-        guard plan != header.reign.plan || logged.upper <= count else {
+        guard plan != header.termState.plan || logged.upper <= count else {
             return [.drop(peer, reason: "a log of task \(logged.upper - 1) of \(count)")]
         }
-        let mine = plan == header.reign.plan ? logged : nil
-        var actions = record.kept(by: peer, isNewest: isNewest, plan: plan, done: mine, view, now: now)
+        let ourLog = plan == header.termState.plan ? logged : nil
+        var actions = record.kept(by: peer, isNewest: isNewest, plan: plan, done: ourLog, view, now: now)
         switch phase {
         case .accepted: return actions + advance(view, now: now)
         case .storing, .planning, .ended: return actions
         case .working(let work):
-            if let mine, let question = work.results.question(toKeeperOf: mine, checksum: checksum) {
+            if let ourLog, let question = work.results.question(toReplicaWith: ourLog, checksum: checksum) {
                 actions.append(record.send(question, to: peer))
             }
         }
         return isSharing ? actions + advance(view, now: now) : actions
     }
 
-    /// A candidate or keeper refuses the record.
+    /// A candidate or record replica refuses the record.
     mutating func notKept(by peer: NodeID, _ view: PeerView, now: Instant) -> [JobAction] {
         guard isStored else { return [] }
         let actions = record.notKept(by: peer, view, now: now)
         return isSharing ? actions + advance(view, now: now) : actions
     }
 
-    /// Another header of the job came: a state above ours is adopted. The caller has seen that our term still
-    /// leads.
+    /// Adopts the run state of a received header if it is higher than ours. The caller has checked that our
+    /// term is still the highest.
     mutating func adopted(_ other: JobHeader, _ view: PeerView, now: Instant) -> [JobAction] {
         let run = header.state.run
         guard let actions = record.adopt(other) else { return [] }
@@ -253,102 +253,110 @@ public struct Coordinator: Sendable {
 
     // MARK: Planning
 
-    /// Once the record is safe: pin the engine and plan, or go on with an inherited plan.
+    /// Once the record is replicated, pins the engine and plans, or continues with an inherited plan.
     private mutating func beginPlanning(_ inherited: InheritedState, _ view: PeerView, now: Instant)
         -> [JobAction]
     {
-        guard record.keepers.copies > 0 || inherited.isInherited else { return [] }
-        if header.reign.plan != nil {
+        guard record.recordReplicas.acknowledgedReplicas > 0 || inherited.isInherited else { return [] }
+        if header.termState.plan != nil {
             return inherited.results == nil
                 ? waitForPlan(inherited, now: now) : resumeWork(inherited, now: now)
         }
         guard hasTurn else { return [] }
-        let pinned = header.reign.fingerprint ?? view.commonestFingerprint
-        guard let print = pinned else { return record.enter(.waitingForEngine) }
-        guard view.own.fingerprint == print, view.own.takesRoles else { return [] }
-        phase = .planning(inherited, engine: print)
+        let pinned = header.termState.fingerprint ?? view.commonestFingerprint
+        guard let fingerprint = pinned else { return record.enter(.waitingForEngine) }
+        guard view.localPeer.fingerprint == fingerprint, view.localPeer.canCoordinateAndStore else {
+            return []
+        }
+        phase = .planning(inherited, engine: fingerprint)
         shortage = nil
         let actions = record.change {
-            $0.reign.fingerprint = print
-            $0.reign.phase = .planning
+            $0.termState.fingerprint = fingerprint
+            $0.termState.phase = .planning
         }
         return actions + [
             .plan(
-                job, header.state.run, fingerprint: print, isolated: header.reign.deaths.isolates(.planning))
+                job, header.state.run, fingerprint: fingerprint,
+                isolated: header.termState.deaths.isolates(.planning))
         ]
     }
 
-    /// Every disk with the plan may be gone for good, so the run does not wait for ever; a resume, when one
-    /// of them is back, goes on with all that it holds.
+    /// Waits a limited time for an inherited plan, since every node that stores it may be gone for good. If
+    /// one returns later, a resume continues with what it stores.
     private mutating func waitForPlan(_ old: InheritedState, now: Instant) -> [JobAction] {
         var inherited = old
         let since = inherited.planMissing ?? now
         inherited.planMissing = since
         phase = .accepted(inherited)
-        guard now - since < Self.planFor else {
-            return fail("no live node has the plan; start one that kept the job and resume it")
+        guard now - since < Self.planTimeout else {
+            return fail("no live node has the plan; start a node that stored it, then resume the job")
         }
-        let waitsForMore: [JobPhase] = [.waitingForRoom, .waitingForEngine]
-        guard now - since >= .seconds(3), !waitsForMore.contains(header.reign.phase) else { return [] }
+        let otherWaits: [JobPhase] = [.waitingForRoom, .waitingForEngine]
+        guard now - since >= .seconds(3), !otherWaits.contains(header.termState.phase) else { return [] }
         return record.enter(.waitingForPlan)
     }
 
-    /// Nodes may be at work on an inherited plan: they are heard first.
+    /// Collects reports first, because nodes may already be working on an inherited plan.
     private mutating func resumeWork(_ inherited: InheritedState, now: Instant) -> [JobAction] {
         guard let results = inherited.results else { return [] }
-        let stage = Work.Stage.gathering(until: now + Work.gatherFor)
-        phase = .working(Work(stage, results, inherited, record))
+        let stage = ActiveRun.Stage.gathering(until: now + ActiveRun.reportTimeout)
+        phase = .working(ActiveRun(stage, results, inherited, record))
         return [.pin(job, plan: results.plan.digest, true)]
     }
 
-    /// The plan is ready, and on our disk. `known`: what this node has learnt of its results, if the same
-    /// plan was made in an earlier term: facts stay facts.
+    /// The plan is ready and on disk. `log` has the results of the same plan from an earlier term, which stay
+    /// valid.
     mutating func planned(
         _ new: JobPlan, known log: DoneLog?, run: RunID, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         guard awaits(new, of: run) else { return [] }
         guard new.count > 0 else { return fail("the plan has no tasks") }
         guard new.count <= JobPlan.maxTasks else {
-            return fail("the plan has \(new.count) tasks, above \(JobPlan.maxTasks); take a smaller area")
+            return fail(
+                """
+                the plan has \(new.count) tasks, more than the limit of \(JobPlan.maxTasks); choose a \
+                smaller area
+                """
+            )
         }
-        phase = .working(Work(.sharing, PlanResults(of: new, known: log), phase.inherited, record))
+        phase = .working(ActiveRun(.sharing, PlanResults(of: new, known: log), phase.inherited, record))
         let actions = record.change {
-            $0.reign.plan = new.digest
-            $0.reign.reason = .none
+            $0.termState.plan = new.digest
+            $0.termState.reason = .none
         }
         return actions + [.pin(job, plan: new.digest, true)]
             + work { $0.startWhenShared(&$1, view, now: now) }
     }
 
-    /// This is the plan that was asked of the shell, not one that comes after something else was decided.
+    /// Returns whether this is the requested plan, and not a late answer to an outdated request.
     func awaits(_ plan: JobPlan, of run: RunID) -> Bool {
-        guard case .planning(_, let print) = phase else { return false }
-        return plan.fingerprint == print && run == header.state.run
+        guard case .planning(_, let fingerprint) = phase else { return false }
+        return plan.fingerprint == fingerprint && run == header.state.run
     }
 
-    /// Planning or assembly says how far it is, or what it waits for.
+    /// Records the progress of planning or assembly, or what it waits for.
     mutating func planWaits(_ reason: JobReason, run: RunID) -> [JobAction] {
-        guard isPlanning || header.reign.phase == .assembling, run == header.state.run else { return [] }
-        return record.change { $0.reign.reason = reason.forHeader }
+        guard isPlanning || header.termState.phase == .assembling, run == header.state.run else { return [] }
+        return record.change { $0.termState.reason = reason.forHeader }
     }
 
-    /// The request cannot be planned. Where an earlier run could, its plan still gives what that run gave.
+    /// Handles a planning failure by falling back on the previous run's plan, if there is one.
     mutating func planFailed(_ reason: String, run: RunID) -> [JobAction] {
         guard case .planning(var inherited, _) = phase, run == header.state.run else { return [] }
         guard let former = inherited.formerPlan else { return fail(JobReason(reason)) }
         (inherited.formerPlan, inherited.isInherited) = (nil, true)
         phase = .accepted(inherited)
         return record.change {
-            ($0.reign.plan, $0.reign.fingerprint) = (former.digest, former.fingerprint)
-            $0.reign.phase = .accepted
-        } + [.fetchPlan(job, former.digest, from: record.keepers.ids)]
+            ($0.termState.plan, $0.termState.fingerprint) = (former.digest, former.fingerprint)
+            $0.termState.phase = .accepted
+        } + [.fetchPlan(job, former.digest, from: record.recordReplicas.ids)]
     }
 
     /// The content of an inherited plan arrived.
     mutating func planKnown(
         _ new: JobPlan, known log: DoneLog?, now: Instant
     ) -> [JobAction] {
-        guard plan == nil, new.digest == header.reign.plan else { return [] }
+        guard plan == nil, new.digest == header.termState.plan else { return [] }
         var inherited = phase.inherited
         (inherited.results, inherited.planMissing) = (PlanResults(of: new, known: log), nil)
         switch phase {
@@ -362,31 +370,31 @@ public struct Coordinator: Sendable {
 
     // MARK: Workers and thieves
 
-    /// A worker's heartbeat.
-    mutating func heard(
+    /// Handles a worker's heartbeat.
+    mutating func handleHeartbeat(
         _ beat: Heartbeat, plan digest: Digest, from node: NodeID, _ view: PeerView, now: Instant
     ) -> [JobAction] {
         guard isStored, let plan, digest == plan.digest else { return [] }
         if let flaw = beat.flaw(count: plan.count) { return [.drop(node, reason: flaw)] }
         guard view.isSameStart(node, beat.start) else { return [] }
         if case .ended(let inherited, _) = phase, let results = inherited.results {
-            let reply = results.reply(to: beat, of: node, over: beat.owned, elsewhere: TaskSet())
+            let reply = results.reply(to: beat, of: node, over: beat.claimedTasks, elsewhere: TaskSet())
             return [record.send(.order(.reply(reply)), to: node)]
         }
-        return work { $0.heard(beat, from: node, &$1, view, now: now) }
+        return work { $0.handleHeartbeat(beat, from: node, &$1, view, now: now) }
     }
 
-    /// An idle node asks.
+    /// Handles an idle node's request for work.
     mutating func asked(_ ask: AskForWork, by thief: NodeID, _ view: PeerView, now: Instant) -> [JobAction] {
-        // Not even "nothing" is said under a term that a full disk has not taken yet.
+        // Even a refusal is not sent under a term that is not on disk yet.
         guard isStored else { return [] }
         guard isGranting else {
-            return [record.send(.talk(.nothing(request: ask.request, byVictim: false)), to: thief)]
+            return [record.send(.peer(.nothing(request: ask.request, byVictim: false)), to: thief)]
         }
         return work { $0.asked(ask, by: thief, $1, view, now: now) }
     }
 
-    /// A worker finished a task; `took` is nil when it has but a copy of the blob.
+    /// A worker finished a task. `took` is nil if it only fetched the blob.
     mutating func finished(
         _ result: TaskResult, took: Span?, plan: Digest, from node: NodeID, start: UInt64, sequence: UInt64,
         _ view: PeerView, now: Instant
@@ -406,14 +414,14 @@ public struct Coordinator: Sendable {
 
     // MARK: Results and outputs
 
-    /// Facts from a log: a keeper's, or that of a coordinator who lost the term.
-    mutating func united(
+    /// Merges results from the log of a record replica or a former coordinator.
+    mutating func mergeResults(
         _ results: [TaskResult], plan: Digest, from node: NodeID, _ view: PeerView, now: Instant
     ) -> [JobAction] {
-        work(on: plan) { $0.united(results, from: node, &$1, view, now: now) }
+        work(on: plan) { $0.mergeResults(results, from: node, &$1, view, now: now) }
     }
 
-    /// A keeper, or a coordinator who lost the term, tells which digests it knows.
+    /// Handles the list of result digests that a record replica or a former coordinator knows.
     mutating func knows(
         _ known: TaskSet, checksum: UInt64, plan: Digest, from node: NodeID
     ) -> [JobAction] {
@@ -425,7 +433,7 @@ public struct Coordinator: Sendable {
         }
     }
 
-    /// A node tells all that it holds.
+    /// Handles a node's full list of its stored blobs.
     mutating func holdings(
         _ held: TaskSet, plan: Digest, from node: NodeID, start: UInt64, sequence: UInt64, _ view: PeerView,
         now: Instant
@@ -441,7 +449,7 @@ public struct Coordinator: Sendable {
         return isGathering ? actions + advance(view, now: now) : actions
     }
 
-    /// An attempt to copy a blob to us ended. `sequence` numbers our own blobs.
+    /// Handles the end of an attempt to fetch a blob. `sequence` is the change counter of our `StoredBlobs`.
     mutating func pulled(
         _ task: TaskID, from node: NodeID, _ outcome: PullOutcome, sequence: UInt64, _ view: PeerView,
         now: Instant
@@ -449,7 +457,7 @@ public struct Coordinator: Sendable {
         work { $0.pulled(task, from: node, outcome, sequence: sequence, &$1, view, now: now) }
     }
 
-    /// The shell laid the outputs out.
+    /// The runtime has written the outputs.
     mutating func assembled(_ outputs: Digest, bytes: Int, run: RunID, _ view: PeerView, now: Instant)
         -> [JobAction]
     {
@@ -457,7 +465,7 @@ public struct Coordinator: Sendable {
         return work { $0.assembled(outputs, bytes: bytes, &$1, view, now: now) }
     }
 
-    /// The shell could not.
+    /// The runtime could not write the outputs.
     mutating func assemblyFailed(_ reason: String, run: RunID, now: Instant) -> [JobAction] {
         guard run == header.state.run else { return [] }
         return work { $0.assemblyFailed(reason, &$1, now: now) }
