@@ -1,14 +1,14 @@
-// What is known of results: task → digest. It is a fact and only grows, so two logs always unite; a task with
-// two digests under one fingerprint is a broken engine, and is said loudly (Invariants.md, S6).
+// The result log maps each finished task to the digest of its result. It only grows, so two logs can always
+// be merged. Two digests for one task mean that rendering is not deterministic, which is reported as an error
+// (Invariants.md, S6).
 
 /// One task's result.
 public struct TaskResult: Hashable, Sendable {
-    /// Which task of the plan.
+    /// The task's index in the plan.
     public let task: TaskID
-    /// The blob's digest.
+    /// The digest of the blob that the task produced.
     public let digest: Digest
 
-    /// `task` gave `digest`.
     public init(task: TaskID, digest: Digest) {
         self.task = task
         self.digest = digest
@@ -17,16 +17,16 @@ public struct TaskResult: Hashable, Sendable {
 
 /// The results of one plan, as one node knows them.
 public struct DoneLog: Equatable, Sendable {
-    /// The plan; logs of two plans (two fingerprints) never mix.
+    /// The plan's digest. Logs of different plans are never merged.
     public let plan: Digest
     /// How many tasks the plan has; results beyond it are refused.
     public let count: Int
     /// The tasks with a known result.
     public private(set) var done = TaskSet()
     private var digests: [Digest?]
-    private var sum: UInt64 = 0
+    private var checksumOfAll: UInt64 = 0
 
-    /// What became of a result that was told.
+    /// The outcome of adding a result.
     public enum Outcome: Equatable, Sendable {
         case new
         case known
@@ -56,22 +56,22 @@ public struct DoneLog: Equatable, Sendable {
         }
         digests[result.task.index] = result.digest
         done.insert(result.task)
-        sum &+= Self.word(result)
+        checksumOfAll &+= Self.hash(result)
         return .new
     }
 
-    /// A checksum of the digests of `tasks`: two logs that agree on these tasks have the same.
+    /// Returns a checksum of the digests of `tasks`. It is equal for logs that agree on these tasks.
     public func checksum(of tasks: TaskSet) -> UInt64 {
-        tasks == done ? sum : results(of: tasks).reduce(0) { $0 &+ Self.word($1) }
+        tasks == done ? checksumOfAll : results(of: tasks).reduce(0) { $0 &+ Self.hash($1) }
     }
 
-    private static func word(_ result: TaskResult) -> UInt64 {
+    private static func hash(_ result: TaskResult) -> UInt64 {
         let words = result.digest.words
         let start = scrambled(UInt64(result.task.index))
         return [words.0, words.1, words.2, words.3].reduce(start) { scrambled($0 ^ $1) }
     }
 
-    /// The results of those of `tasks` that are done, in order, at most `limit`.
+    /// Returns up to `limit` results of the finished tasks among `tasks`, in order.
     public func results(of tasks: TaskSet, limit: Int = .max) -> [TaskResult] {
         var results: [TaskResult] = []
         for range in tasks.intersection(done).ranges {
@@ -83,7 +83,7 @@ public struct DoneLog: Equatable, Sendable {
         return results
     }
 
-    /// Adds all that `other` knows; returns what was new and the tasks with two digests.
+    /// Merges the results in `other`, and returns the new ones and those with conflicting digests.
     public mutating func unite(_ other: [TaskResult]) -> (new: [TaskResult], conflicts: [TaskResult]) {
         var (new, conflicts): ([TaskResult], [TaskResult]) = ([], [])
         for result in other {

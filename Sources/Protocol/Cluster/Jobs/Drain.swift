@@ -1,84 +1,85 @@
-// A node that leaves for good takes nothing new, hands its roles on as if its disk were full, and goes when
-// others have promised to keep all that it holds. Only a node that is not leaving promises, and only what is
-// promised after the drain began counts. So of several nodes that leave at once, the one that began last has
-// no promise from the others, and the last holder waits (Members.md, Leaving).
+// Draining decommissions a node: it takes no new work, hands its roles over as if its disk were full, and
+// exits once other nodes have promised to keep replicas of its files. Draining nodes make no promises, and
+// only promises made after the drain began count. So if several nodes drain at once, the last one with the
+// files waits (Members.md, Leaving).
 
-/// What an operator wants of a node.
+/// An operator's command to begin or cancel a drain.
 public enum DrainOrder: Hashable, Sendable {
-    /// Hand everything on and leave. Forced: also when nobody takes it.
+    /// Hand everything over and leave. A forced drain leaves even if no node takes over.
     case begin(forced: Bool)
     /// Stay, and take work again.
     case cancel
 }
 
-/// What keeps a node from leaving.
+/// The responsibilities that a node must hand over before it can leave.
 public struct Duties: Equatable, Sendable {
-    /// Running jobs that it coordinates.
+    /// The number of running jobs that the node coordinates.
     public var coordinated = 0
-    /// Running jobs whose record it keeps.
+    /// The number of running jobs whose record the node replicates.
     public var kept = 0
-    /// Tasks that run here.
+    /// The number of tasks that run on the node.
     public var tasks = 0
     /// Ended jobs whose files too few others have promised to keep, ascending.
     public var held: [JobID] = []
-    /// Those of them that no other node has, or only nodes that cannot promise.
+    /// The jobs in `held` that have no replica on any node that can promise to keep it.
     public var heldAlone: [JobID] = []
-    /// Another node takes roles.
+    /// Whether another node can coordinate jobs.
     public var hasSuccessor = false
-    /// Another node takes files.
-    public var hasHeir = false
+    /// Whether another node can store replicas.
+    public var hasReplicaTarget = false
 
-    /// Nothing is left to hand on.
+    /// Whether nothing is left to hand over.
     public var isEmpty: Bool { coordinated + kept + tasks + held.count == 0 }
 
-    /// Nothing runs here, and no files wait for their copy on a node that stays: a guest may go.
-    public var isIdle: Bool { coordinated + tasks == 0 && (heldAlone.isEmpty || !hasHeir) }
+    /// Whether a guest (compute-only) node may exit: nothing runs here, and no files await replication.
+    public var isIdle: Bool { coordinated + tasks == 0 && (heldAlone.isEmpty || !hasReplicaTarget) }
 
-    /// There is something that no other node could take.
-    public var isBlocked: Bool { coordinated > 0 && !hasSuccessor || !heldAlone.isEmpty && !hasHeir }
+    /// Whether the node has a duty that no other node could take.
+    public var isBlocked: Bool { coordinated > 0 && !hasSuccessor || !heldAlone.isEmpty && !hasReplicaTarget }
 }
 
 /// One attempt of this node to leave.
 public struct Drain: Sendable {
-    static let lookEvery = Span.milliseconds(250)
-    /// So long nothing may be left to do: all have heard by then that nothing more is to come here.
-    static let calm = Span.seconds(2)
-    /// After so long one promise is enough, and a forced drain ends anyway.
+    static let checkInterval = Span.milliseconds(250)
+    /// The node must have no duties for this long, so that all peers have learnt to send it nothing more.
+    static let quietPeriod = Span.seconds(2)
+    /// After this time, one promise for each job is enough, and a forced drain ends regardless.
     static let timeout = Span.seconds(600)
-    /// Questions in one look.
+    /// The maximum number of jobs for which one check requests promises.
     static let maxAsked = 200
     static let askAgain = Span.seconds(1)
-    /// A look takes time for each record. For so many, the pause and the questions double.
+    /// A check visits every record, so its interval and request limit grow by their base value per this many
+    /// records.
     static let manyRecords = 4000
 
-    /// A node's word that it stays and has the files.
+    /// A node's confirmation that it stores the files and is not leaving.
     struct Promise: Hashable, Sendable {
         let node: NodeID
         let start: UInt64
         let files: RunFiles
     }
 
-    /// Tells the answers to this drain from those to an earlier one.
+    /// Distinguishes the answers to this drain from those to an earlier one.
     let number: UInt64
     var since: Instant
     var isForced: Bool
     var promises: [JobID: Set<Promise>] = [:]
     var asked: [JobID: Instant] = [:]
-    var calmSince: Instant?
-    /// Nil: all is handed on, and the node goes.
-    var nextLook: Instant?
+    var quietSince: Instant?
+    /// The time of the next check, or nil once the drain is over.
+    var nextCheck: Instant?
 
-    /// It cannot be called off any more.
-    public var isOver: Bool { nextLook == nil }
+    /// Whether the drain has finished and can no longer be cancelled.
+    public var isOver: Bool { nextCheck == nil }
 }
 
 extension Peer {
-    /// It can promise to keep files.
-    var stays: Bool { standing == .alive && !isDraining && !isLegacy && !isGuest }
+    /// Whether the node can promise to keep files.
+    var canPromiseReplicas: Bool { status == .alive && !isDraining && !isLegacy && !isGuest }
 }
 
 extension NodeJobs {
-    /// An operator's order. A drain that nobody could complete does not begin, unless it is forced.
+    /// Begins or cancels a drain. A drain that could never finish does not begin, unless it is forced.
     public mutating func order(_ order: DrainOrder, now: Instant) -> [JobAction] {
         guard drain?.isOver != true else { return [] }
         switch order {
@@ -91,40 +92,43 @@ extension NodeJobs {
         case .begin(let forced):
             guard forced || !duties(now: now).isBlocked else { return [] }
             let number = scrambled(start ^ UInt64(bitPattern: now.nanoseconds))
-            drain = Drain(number: number, since: now, isForced: forced, nextLook: now)
-            // Nobody else may have heard of a deletion yet.
-            return view.others.filter(\.stays).prefix(OutputCopies.wanted).flatMap {
-                compareBooks(with: $0.id, now: now)
+            drain = Drain(number: number, since: now, isForced: forced, nextCheck: now)
+            // This node may be the only one that knows of a deletion, so it compares job tables first.
+            return view.others.filter(\.canPromiseReplicas).prefix(OutputReplicator.replicationFactor).flatMap
+            {
+                compareJobTables(with: $0.id, now: now)
             }
         }
     }
 
-    /// What this node has to hand on before it can leave.
+    /// Returns what this node has to hand over before it can leave.
     public func duties(now: Instant) -> Duties {
         var duties = Duties()
         let others = view.others
-        duties.hasSuccessor = others.contains(where: \.takesRoles)
-        let takers = others.filter { $0.stays && $0.hasRoom }.map(\.id)
-        duties.hasHeir = !takers.isEmpty
+        duties.hasSuccessor = others.contains(where: \.canCoordinateAndStore)
+        let replicaTargets = others.filter { $0.canPromiseReplicas && $0.hasRoom }.map(\.id)
+        duties.hasReplicaTarget = !replicaTargets.isEmpty
         duties.tasks = worker.load.running
         duties.coordinated = coordinators.values.count { !$0.isOver }
-        for header in watches.keys.compactMap({ book[$0] }) {
+        for header in takeoverMonitors.keys.compactMap({ jobTable[$0] }) {
             if header.term.node == me { duties.coordinated += 1 }
-            if header.reign.keepers.contains(me) { duties.kept += 1 }
+            if header.termState.recordReplicas.contains(me) { duties.kept += 1 }
         }
         for (id, record) in records {
-            guard let header = book[id], let files = header.files else { continue }
-            let holders = heirs(of: header)
-            let isHolder = holds(files, of: id) || header.outputHolders.contains(me)
-            // A former keeper may have the plan that holders of an earlier release never got.
-            var wanted = record.stored == nil ? 0 : min(1, holders.count)
-            if isHolder {
-                let isLate = drain.map { now - $0.since >= Drain.timeout } ?? false
-                wanted = isLate || Set(holders + takers.prefix(2)).count < 2 ? 1 : OutputCopies.wanted
+            guard let header = jobTable[id], let files = header.files else { continue }
+            let otherReplicas = stayingReplicaNodes(of: header)
+            let hasReplica = holds(files, of: id) || header.outputReplicas.contains(me)
+            // A former record replica may have the plan that replica nodes of an earlier release never got.
+            var wanted = record.stored == nil ? 0 : min(1, otherReplicas.count)
+            if hasReplica {
+                let hasTimedOut = drain.map { now - $0.since >= Drain.timeout } ?? false
+                wanted =
+                    hasTimedOut || Set(otherReplicas + replicaTargets.prefix(2)).count < 2
+                    ? 1 : OutputReplicator.replicationFactor
             }
             guard promised(header).count < wanted else { continue }
             duties.held.append(id)
-            if holders.isEmpty { duties.heldAlone.append(id) }
+            if otherReplicas.isEmpty { duties.heldAlone.append(id) }
         }
         duties.held.sort()
         duties.heldAlone.sort()
@@ -133,7 +137,7 @@ extension NodeJobs {
 
     /// Asks for promises, and leaves when nothing is left.
     mutating func advanceDrain(_ now: Instant) -> [JobAction] {
-        guard let due = drain?.nextLook, due <= now else { return [] }
+        guard let due = drain?.nextCheck, due <= now else { return [] }
         let duties = duties(now: now)
         var actions: [JobAction] = []
         var count = 0
@@ -143,38 +147,38 @@ extension NodeJobs {
             count += asked.isEmpty ? 0 : 1
             actions += asked
         }
-        guard var own = drain else { return actions }
-        defer { drain = own }
-        own.calmSince = duties.isEmpty ? own.calmSince ?? now : nil
-        let isDone = own.calmSince.map { now - $0 >= Drain.calm } ?? false
+        guard var updated = drain else { return actions }
+        defer { drain = updated }
+        updated.quietSince = duties.isEmpty ? updated.quietSince ?? now : nil
+        let isDone = updated.quietSince.map { now - $0 >= Drain.quietPeriod } ?? false
         let isHopeless =
             !duties.hasSuccessor || duties.isBlocked && duties.coordinated + duties.tasks == 0
-            || now - own.since >= Drain.timeout
-        guard isDone || own.isForced && isHopeless else {
-            own.nextLook = now + Drain.lookEvery * scale
+            || now - updated.since >= Drain.timeout
+        guard isDone || updated.isForced && isHopeless else {
+            updated.nextCheck = now + Drain.checkInterval * scale
             return actions
         }
-        own.nextLook = nil
+        updated.nextCheck = nil
         return actions + [.drained(isWhole: duties.isEmpty)]
     }
 
-    /// A node that leaves asks whether this one stays with the files.
+    /// Answers a draining node that asks whether this one will keep the files.
     ///
-    /// - Parameter missing: the contents that it lacks itself.
+    /// - Parameter missing: the digests of the request or plan that the draining node lacks too.
     mutating func promise(
         _ name: Digest, missing: [Digest], drain number: UInt64, _ header: JobHeader, to peer: NodeID
     ) -> [JobAction] {
-        guard drain == nil, !view.own.isGuest, let files = header.files, files.name == name,
+        guard drain == nil, !view.localPeer.isGuest, let files = header.files, files.name == name,
             holds(files, of: header.id)
         else { return [] }
         guard missingContents(files, of: header.id)?.allSatisfy(missing.contains) == true else {
-            contentCopies.want(header.id)
+            contentReplicator.want(header.id)
             return []
         }
-        return [.send(message(header, .talk(.staying(name, drain: number))), to: peer)]
+        return [.send(message(header, .peer(.staying(name, drain: number))), to: peer)]
     }
 
-    /// Another node stays with the files.
+    /// Records another node's promise to keep the files.
     mutating func promised(_ name: Digest, drain number: UInt64, _ header: JobHeader, by peer: NodeID) {
         guard drain?.number == number, let files = header.files, files.name == name,
             let start = view[peer]?.start
@@ -182,39 +186,41 @@ extension NodeJobs {
         drain?.promises[header.id, default: []].insert(Drain.Promise(node: peer, start: start, files: files))
     }
 
-    /// The other holders that can promise.
-    private func heirs(of header: JobHeader) -> [NodeID] {
-        header.outputHolders.filter { $0 != me && view[$0]?.stays == true }
+    /// The other replica nodes that can promise.
+    private func stayingReplicaNodes(of header: JobHeader) -> [NodeID] {
+        header.outputReplicas.filter { $0 != me && view[$0]?.canPromiseReplicas == true }
     }
 
-    /// Those whose promise still holds.
+    /// Returns the nodes whose promise is still valid.
     private func promised(_ header: JobHeader) -> [NodeID] {
-        if fault.is.leaversCountOnLeavers, drain != nil {
-            let isElsewhere = header.outputHolders.contains { $0 != me && view.isAlive($0) }
-            return isElsewhere ? header.outputHolders : []
+        if fault.isInjected.leaversCountOnLeavers, drain != nil {
+            let isElsewhere = header.outputReplicas.contains { $0 != me && view.isAlive($0) }
+            return isElsewhere ? header.outputReplicas : []
         }
         let promises = drain?.promises[header.id] ?? []
-        return heirs(of: header).filter { node in
+        return stayingReplicaNodes(of: header).filter { node in
             promises.contains { $0.node == node && $0.start == view[node]?.start && $0.files == header.files }
         }
     }
 
     private mutating func askForPromises(_ id: JobID, _ now: Instant) -> [JobAction] {
-        guard let number = drain?.number, let header = book[id], let files = header.files,
+        guard let number = drain?.number, let header = jobTable[id], let files = header.files,
             drain?.asked[id].map({ now - $0 >= Drain.askAgain }) ?? true
         else { return [] }
         guard let missing = missingContents(files, of: id) else {
-            contentCopies.want(id)
+            contentReplicator.want(id)
             return []
         }
-        // Holders that this node was not among have died: it is the one to copy from.
-        guard header.outputHolders.contains(where: view.mayAnswer) else { return nameOurselves(header, now) }
-        let given = promised(header)
-        let question = message(header, .talk(.leaving(files.name, missing: missing, drain: number)))
-        let questions = heirs(of: header).filter { !given.contains($0) }.map {
-            JobAction.send(question, to: $0)
+        // All listed replica nodes have died, so this node lists itself as the source for new replicas.
+        guard header.outputReplicas.contains(where: view.isAliveOrSuspect) else {
+            return listAsReplicaNode(header, now)
         }
-        if !questions.isEmpty { drain?.asked[id] = now }
-        return questions
+        let promisedBy = promised(header)
+        let request = message(header, .peer(.leaving(files.name, missing: missing, drain: number)))
+        let requests = stayingReplicaNodes(of: header).filter { !promisedBy.contains($0) }.map {
+            JobAction.send(request, to: $0)
+        }
+        if !requests.isEmpty { drain?.asked[id] = now }
+        return requests
     }
 }

@@ -1,40 +1,44 @@
-/// What a node's process offers to jobs; part of its signed record, so that every node knows it of every
-/// other.
+/// A node's rendering engine, capacity and protocol features. They are part of its signed membership record,
+/// so every node knows them of every other.
 public struct EngineState: Hashable, Sendable {
-    /// Library versions and the self-test's digest in one (Jobs.md, The engine fingerprint).
+    /// A hash of the library versions and the self-test's output (Jobs.md, The engine fingerprint).
     public var fingerprint: Digest
-    /// Tasks that it runs at a time.
+    /// The number of tasks that the node runs at a time.
     public var slots: Int
-    /// Bytes that a task may need.
+    /// The maximum memory for a task, in bytes.
     public var memory: Int
-    /// Its disks have room.
+    /// Whether the node has enough free disk space.
     public var hasRoom: Bool
-    /// It leaves for good. The node's protocol says this, not its shell.
+    /// Whether the node is being decommissioned. The protocol sets this, not the runtime.
     public var isDraining = false
-    /// It runs release 0.3.0 or an earlier one, which keeps no plan with the outputs that it copies, promises
-    /// nothing to a node that leaves, and knows sheets by their ids.
+    /// Whether the node runs release 0.3.0 or earlier, which replicates outputs without their plan, does not
+    /// confirm replicas to draining nodes, and recognises the parts of a tiled mosaic by their job ids.
     public var isLegacy = false
-    /// It may vanish at any time, so it only renders while another node is there (Members.md, Guests).
+    /// Whether the node is a guest: it may vanish, so it only renders while a regular node is present
+    /// (Members.md, Guests).
     public var isGuest = false
-    /// False: it runs a release that takes guests for ordinary nodes.
+    /// This is false for releases that treat guests as regular nodes.
     public var knowsGuests = true
-    /// False: it runs release 0.4.0 or an earlier one, which forgets old jobs and checks no copies.
+    /// This is false for releases up to 0.4.0, which forget old jobs and do not verify replicas.
     public var keepsJobs = true
-    /// Is false for releases up to 0.5.0, which expect all files of a job on one node, and cannot read
+    /// This is false for releases up to 0.5.0, which expect all files of a job on one node, and cannot read
     /// compact plans.
     public var supportsPartitions = true
     /// The approximate free space for outputs, or `.max` if it is unknown.
     public var freeBytes = Int.max
-    /// Hashes of the folders whose scenes it shares; nil: unknown, or more than `maxSceneRoots`.
+    /// Hashes of the folders whose scenes the node shares, or nil if they are unknown or exceed
+    /// `maxSceneRoots`.
     public var sceneRoots: [UInt32]?
+    /// The fingerprint of the Python environment in which it runs users' functions, or nil if it runs none.
+    public var python: UInt64?
 
     /// A node's memory limit is this much more than `memory`: the program itself, and its smallest cache.
     public static let baseMemory = 128 << 20
 
-    /// The most of these folders that a record names.
+    /// The maximum number of entries in `sceneRoots`.
     public static let maxSceneRoots = 16
 
-    /// False: it takes no new role and claims nothing.
+    /// Whether the node accepts new roles and tasks.
     public var takesWork: Bool { hasRoom && !isDraining }
 
     public init(fingerprint: Digest, slots: Int, memory: Int = .max, hasRoom: Bool = true) {

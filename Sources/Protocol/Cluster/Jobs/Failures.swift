@@ -1,15 +1,16 @@
-// What to do with a task that did not work out. An input that cannot be reached is waited for; any other
-// error is tried on other nodes, and when three of them (or all that live) agree, and with them those that
-// hold the inputs on their own disks, the task is poison and the job ends partial (Stealing.md, Failures).
+// This file decides how failed tasks are retried. An unreachable input is retried with backoff; any other
+// error is retried on other nodes. Once three nodes (or all live ones) have failed, including the providers
+// of the inputs, the task is given up as poison and the job ends partial (Stealing.md, Failures).
 
 /// Why a task gave no result.
 public enum FailureKind: Hashable, Sendable {
-    /// Unreachable, 429, 5xx, the owner of the file is gone.
+    /// An input is unavailable: its server is unreachable or answers 429 or 5xx, or its provider node is
+    /// gone.
     case input(reason: JobReason)
     /// Any other error, a crash of its child process included.
     case error(reason: JobReason)
 
-    /// Of either kind.
+    /// The reason for the failure.
     public var reason: JobReason {
         switch self {
         case .input(let reason), .error(let reason): reason
@@ -25,13 +26,12 @@ public struct FailedAttempt: Hashable, Sendable {
     public let node: NodeID
     public let reason: JobReason
 
-    /// The attempt of `node` at `task`.
     public init(number: Int, task: TaskID, node: NodeID, reason: JobReason) {
         (self.number, self.task, self.node, self.reason) = (number, task, node, reason)
     }
 }
 
-/// 1, 2, 4 … 60 s between attempts, for 15 minutes in all.
+/// An exponential backoff of 1, 2, 4 … 60 s between attempts, for 15 minutes in all.
 public struct BackOff: Equatable, Sendable {
     static let shortest = Span.seconds(1)
     static let longest = Span.seconds(60)
@@ -40,16 +40,16 @@ public struct BackOff: Equatable, Sendable {
 
     private var began: Instant
     private var pause = BackOff.shortest
-    /// When to try again.
+    /// The time of the next attempt.
     public private(set) var until: Instant
 
-    /// The first failure.
+    /// Starts the backoff at the first failure.
     init(now: Instant) {
         began = now
         until = now + Self.shortest
     }
 
-    /// Another failure. False: the patience is over. A repetition of the same failure changes nothing.
+    /// Records another failure, and returns false after the timeout. Duplicate reports change nothing.
     mutating func failedAgain(now: Instant) -> Bool {
         guard now >= until else { return true }
         pause = min(pause * 2, Self.longest)
@@ -57,47 +57,48 @@ public struct BackOff: Equatable, Sendable {
         return now - began < Self.timeout
     }
 
-    /// Our own stall is no time spent waiting.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
         began = began + length
         until = until + length
     }
 }
 
-/// The failed attempts at the tasks of one run, at the coordinator. Two are equal when they decide alike:
-/// attempts are kept for people only.
+/// The failed attempts at the tasks of one run, at the coordinator. Equality ignores `attempts`, which is
+/// only for display.
 public struct Failures: Equatable, Sendable {
-    static let enough = 3
+    /// A task is given up after it has failed on this many nodes.
+    static let nodesBeforeGivingUp = 3
     static let crashesBeforeIsolation = 2
-    /// Bytes of a reason: two of them fit into a job's note.
+    /// The maximum bytes of a reason, chosen so that two fit into a job's note.
     static let reasonLimit = 480
-    /// Failed attempts that are remembered for people.
+    /// The number of failed attempts that are kept for display.
     static let attemptLimit = 64
 
-    /// What follows from a failure.
+    /// What happens to a task after a failure.
     public enum Outcome: Equatable, Sendable {
-        /// Try it on another node.
+        /// The task is retried on another node.
         case elsewhere
-        /// Wait for the input.
+        /// The task waits for its input.
         case wait
-        /// Give it up.
+        /// The task is given up.
         case poison
     }
 
-    private struct Trouble: Equatable, Sendable {
+    private struct History: Equatable, Sendable {
         var nodes: [NodeID] = []
         var crashes: [NodeID: Set<UInt64>] = [:]
         var waiting: BackOff?
         var reason = JobReason.none
     }
 
-    private var troubles: [TaskID: Trouble] = [:]
+    private var histories: [TaskID: History] = [:]
     private var avoided: [NodeID: TaskSet] = [:]
-    /// Tasks given up.
+    /// The tasks that were given up.
     public private(set) var poison = TaskSet()
-    /// Tasks whose input is waited for.
+    /// The tasks that wait for an unavailable input.
     public private(set) var waiting = TaskSet()
-    /// Tasks whose input is tried again: nobody knows yet whether it is back.
+    /// The tasks that are being retried to find out whether their input is available again.
     public private(set) var retried = TaskSet()
     /// The latest attempts that failed, whatever came of their tasks.
     public private(set) var attempts: [FailedAttempt] = []
@@ -105,27 +106,27 @@ public struct Failures: Equatable, Sendable {
     init() {}
 
     public static func == (one: Failures, other: Failures) -> Bool {
-        one.troubles == other.troubles && one.avoided == other.avoided && one.poison == other.poison
+        one.histories == other.histories && one.avoided == other.avoided && one.poison == other.poison
             && one.waiting == other.waiting && one.retried == other.retried
     }
 
-    /// Tasks about which something is remembered.
-    public var count: Int { troubles.count }
+    /// The number of tasks with a failure history.
+    public var count: Int { histories.count }
 
-    /// Tasks that `node` has tried in vain.
+    /// Returns the tasks that have failed on `node`.
     func avoided(by node: NodeID) -> TaskSet { avoided[node] ?? TaskSet() }
 
-    /// True: run it in a child process, its process died with it twice.
+    /// Returns whether a task must run in a child process, because it crashed a node twice.
     public func needsIsolation(_ task: TaskID) -> Bool {
-        let crashes = troubles[task]?.crashes.values.reduce(0) { $0 + $1.count } ?? 0
+        let crashes = histories[task]?.crashes.values.reduce(0) { $0 + $1.count } ?? 0
         return crashes >= Self.crashesBeforeIsolation
     }
 
     /// Why a poison task was given up, or why its input is waited for.
-    public func reason(_ task: TaskID) -> JobReason { troubles[task]?.reason ?? .none }
+    public func reason(_ task: TaskID) -> JobReason { histories[task]?.reason ?? .none }
 
-    /// How many of a plan's tasks were given up, and why. A file that cannot be read is told once, though
-    /// each task fails at another place of it.
+    /// Summarises how many tasks were given up, and why. An unreadable file is mentioned once, although each
+    /// task fails at a different offset in it.
     func note(ofTasks count: Int) -> JobReason {
         var seen: Set<[String]> = []
         let reasons = poison.tasks.map { reason($0) }.filter { !$0.isEmpty && seen.insert($0.cause).inserted }
@@ -137,37 +138,37 @@ public struct Failures: Equatable, Sendable {
             tally: JobReason.Tally(poison.count, of: count))
     }
 
-    /// When an input is tried again.
-    public var nextDeadline: Instant? { waiting.tasks.compactMap { troubles[$0]?.waiting?.until }.min() }
+    /// The time of the next retry of an unavailable input.
+    public var nextDeadline: Instant? { waiting.tasks.compactMap { histories[$0]?.waiting?.until }.min() }
 
-    /// `node` reports a failure. `live` are the nodes that may still try it, `holders` those of them with
-    /// inputs of the job on their disks: what others may not read, these can.
+    /// Records a failure on `node`. `live` are the nodes that may still try the task. `providers` are those
+    /// among them that provide inputs, and so may be able to read what others cannot.
     mutating func failed(
-        _ task: TaskID, on node: NodeID, _ kind: FailureKind, live: [NodeID], holders: [NodeID] = [],
+        _ task: TaskID, on node: NodeID, _ kind: FailureKind, live: [NodeID], providers: [NodeID] = [],
         now: Instant
     ) -> Outcome {
-        var trouble = troubles[task] ?? Trouble()
-        defer { troubles[task] = trouble }
+        var history = histories[task] ?? History()
+        defer { histories[task] = history }
         retried.remove(task)
         note(task, node, kind)
         switch kind {
         case .input(let reason):
-            trouble.reason = reason.cut(toBytes: Self.reasonLimit)
-            let goesOn = trouble.waiting?.failedAgain(now: now) ?? true
-            trouble.waiting = trouble.waiting ?? BackOff(now: now)
+            history.reason = reason.cut(toBytes: Self.reasonLimit)
+            let keepsWaiting = history.waiting?.failedAgain(now: now) ?? true
+            history.waiting = history.waiting ?? BackOff(now: now)
             waiting.insert(task)
-            guard goesOn else {
-                give(up: task)
+            guard keepsWaiting else {
+                giveUp(task)
                 return .poison
             }
             return .wait
         case .error(let reason):
-            trouble.reason = reason.cut(toBytes: Self.reasonLimit)
-            let isNews = trouble.nodes.count < Self.enough || holders.contains(node)
-            if isNews, !trouble.nodes.contains(node) { trouble.nodes.append(node) }
+            history.reason = reason.cut(toBytes: Self.reasonLimit)
+            let shouldRecordNode = history.nodes.count < Self.nodesBeforeGivingUp || providers.contains(node)
+            if shouldRecordNode, !history.nodes.contains(node) { history.nodes.append(node) }
             avoided[node, default: TaskSet()].insert(task)
-            guard isHopeless(trouble, live, holders) else { return .elsewhere }
-            give(up: task)
+            guard isHopeless(history, live, providers) else { return .elsewhere }
+            giveUp(task)
             return .poison
         }
     }
@@ -180,57 +181,58 @@ public struct Failures: Equatable, Sendable {
         if attempts.count > Self.attemptLimit { attempts.removeFirst() }
     }
 
-    /// A process died while it ran the task; told apart by the start id, so that a doubled message counts
-    /// once.
+    /// Records that a process died while it ran the task. `start` identifies the process, so that a
+    /// duplicated message counts once.
     mutating func crashed(_ task: TaskID, on node: NodeID, start: UInt64) {
-        troubles[task, default: Trouble()].crashes[node, default: []].insert(start)
+        histories[task, default: History()].crashes[node, default: []].insert(start)
     }
 
-    /// A blob did not match its digest there: recompute it elsewhere.
+    /// Keeps a task away from `node`, where its blob did not match its digest.
     mutating func avoid(_ task: TaskID, on node: NodeID) { avoided[node, default: TaskSet()].insert(task) }
 
-    /// Its result came after all. If it waited for its input, the other inputs may be back, too.
+    /// Records that a task succeeded after all. If it waited for its input, other inputs may be back too.
     mutating func succeeded(_ task: TaskID) {
-        guard let trouble = troubles[task] else { return }
-        if trouble.waiting != nil { retried = TaskSet() }
-        for node in trouble.nodes { avoided[node]?.remove(task) }
-        troubles[task] = nil
+        guard let history = histories[task] else { return }
+        if history.waiting != nil { retried = TaskSet() }
+        for node in history.nodes { avoided[node]?.remove(task) }
+        histories[task] = nil
         waiting.remove(task)
         poison.remove(task)
     }
 
-    /// Tasks whose input is tried again now, and tasks that nobody alive is left to try.
-    mutating func advance(live: [NodeID], holders: [NodeID] = [], now: Instant) -> (
+    /// Returns the tasks that are due for a retry, and those that no live node is left to try.
+    mutating func advance(live: [NodeID], providers: [NodeID] = [], now: Instant) -> (
         retry: TaskSet, poisoned: TaskSet
     ) {
         var (retry, poisoned) = (TaskSet(), TaskSet())
         for task in waiting.tasks {
-            guard let wait = troubles[task]?.waiting, wait.until <= now else { continue }
+            guard let wait = histories[task]?.waiting, wait.until <= now else { continue }
             waiting.remove(task)
             retry.insert(task)
         }
         retried.formUnion(retry)
-        for (task, trouble) in troubles.sorted(by: { $0.key < $1.key }) {
-            guard !poison.contains(task), !trouble.nodes.isEmpty, isHopeless(trouble, live, holders) else {
+        for (task, history) in histories.sorted(by: { $0.key < $1.key }) {
+            guard !poison.contains(task), !history.nodes.isEmpty, isHopeless(history, live, providers) else {
                 continue
             }
-            give(up: task)
+            giveUp(task)
             poisoned.insert(task)
         }
         return (retry, poisoned)
     }
 
-    /// Our own stall is no time spent waiting.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
-        for task in waiting.tasks { troubles[task]?.waiting?.stalled(length) }
+        for task in waiting.tasks { histories[task]?.waiting?.stalled(length) }
     }
 
-    private func isHopeless(_ trouble: Trouble, _ live: [NodeID], _ holders: [NodeID]) -> Bool {
-        let haveSeveral = trouble.nodes.count >= Self.enough && holders.allSatisfy(trouble.nodes.contains)
-        return haveSeveral || (!live.isEmpty && live.allSatisfy(trouble.nodes.contains))
+    private func isHopeless(_ history: History, _ live: [NodeID], _ providers: [NodeID]) -> Bool {
+        let haveEnoughFailed =
+            history.nodes.count >= Self.nodesBeforeGivingUp && providers.allSatisfy(history.nodes.contains)
+        return haveEnoughFailed || (!live.isEmpty && live.allSatisfy(history.nodes.contains))
     }
 
-    private mutating func give(up task: TaskID) {
+    private mutating func giveUp(_ task: TaskID) {
         poison.insert(task)
         waiting.remove(task)
         retried.remove(task)
@@ -238,16 +240,17 @@ public struct Failures: Equatable, Sendable {
 }
 
 extension Failures {
-    /// Where its tables contradict each other; nil: nowhere.
+    /// Describes an internal inconsistency, if any.
     var flaw: String? {
         if !poison.intersection(waiting.union(retried)).isEmpty {
             return "a task was given up and is waited for"
         }
-        for (task, trouble) in troubles {
-            if trouble.nodes.contains(where: { avoided[$0]?.contains(task) != true }) {
+        for (task, history) in histories {
+            if history.nodes.contains(where: { avoided[$0]?.contains(task) != true }) {
                 return "task \(task) failed on a node that does not avoid it"
             }
         }
-        return waiting.tasks.allSatisfy { troubles[$0]?.waiting != nil } ? nil : "a task waits without an end"
+        return waiting.tasks.allSatisfy { histories[$0]?.waiting != nil }
+            ? nil : "a task waits without an end"
     }
 }

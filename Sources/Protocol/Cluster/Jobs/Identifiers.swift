@@ -1,6 +1,7 @@
-// The names of things: which job, which task of its plan, which run, and the digest of any content.
+// This file defines the identifiers of jobs, tasks and runs, and the digest that identifies content.
 
-/// Which job: 128 bits chosen by the client, so that a retry is the same job (Jobs.md, Accepting a job).
+/// Identifies a job by 128 bits. The client chooses them, so a retry is idempotent (Jobs.md, Accepting a
+/// job).
 public struct JobID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The first eight bytes, big endian.
     public let high: UInt64
@@ -13,35 +14,32 @@ public struct JobID: Hashable, Comparable, Sendable, CustomStringConvertible {
         self.low = low
     }
 
-    /// Byte order.
+    /// Compares the bytes lexicographically.
     public static func < (a: JobID, b: JobID) -> Bool { (a.high, a.low) < (b.high, b.low) }
 
     /// Thirty-two hexadecimal digits.
     public var description: String { hexadecimal(high) + hexadecimal(low) }
 }
 
-/// Which task of a plan: its position in the plan's order (Stealing.md). The plan maps it to the task's
-/// key.
+/// Identifies a task by its position in the plan, which maps it to the task's key (Stealing.md).
 public struct TaskID: Hashable, Comparable, Sendable, CustomStringConvertible {
-    /// Zero-based position along the curve.
+    /// The zero-based position in the plan.
     public let index: Int
 
-    /// The task at `index`.
     public init(_ index: Int) { self.index = index }
 
-    /// Order along the curve.
+    /// Orders tasks as the plan does.
     public static func < (a: TaskID, b: TaskID) -> Bool { a.index < b.index }
 
     /// `#` and the position.
     public var description: String { "#\(index)" }
 }
 
-/// Which attempt at a job: 1 at first, one more with each resume (Jobs.md, Runs and their state).
+/// Numbers the attempts at a job: 1 at first, and one more with each resume (Jobs.md, Runs and their state).
 public struct RunID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// Counts from 1.
     public let number: UInt32
 
-    /// Run `number`.
     public init(_ number: UInt32) { self.number = number }
 
     /// The run of a new job.
@@ -57,18 +55,17 @@ public struct RunID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var description: String { "run \(number)" }
 }
 
-/// The name of any content by its bytes: BLAKE2b-256, computed by the shell. Also a task's key (Jobs.md).
+/// A BLAKE2b-256 hash, computed by the runtime, that identifies content or a task (Jobs.md).
 public struct Digest: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The 32 bytes as four words, big endian.
     public let words: (UInt64, UInt64, UInt64, UInt64)
 
-    /// The digest of these four words.
     public init(_ a: UInt64, _ b: UInt64, _ c: UInt64, _ d: UInt64) { words = (a, b, c, d) }
 
     /// Same bytes.
     public static func == (a: Digest, b: Digest) -> Bool { a.words == b.words }
 
-    /// Byte order.
+    /// Compares the bytes lexicographically.
     public static func < (a: Digest, b: Digest) -> Bool { a.words < b.words }
 
     /// Hashes the bytes.
@@ -83,7 +80,7 @@ public struct Digest: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var description: String { hexadecimal(words.0) + "…" }
 }
 
-/// Sixteen digits.
+/// Formats a number as sixteen hexadecimal digits.
 func hexadecimal(_ x: UInt64) -> String {
     let digits = String(x, radix: 16)
     return String(repeating: "0", count: 16 - digits.count) + digits

@@ -1,4 +1,5 @@
-/// What a run begins with: what earlier terms and runs of the job left to it (Jobs.md, Runs and their state).
+/// The plan, results and speed measurements that a run of a job inherits from earlier runs and coordinators
+/// (Jobs.md, Runs and their state).
 struct InheritedState: Sendable {
     /// The plan of an earlier run.
     struct FormerPlan: Sendable {
@@ -6,20 +7,20 @@ struct InheritedState: Sendable {
         let fingerprint: Digest?
     }
 
-    /// Another coordinator, or an earlier run, had the plan before: nodes may be at work on it.
+    /// Whether an earlier coordinator or run used the plan, so that nodes may still be working on it.
     var isInherited = false
-    /// The results so far, when the plan stays and its content is here.
+    /// The results so far, if the plan is kept and available on this node.
     var results: PlanResults?
     var speeds = Speeds()
-    /// The plan of the partial run before this one, in case its sources give no new one.
+    /// The plan of the previous, partial run, as a fallback if planning fails.
     var formerPlan: FormerPlan?
-    /// Since when the content of an inherited plan is looked for.
+    /// The time since which this node has been waiting for an inherited plan.
     var planMissing: Instant?
 }
 
 extension InheritedState {
-    /// What `work` leaves.
-    init(of work: Work) {
+    /// Takes the results and speeds of `work`.
+    init(of work: ActiveRun) {
         self.init(isInherited: true, results: work.results, speeds: work.scheduler.speeds)
     }
 }

@@ -4,13 +4,16 @@ public struct InputGroup: Sendable {
     public let provider: NodeID
     /// Includes the provider.
     public let readers: Set<NodeID>
-    /// The bytes that all tasks before each index read from these files.
+    /// For each task index, the total bytes that all earlier tasks read from these files.
     private let bytesBefore: [Int]
 
     /// - Parameter bytes: what each task of the plan reads from these files.
     public init(provider: NodeID, readers: some Sequence<NodeID>, bytes: [Int]) {
         (self.provider, self.readers) = (provider, Set(readers).union([provider]))
-        bytesBefore = bytes.reduce(into: [0]) { $0.append($0[$0.count - 1] + min(max(0, $1), 1 << 42)) }
+        // Each size is clamped to 4 TiB, so that the sums cannot overflow.
+        bytesBefore = bytes.reduce(into: [0]) { sums, size in
+            sums.append(sums[sums.count - 1] + min(max(0, size), 1 << 42))
+        }
     }
 
     func bytes(_ tasks: TaskSet) -> Int {

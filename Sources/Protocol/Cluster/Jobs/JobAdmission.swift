@@ -1,15 +1,15 @@
-// Each job at work has its nodes talk: claims, thefts, copies, a header that changes. Hundreds at a time
-// would slow all of them down, so a node begins a few of each owner, in the order in which they came. The
-// others wait in the book (Jobs.md, Overload).
+// Admission control limits how many jobs a node coordinates at once, because the messages of hundreds of jobs
+// would slow all of them down. A node starts a few jobs per user, in order of arrival, and the others wait
+// (Jobs.md, Overload).
 
 extension NodeJobs {
-    /// Jobs of one owner that a node has at work at a time, as long as they are enough for all slots.
-    static let fewJobs = 8
-    /// The same when their tasks are too few for that.
+    /// The limit of active jobs per user, as long as their tasks fill the cluster's slots.
+    static let maxJobsPerUser = 8
+    /// The limit of active jobs in total. A user's first job is exempt.
     static let maxJobs = 64
 
-    /// Lets the next jobs begin.
-    mutating func giveTurns(_ now: Instant) -> [JobAction] {
+    /// Starts waiting jobs as far as the limits allow.
+    mutating func admitWaitingJobs(_ now: Instant) -> [JobAction] {
         let waiting = coordinators.filter { $0.value.waitsForTurn }
         guard !waiting.isEmpty else { return [] }
         var (jobs, tasks, owners) = (0, 0, [String: Int]())
@@ -20,14 +20,18 @@ extension NodeJobs {
         }
         let slots = view.peers.reduce(0) { $0 + (view.isAlive($1.id) ? $1.slots : 0) }
         var actions: [JobAction] = []
-        var counted = owners
-        let line = waiting.sorted { ($0.value.since, $0.key) < ($1.value.since, $1.key) }.map { id, waiter in
+        var jobsPerOwner = owners
+        // Jobs are admitted by how many jobs of the same owner precede them, and then in order of arrival.
+        let queue = waiting.sorted { ($0.value.since, $0.key) < ($1.value.since, $1.key) }.map { id, waiter in
             let owner = waiter.header.owner
-            defer { counted[owner, default: 0] += 1 }
-            return (id: id, ahead: counted[owner] ?? 0)
+            defer { jobsPerOwner[owner, default: 0] += 1 }
+            return (id: id, jobsAhead: jobsPerOwner[owner] ?? 0)
         }
-        for (id, ahead) in line.sorted(by: { $0.ahead < $1.ahead }) {
-            guard ahead == 0 || jobs < Self.maxJobs && (ahead < Self.fewJobs || tasks < 2 * slots) else {
+        for (id, jobsAhead) in queue.sorted(by: { $0.jobsAhead < $1.jobsAhead }) {
+            guard
+                jobsAhead == 0
+                    || jobs < Self.maxJobs && (jobsAhead < Self.maxJobsPerUser || tasks < 2 * slots)
+            else {
                 break
             }
             jobs += 1
@@ -40,26 +44,26 @@ extension NodeJobs {
 }
 
 extension Coordinator {
-    /// Its record is safe, and nothing but other jobs keeps it from being planned.
+    /// Whether the job is stored safely and waits only for admission.
     var waitsForTurn: Bool {
         guard case .accepted = phase, !hasTurn else { return false }
-        return header.reign.plan == nil && record.keepers.copies > 0
+        return header.termState.plan == nil && record.recordReplicas.acknowledgedReplicas > 0
     }
 
-    /// It plans, or has its tasks done. A job that waits for something else does not count.
+    /// Whether the job is being planned or computed, and is not blocked.
     var isAtWork: Bool {
-        switch header.reign.phase {
+        switch header.termState.phase {
         case .waitingForRoom, .waitingForInput, .waitingForEngine, .waitingForPlan, .ended: return false
         case .accepted, .planning, .running, .assembling: break
         }
         switch phase {
         case .storing, .ended: return false
         case .accepted: return hasTurn
-        case .planning: return !header.reign.reason.hinders
+        case .planning: return !header.termState.reason.blocksWork
         case .working(let work): return work.stage != .sheets
         }
     }
 
-    /// Tasks that have to be done; one while the plan is not known.
+    /// The number of unfinished tasks, or 1 while the plan is unknown.
     var openTasks: Int { claims?.open.count ?? 1 }
 }

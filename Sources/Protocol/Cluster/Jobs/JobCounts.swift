@@ -1,4 +1,4 @@
-/// How the jobs of a book stand, counted as they change: a look at it costs the same for any number of jobs.
+/// Counts the jobs of a job table by state. The counts are updated incrementally, so reading them is cheap.
 public struct JobCounts: Equatable, Sendable {
     /// Jobs by their state, without deleted ones.
     public private(set) var running = 0
@@ -6,51 +6,54 @@ public struct JobCounts: Equatable, Sendable {
     public private(set) var partial = 0
     public private(set) var failed = 0
     public private(set) var cancelled = 0
-    /// Running jobs by what they wait for: `turn`, `room`, `memory`, `input`, `engine` or `plan`.
+    /// Running jobs by what they wait for: `turn` (admission or slots), `room` (disk space), `memory`,
+    /// `input`, `engine` or `plan`.
     public private(set) var waiting: [String: Int] = [:]
-    /// Ended jobs with outputs, by the nodes that hold these.
-    private var holders: [[NodeID]: Int] = [:]
+    /// The number of ended jobs with outputs, by their list of replica nodes.
+    public private(set) var jobsByReplicaNodes: [[NodeID]: Int] = [:]
 
-    /// Counts a header, or with -1 takes it out again.
+    /// Adds a header to the counts if `change` is 1, and removes it if `change` is -1.
     mutating func add(_ header: JobHeader, _ change: Int) {
         guard !header.isDeleted else { return }
         guard !header.isLive else {
             running += change
-            if let cause = Self.wait(of: header.reign) { waiting[cause, default: 0] += change }
+            if let cause = Self.wait(of: header.termState) { waiting[cause, default: 0] += change }
             return
         }
-        switch header.state.manifest {
+        switch header.state.outcome {
         case .complete: complete += header.sheet?.isPartition == true ? 0 : change
         case .partial(_, .some): partial += change
         case .partial: failed += change
         case .cancelled, .running: cancelled += change
         }
-        guard header.state.manifest.outputs != nil else { return }
-        let count = holders[header.outputHolders, default: 0] + change
-        holders[header.outputHolders] = count == 0 ? nil : count
+        guard header.state.outcome.outputs != nil else { return }
+        let count = jobsByReplicaNodes[header.outputReplicas, default: 0] + change
+        jobsByReplicaNodes[header.outputReplicas] = count == 0 ? nil : count
     }
 
     private static let causes: [JobReason.Code: String] = [
         .noMemory: "memory", .waitingForMemory: "memory", .waitingForRead: "input", .waitingForTurn: "turn",
     ]
 
-    private static func wait(of reign: Reign) -> String? {
-        if let cause = causes[reign.reason.code] { return cause }
-        return switch reign.phase {
+    private static func wait(of termState: TermState) -> String? {
+        if let cause = causes[termState.reason.code] { return cause }
+        return switch termState.phase {
         case .accepted: "turn"
         case .waitingForRoom: "room"
         case .waitingForInput: "input"
         case .waitingForEngine: "engine"
         case .waitingForPlan: "plan"
-        case .planning: reign.reason.code.isWait ? "input" : nil
+        case .planning: termState.reason.code.isWait ? "input" : nil
         case .running, .assembling, .ended: nil
         }
     }
 
-    /// How many mosaics have no copy, one copy, and more on nodes that may answer. Each sheet counts.
-    public func mosaicsByCopies(in view: PeerView) -> [Int] {
+    /// Counts the mosaics with zero, one and more replicas on live or suspect nodes. Each sheet counts.
+    public func mosaicsByReplicaCount(in view: PeerView) -> [Int] {
         var counts = [0, 0, 0]
-        for (nodes, count) in holders { counts[min(2, nodes.count(where: view.mayAnswer))] += count }
+        for (nodes, count) in jobsByReplicaNodes {
+            counts[min(2, nodes.count(where: view.isAliveOrSuspect))] += count
+        }
         return counts
     }
 }

@@ -1,22 +1,22 @@
 /// When a job was submitted and ran, in seconds since 1970. People read these dates; nothing is decided by
 /// them, because clocks may be wrong.
 public struct JobDates: Hashable, Sendable {
-    /// The job was submitted.
+    /// When the job was submitted.
     public var created: UInt32?
-    /// The run of which `started` and `finished` speak.
+    /// The run to which `started` and `finished` refer.
     public var run: RunID
     public var started: UInt32?
-    /// Only a job that was found again on a disk has it. The end of others follows from their age.
+    /// This is set only for a job recovered from disk. The end of other jobs is computed from their age.
     public var finished: UInt32?
 
     public init(created: UInt32?, run: RunID, started: UInt32? = nil, finished: UInt32? = nil) {
         (self.created, self.run, self.started, self.finished) = (created, run, started, finished)
     }
 
-    /// Bytes on the wire, counted generously.
+    /// An upper estimate of the encoded size in bytes.
     static let encodedSize = 26
 
-    /// The dates of the later run, and of two for one event the earlier. The order does not matter.
+    /// Merges commutatively: the later run wins, and within a run the earlier date of each event.
     public static func merged(_ one: JobDates?, _ other: JobDates?) -> JobDates? {
         guard let one, let other, one != other else { return one ?? other }
         func earlier(_ a: UInt32?, _ b: UInt32?) -> UInt32? { [a, b].compactMap(\.self).min() }

@@ -1,7 +1,7 @@
-// What the shell tells a node about jobs: the answers to `JobAction`s, and what users want.
+// The runtime reports users' requests and the outcomes of `JobAction`s to a node as `JobEvent`s.
 
 extension JobPlan: Equatable {
-    /// A plan is named by its content.
+    /// Compares plans by their content digests.
     public static func == (a: JobPlan, b: JobPlan) -> Bool { a.digest == b.digest }
 }
 
@@ -10,7 +10,7 @@ public enum JobEvent: Equatable, Sendable {
     case submit(JobID, title: String, request: Digest, owner: String = "")
     case request(UserRequest, JobID, RunID, number: UInt64)
     case delete(JobID, forced: Bool, number: UInt64)
-    /// Jobs that ended so long ago are deleted in the whole cluster.
+    /// Sets the retention period, after which ended jobs are deleted in the whole cluster.
     case keepEnded(Span)
     case drain(DrainOrder)
     case restore(
@@ -46,19 +46,18 @@ public enum JobEvent: Equatable, Sendable {
     case contentsKept(JobID, RunFiles, missing: [Digest])
     case sheetPrepared(JobID, SheetOrigin, title: String, request: Digest)
     case saturated(Bool)
-    /// What a transfer to us gets beside the others, as measured lately.
+    /// Reports the recently measured speed of transfers to this node.
     case linkMeasured(LinkMeasure)
-    /// Slots, memory or room changed; the record is signed anew.
+    /// Slots, memory or disk space changed; the record is signed anew.
     case engineChanged(EngineState)
 
-    /// The job of which work tells something; nil for a user's wish, for what the disk knew, and for news of
-    /// the node.
+    /// The job whose work the event reports on; nil for user requests, restored state and node-wide events.
     var workedOn: JobID? {
         switch self {
         case .submit, .request, .delete, .keepEnded, .drain, .restore, .saturated, .linkMeasured,
             .engineChanged:
             nil
-        // The partition of a deleted job gets its header, too, because its files are deleted by it.
+        // The partition of a deleted job still needs a header, because its files are deleted through it.
         case .partitionAssembled, .partitionFailed: nil
         case .died(let id, _, _), .planned(let id, _, _), .planWaits(let id, _, _), .planFailed(let id, _, _),
             .planKnown(let id, _, _), .progressed(let id, _, _), .finished(let id, _, _),

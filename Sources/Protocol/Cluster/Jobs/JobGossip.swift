@@ -1,55 +1,53 @@
-// Changed headers are told as rumours, one a datagram. That is quick for a few jobs, and a flood for hundreds
-// that change at once. So a node tells a bounded number at a time; what does not fit is found by comparing
-// books, which costs the same for one header as for a thousand (Jobs.md, The job book).
-
-/// Which rumours about jobs a node still tells.
+/// Queues the rumours that announce changed job headers, one per datagram. The queue is bounded, since
+/// hundreds of changes at once would flood the network. What overflows is found by comparing job tables,
+/// which costs the same for one header as for a thousand (Jobs.md, The job table).
 struct JobGossip: Sendable {
-    /// Rumours told at a time; the oldest go first.
-    static let most = 24
-    /// How often books are compared at once after rumours went untold.
+    /// The capacity of the queue; the oldest rumours are dropped first.
+    static let maxRumours = 24
+    /// The number of early job table comparisons after an overflow.
     static let comparisons = 6
 
-    private struct Told: Sendable {
+    private struct Entry: Sendable {
         let rumour: JobRumour
         var rounds: Int
-        /// It was not told yet.
+        /// Whether the rumour has yet to be sent for the first time.
         var isNew = true
     }
 
-    private var told: [Told] = []
-    /// Comparisons that make up for rumours that were not told.
+    private var entries: [Entry] = []
+    /// The number of early comparisons that are still due.
     private(set) var missing = 0
 
-    var count: Int { told.count }
-    var isEmpty: Bool { told.isEmpty }
+    var count: Int { entries.count }
+    var isEmpty: Bool { entries.isEmpty }
 
-    /// The newest word on a job replaces an older one.
+    /// Queues a rumour, replacing any older one about the same job.
     mutating func add(_ rumour: JobRumour, rounds: Int) {
-        told.removeAll { $0.rumour.job == rumour.job }
-        told.append(Told(rumour: rumour, rounds: rounds))
-        guard told.count > Self.most else { return }
-        told.removeFirst()
+        entries.removeAll { $0.rumour.job == rumour.job }
+        entries.append(Entry(rumour: rumour, rounds: rounds))
+        guard entries.count > Self.maxRumours else { return }
+        entries.removeFirst()
         missing = Self.comparisons
     }
 
-    /// Another node tells us the same: it has spread that far, and needs one round less.
+    /// Shortens a rumour's life by one round, since receiving it from a peer shows that it has spread.
     mutating func heardAgain(_ rumour: JobRumour) {
-        guard let at = told.firstIndex(where: { $0.rumour == rumour }) else { return }
-        told[at].rounds -= 1
-        if told[at].rounds <= 0 { told.remove(at: at) }
+        guard let at = entries.firstIndex(where: { $0.rumour == rumour }) else { return }
+        entries[at].rounds -= 1
+        if entries[at].rounds <= 0 { entries.remove(at: at) }
     }
 
-    /// What this round tells, and whether it is the first that does.
+    /// Returns the rumours of this round, and whether each is sent for the first time.
     mutating func round() -> [(rumour: JobRumour, isNew: Bool)] {
-        let rumours = told.map { ($0.rumour, $0.isNew) }
-        for at in told.indices {
-            told[at].rounds -= 1
-            told[at].isNew = false
+        let rumours = entries.map { ($0.rumour, $0.isNew) }
+        for at in entries.indices {
+            entries[at].rounds -= 1
+            entries[at].isNew = false
         }
-        told.removeAll { $0.rounds <= 0 }
+        entries.removeAll { $0.rounds <= 0 }
         return rumours
     }
 
-    /// A comparison was begun.
+    /// Records that a job table comparison has started.
     mutating func compared() { missing = max(0, missing - 1) }
 }

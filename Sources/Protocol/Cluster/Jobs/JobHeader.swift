@@ -1,293 +1,296 @@
-// The part of a job that every node keeps. Two orders live in it and are never mixed: the term decides who
-// coordinates (and with it everything a coordinator says about its reign), the run and its manifest decide
-// how the job stands.
+// A job's header is the summary that every node stores. Its two parts are merged independently: the higher
+// term (as in Raft) decides who coordinates, and the later run and better outcome decide the job's state.
 
-/// What a coordinator does at the moment: words for people, apart from `ended`, which says that nothing more
-/// will come.
+/// The current activity of a job's coordinator, mainly for display. `ended` means that no more updates
+/// follow.
 public enum JobPhase: UInt8, Hashable, Sendable {
     case accepted, planning, running, waitingForRoom, waitingForInput, waitingForEngine, assembling, ended
     /// No live node has the plan; after a quarter of an hour the run fails.
     case waitingForPlan
 }
 
-/// What the coordinator of one term says; a higher term replaces it as a whole (Jobs.md, Terms).
-public struct Reign: Hashable, Sendable {
-    /// Who coordinates.
+/// The state that a coordinator publishes during its term. A higher term replaces all of it (Jobs.md, Terms).
+public struct TermState: Hashable, Sendable {
+    /// The term, which names the coordinator.
     public var term: Term
     /// Counts the changes of this value inside the term.
     public var revision: UInt32 = 0
-    /// The nodes whose disks hold the whole record, besides the coordinator's: at most two.
-    public var keepers: [NodeID] = []
-    /// What happens now.
+    /// Up to two nodes that store a replica of the job's header, request, plan and result log.
+    public var recordReplicas: [NodeID] = []
+    /// The coordinator's current activity.
     public var phase = JobPhase.accepted { didSet { if phase != oldValue { reason = .none } } }
-    /// What the phase waits for or how far it is, in at most 1024 bytes; empty when it just goes on.
+    /// The progress of the phase or what it waits for, in at most 1024 bytes; it may be empty.
     public var reason = JobReason.none
     /// The plan's digest, once there is one.
     public var plan: Digest?
     /// The engine fingerprint to which the job is pinned, once planning began.
     public var fingerprint: Digest?
-    /// How far the plan's sheets are, once they are handed out.
+    /// The progress of the sheets (the sub-jobs of a tiled mosaic), once they are assigned.
     public var sheets: SheetTally?
-    /// Passes from term to term, and from run to run.
+    /// Counts the node crashes in each phase. The counts carry over to later terms and runs.
     public var deaths = PhaseDeaths()
 
-    /// The start of `term`.
     public init(term: Term) { self.term = term }
 
-    /// True when `self` says something newer than `other`.
-    public func isNewer(than other: Reign) -> Bool {
+    /// Returns whether this state has a higher term or revision than `other`.
+    public func isNewer(than other: TermState) -> Bool {
         term == other.term ? revision > other.revision : term > other.term
     }
 }
 
-/// A job as every node knows it; at most 4 KiB (Jobs.md). No counts: these are asked of the coordinator.
+/// The summary of a job that every node stores, in at most 4 KiB (Jobs.md). It has no task counts, which only
+/// the coordinator provides.
 public struct JobHeader: Hashable, Sendable {
-    /// The most bytes that a header may take, S11.
+    /// The maximum size of a header in bytes (Invariants.md, S11).
     public static let sizeLimit = 4096
-    /// The most bytes of a title: 200 characters of four.
+    /// The maximum size of a title in bytes: 200 characters of four bytes each.
     static let titleLimit = 800
-    /// The most bytes of a title that releases without long titles accept.
+    /// The maximum number of bytes of a title that releases without long titles accept.
     static let shortTitleLimit = 256
-    /// Bytes of the note, and of the phase's reason.
+    /// The maximum size in bytes of `note`, and of the phase's `reason`.
     static let noteLimit = 1024
-    /// The most output holders that a header names.
-    public static let holderLimit = 4
+    /// The maximum number of replica nodes that a header names.
+    public static let maxOutputReplicas = 4
 
-    /// Which job.
     public let id: JobID
-    /// For people; at most 800 bytes of UTF-8.
+    /// The title for display, in at most 800 bytes of UTF-8.
     public internal(set) var title: String
     /// The request's digest; its content is fetched on demand.
     public internal(set) var request: Digest
-    /// Who coordinates, and what it says.
-    public internal(set) var reign: Reign
-    /// How the job stands.
+    /// The coordinator's term and the state that it publishes.
+    public internal(set) var termState: TermState
+    /// The current run and its outcome.
     public internal(set) var state: RunState
-    /// Why it stands so, in a sentence of at most 1024 bytes; empty when all is well. Belongs to `state`.
+    /// Explains `state` in at most 1024 bytes, and is empty when all is well.
     public internal(set) var note: JobReason
-    /// Where the files of `state` are (`RunFiles`), sorted; at most four.
-    public internal(set) var outputHolders: [NodeID]
-    /// Counts how often a node left that list: the list with the higher count replaces the other.
-    public internal(set) var holderChanges: UInt32
-    /// Of which mosaic the job makes a sheet; nil for a job of a user.
+    /// Up to four nodes that store a replica of the run's files (`RunFiles`), sorted.
+    public internal(set) var outputReplicas: [NodeID]
+    /// Counts removals from the list of replica nodes. In a merge, the list with the higher count wins.
+    public internal(set) var replicaRemovals: UInt32
+    /// The parent of a sheet or partition, or nil for a job that a user submitted.
     public internal(set) var sheet: SheetOrigin?
-    /// When it ran; nil where nobody has said so. Books do not compare it, because older releases drop it.
+    /// When the job ran, if known. Job tables do not compare this, because older releases drop it.
     public var dates: JobDates?
-    /// The name of the token that submitted it. Jobs without one take their turns together.
+    /// The name of the API token that submitted the job. Jobs without one are scheduled as one user's.
     public var owner = ""
 
     /// A new job, accepted by `term`'s coordinator.
     public init(id: JobID, title: String, request: Digest, term: Term) {
         self.init(
-            id: id, title: title, request: request, reign: Reign(term: term),
-            state: RunState(run: .first, manifest: .running, author: term))
+            id: id, title: title, request: request, termState: TermState(term: term),
+            state: RunState(run: .first, outcome: .running, author: term))
     }
 
-    /// A header as it was stored or received.
     public init(
-        id: JobID, title: String, request: Digest, reign: Reign, state: RunState, note: JobReason = .none,
-        outputHolders: [NodeID] = [], holderChanges: UInt32 = 0, sheet: SheetOrigin? = nil
+        id: JobID, title: String, request: Digest, termState: TermState, state: RunState,
+        note: JobReason = .none,
+        outputReplicas: [NodeID] = [], replicaRemovals: UInt32 = 0, sheet: SheetOrigin? = nil
     ) {
         self.sheet = sheet
         self.id = id
         self.title = title
         self.request = request
-        self.reign = reign
+        self.termState = termState
         self.state = state
         self.note = note
-        self.outputHolders = outputHolders
-        self.holderChanges = holderChanges
+        self.outputReplicas = outputReplicas
+        self.replicaRemovals = replicaRemovals
     }
 
-    /// Who coordinates.
-    public var term: Term { reign.term }
+    /// The current term, which names the coordinator.
+    public var term: Term { termState.term }
 
-    /// Why the job stands as it does, or what it waits for; empty when all is well.
-    public var reason: JobReason { note.isEmpty ? reign.reason : note }
+    /// Explains the job's state or what it waits for, and is empty when all is well.
+    public var reason: JobReason { note.isEmpty ? termState.reason : note }
 
-    /// Work on the job goes on: it runs, or a partial of a lower term was heard of while a higher term still
-    /// runs.
+    /// Whether the job is running. A partial outcome from a lower term does not end a higher term's work.
     public var isLive: Bool {
-        switch state.manifest {
+        switch state.outcome {
         case .running: true
-        case .partial: reign.phase != .ended && state.author < reign.term
+        case .partial: termState.phase != .ended && state.author < termState.term
         case .cancelled, .complete: false
         }
     }
 
-    /// The title as releases without long titles accept it; nil when it is no longer than that.
+    /// The title truncated to `shortTitleLimit` for older releases, or nil if it already fits.
     public var shortTitle: String? {
         title.utf8.count > Self.shortTitleLimit ? title.cut(toBytes: Self.shortTitleLimit) : nil
     }
 
-    /// A title for people: at most 200 characters, and no more bytes than a header takes.
+    /// Truncates a title to 200 characters and `titleLimit` bytes.
     public static func title(_ text: String) -> String {
         (text.count > 200 ? String(text.prefix(199)) + "…" : text).cut(toBytes: titleLimit)
     }
 
-    /// Bytes on the wire, counted generously: fixed fields, texts and lists with their lengths.
+    /// An upper estimate of the encoded size in bytes: fixed fields, texts and lists with their lengths.
     public var encodedSize: Int {
-        let long = title.utf8.count > Self.shortTitleLimit ? 4 + Self.shortTitleLimit : 0
-        let texts = 3 * 4 + long + title.utf8.count + note.encodedSize + reign.reason.encodedSize
-        let nodes = 2 * 2 + 8 * (reign.keepers.count + outputHolders.count)
-        let sheets = (sheet == nil ? 2 : 66) + (reign.sheets == nil ? 0 : 10)
+        let shortTitleBytes = title.utf8.count > Self.shortTitleLimit ? 4 + Self.shortTitleLimit : 0
+        let texts =
+            3 * 4 + shortTitleBytes + title.utf8.count + note.encodedSize + termState.reason.encodedSize
+        let nodes = 2 * 2 + 8 * (termState.recordReplicas.count + outputReplicas.count)
+        let sheets = (sheet == nil ? 2 : 66) + (termState.sheets == nil ? 0 : 10)
         return 18 + 34 + (31 + 6 + 2 + 68) + (8 + 2 + 6 + 34 + 28) + 6 + texts + nodes + sheets
-            + (reign.deaths.isEmpty ? 0 : 5) + (dates == nil ? 0 : JobDates.encodedSize)
+            + (termState.deaths.isEmpty ? 0 : 5) + (dates == nil ? 0 : JobDates.encodedSize)
             + (owner.isEmpty ? 0 : 2 + owner.utf8.count)
     }
 
-    /// Nil, or why a peer's header is refused (S11).
+    /// The reason, if any, why a peer's header is refused (S11).
     public var flaw: String? {
         if title.utf8.count > Self.titleLimit { return "job title over 800 bytes" }
         if note.text.utf8.count > Self.noteLimit { return "job note over 1024 bytes" }
-        if reign.reason.text.utf8.count > Self.noteLimit { return "reason of a job's phase over 1024 bytes" }
-        if note.file != nil || reign.reason.file != nil { return "a file in the reason of a job" }
+        if termState.reason.text.utf8.count > Self.noteLimit {
+            return "reason of a job's phase over 1024 bytes"
+        }
+        if note.file != nil || termState.reason.file != nil { return "a file in the reason of a job" }
         if !owner.isEmpty, !NamedToken.isName(owner) { return "an invalid owner" }
-        if reign.keepers.count > 2 { return "more than two keepers" }
-        if outputHolders.count > Self.holderLimit { return "more than four output holders" }
-        if !reign.term.isPlausible || !state.author.isPlausible { return "an invalid term" }
+        if termState.recordReplicas.count > 2 { return "more than two keepers" }
+        if outputReplicas.count > Self.maxOutputReplicas { return "more than four output holders" }
+        if !termState.term.isPlausible || !state.author.isPlausible { return "an invalid term" }
         if state.run.number == 0 || state.run.number == .max { return "an invalid run" }
-        if case .partial(let done, _) = state.manifest, done < 0 { return "negative count of tasks" }
+        if case .partial(let done, _) = state.outcome, done < 0 { return "negative count of tasks" }
         if let sheet, sheet.whole == id || !(1...SheetOrigin.maxCount).contains(sheet.number) {
             return "an invalid sheet"
         }
-        if let tally = reign.sheets, tally.ended < 0 || tally.ended > tally.count {
+        if let tally = termState.sheets, tally.ended < 0 || tally.ended > tally.count {
             return "an invalid count of sheets"
         }
         return encodedSize > Self.sizeLimit ? "job header over 4 KiB" : nil
     }
 
-    /// Both headers in one: the newer reign, the higher state. Idempotent, and the order of merging does not
-    /// matter.
+    /// Merges two headers, taking the newer term state and the higher run state. Merging is idempotent and
+    /// commutative.
     ///
-    /// Two clients may give one id to two requests. Then that of the newer reign stands.
+    /// If two clients gave one id to different requests, the request of the newer term wins.
     public func merged(with other: JobHeader) -> JobHeader {
         precondition(id == other.id, "headers of two jobs merged: \(id) and \(other.id)")
-        if isDeleted || other.isDeleted, settled != self || other.settled != other {
-            return settled.merged(with: other.settled)
+        if isDeleted || other.isDeleted, normalized != self || other.normalized != other {
+            return normalized.merged(with: other.normalized)
         }
         var result = self
         result.dates = .merged(dates, other.dates)
-        if other.reign.isNewer(than: reign) {
-            (result.reign, result.title, result.request) = (other.reign, other.title, other.request)
+        if other.termState.isNewer(than: termState) {
+            (result.termState, result.title, result.request) = (other.termState, other.title, other.request)
             (result.sheet, result.owner) = (other.sheet, other.owner)
-        } else if !reign.isNewer(than: other.reign) {
-            result.reign.sheets = reign.sheets ?? other.reign.sheets
-            result.reign.deaths = reign.deaths.merged(with: other.reign.deaths)
-            result.reign.reason = .fuller(reign.reason, other.reign.reason)
+        } else if !termState.isNewer(than: other.termState) {
+            result.termState.sheets = termState.sheets ?? other.termState.sheets
+            result.termState.deaths = termState.deaths.merged(with: other.termState.deaths)
+            result.termState.reason = .moreComplete(termState.reason, other.termState.reason)
         }
         if request == other.request {
-            (result.sheet, result.owner) = (SheetOrigin.fuller(sheet, other.sheet), max(owner, other.owner))
+            (result.sheet, result.owner) = (
+                SheetOrigin.moreComplete(sheet, other.sheet), max(owner, other.owner)
+            )
         }
         if state < other.state {
             result.state = other.state
             result.note = other.note
-            (result.outputHolders, result.holderChanges) = (other.outputHolders, other.holderChanges)
+            (result.outputReplicas, result.replicaRemovals) = (other.outputReplicas, other.replicaRemovals)
         } else if state == other.state {
-            if holderChanges == other.holderChanges {
-                result.outputHolders = Self.union(outputHolders, other.outputHolders)
-            } else if holderChanges < other.holderChanges {
-                (result.outputHolders, result.holderChanges) = (other.outputHolders, other.holderChanges)
+            if replicaRemovals == other.replicaRemovals {
+                result.outputReplicas = Self.union(outputReplicas, other.outputReplicas)
+            } else if replicaRemovals < other.replicaRemovals {
+                (result.outputReplicas, result.replicaRemovals) = (
+                    other.outputReplicas, other.replicaRemovals
+                )
             }
-            result.note = .fuller(note, other.note)
+            result.note = .moreComplete(note, other.note)
         }
-        return result.settled
+        return result.normalized
     }
 
-    /// The lowest four of both lists, sorted.
+    /// Returns the four lowest node ids of both lists, sorted.
     static func union(_ a: [NodeID], _ b: [NodeID]) -> [NodeID] {
-        Array(Set(a + b).sorted().prefix(holderLimit))
+        Array(Set(a + b).sorted().prefix(maxOutputReplicas))
     }
 
-    /// What books add up to compare themselves. It counts what an older node leaves out when it hands a
-    /// header on, so that the next comparison mends that; and who is on a full list of holders, which cannot
-    /// grow to tell of a difference.
-    var word: UInt64 {
-        let holders = outputHolders.count < Self.holderLimit ? [] : outputHolders
-        let extra = holders.reduce(sheet?.word ?? 0) { $0 &+ scrambled($1.short) }
-        return rumour.word &+ extra &+ UInt64(reign.sheets?.count ?? 0) &+ UInt64(owner.utf8.count)
+    /// The hash that job tables sum up for comparison. It covers the fields that older releases drop, so that
+    /// the next comparison repairs them, and the members of a full replica list, whose length no longer
+    /// reveals a difference.
+    var comparisonHash: UInt64 {
+        let fullReplicaList = outputReplicas.count < Self.maxOutputReplicas ? [] : outputReplicas
+        let extra = fullReplicaList.reduce(sheet?.comparisonHash ?? 0) { $0 &+ scrambled($1.short) }
+        return rumour.comparisonHash &+ extra &+ UInt64(termState.sheets?.count ?? 0)
+            &+ UInt64(owner.utf8.count)
     }
 
-    /// What a rumour of this header says.
+    /// The rumour that announces this header.
     public var rumour: JobRumour {
         JobRumour(
-            job: id, term: reign.term, revision: reign.revision, state: state, holders: outputHolders.count,
-            holderChanges: holderChanges)
+            job: id, term: termState.term, revision: termState.revision, state: state,
+            outputReplicaCount: outputReplicas.count, replicaRemovals: replicaRemovals)
     }
 }
 
-/// "This job's header changed": at most 100 bytes in gossip; the header itself is pulled over a link
-/// (Jobs.md, The job book).
+/// Announces in gossip, in at most 100 bytes, that a job's header changed. The header itself is fetched over
+/// a link (Jobs.md, The job table).
 public struct JobRumour: Hashable, Sendable {
-    /// Which job.
     public let job: JobID
-    /// The header's term.
     public let term: Term
     /// The header's revision inside the term.
     public let revision: UInt32
-    /// The header's state; on the wire the author and the outputs are shortened to a 16-byte hash.
+    /// A hash of the header's run state.
     public let stateStamp: UInt64
-    /// The run, so that most hearers can decide without asking.
+    /// The header's run, which lets most receivers decide without fetching the header.
     public let run: RunID
-    /// How many output holders are named.
-    public let holders: Int
-    /// How often one left their list.
-    public let holderChanges: UInt32
+    /// How many replica nodes are named.
+    public let outputReplicaCount: Int
+    /// The number of removals from the list of replica nodes.
+    public let replicaRemovals: UInt32
 
     init(
-        job: JobID, term: Term, revision: UInt32, state: RunState, holders: Int, holderChanges: UInt32 = 0
+        job: JobID, term: Term, revision: UInt32, state: RunState, outputReplicaCount: Int,
+        replicaRemovals: UInt32 = 0
     ) {
         self.job = job
         self.term = term
         self.revision = revision
         self.run = state.run
-        (self.holders, self.holderChanges) = (holders, holderChanges)
+        (self.outputReplicaCount, self.replicaRemovals) = (outputReplicaCount, replicaRemovals)
         stateStamp = Self.stamp(state)
     }
 
-    /// A rumour as it was received.
     public init(
-        job: JobID, term: Term, revision: UInt32, stateStamp: UInt64, run: RunID, holders: Int,
-        holderChanges: UInt32 = 0
+        job: JobID, term: Term, revision: UInt32, stateStamp: UInt64, run: RunID, outputReplicaCount: Int,
+        replicaRemovals: UInt32 = 0
     ) {
         (self.job, self.term, self.revision, self.stateStamp) = (job, term, revision, stateStamp)
-        (self.run, self.holders, self.holderChanges) = (run, holders, holderChanges)
+        (self.run, self.outputReplicaCount, self.replicaRemovals) = (run, outputReplicaCount, replicaRemovals)
     }
 
-    /// Job 16, term 24, revision 4, stamp 8, run 4, holders 1, their changes 4.
+    /// The size in bytes: job 16, term 24, revision 4, stamp 8, run 4, replica count 1, removals 4.
     public static let encodedSize = 61
 
     /// A hash of the state that is the same on every node.
     static func stamp(_ state: RunState) -> UInt64 {
         var h = scrambled(UInt64(state.run.number))
-        h = scrambled(h ^ UInt64(state.manifest.rank.kind))
-        h = scrambled(h ^ UInt64(truncatingIfNeeded: state.manifest.rank.done))
+        h = scrambled(h ^ UInt64(state.outcome.rank.kind))
+        h = scrambled(h ^ UInt64(truncatingIfNeeded: state.outcome.rank.done))
         h = scrambled(h ^ state.author.counter)
         h = scrambled(h ^ state.author.node.short)
         h = scrambled(h ^ state.author.start)
-        return scrambled(h ^ (state.manifest.outputs?.words.0 ?? 0))
+        return scrambled(h ^ (state.outcome.outputs?.words.0 ?? 0))
     }
 
-    /// True unless `header` certainly holds all that the rumour speaks of.
-    public func tellsNews(to header: JobHeader?) -> Bool {
+    /// Returns true unless `header` certainly includes the change that the rumour announces.
+    public func mayAddInformation(to header: JobHeader?) -> Bool {
         guard let header else { return true }
-        if term > header.term || (term == header.term && revision > header.reign.revision) { return true }
+        if term > header.term || (term == header.term && revision > header.termState.revision) { return true }
         guard run >= header.state.run else { return false }
-        return stateStamp != Self.stamp(header.state) || holderChanges > header.holderChanges
-            || holderChanges == header.holderChanges && holders > header.outputHolders.count
+        return stateStamp != Self.stamp(header.state) || replicaRemovals > header.replicaRemovals
+            || replicaRemovals == header.replicaRemovals && outputReplicaCount > header.outputReplicas.count
     }
 
-    /// A word that changes with anything the rumour says; bucket digests are sums of these.
-    var word: UInt64 {
+    /// A hash of all fields. Bucket digests are sums of these hashes.
+    var comparisonHash: UInt64 {
         var h = scrambled(job.high ^ scrambled(job.low))
         h = scrambled(h ^ term.counter ^ scrambled(term.node.short ^ scrambled(term.start)))
         h = scrambled(h ^ UInt64(revision))
-        return scrambled(h ^ stateStamp ^ UInt64(holders) ^ UInt64(holderChanges) << 8)
+        return scrambled(h ^ stateStamp ^ UInt64(outputReplicaCount) ^ UInt64(replicaRemovals) << 8)
     }
 }
 
 extension String {
-    /// As much of it as fits into so many bytes of UTF-8, whole characters.
+    /// Truncates the string at a character boundary to at most `limit` bytes of UTF-8.
     func cut(toBytes limit: Int) -> String {
         guard utf8.count > limit else { return self }
         var count = 0
