@@ -1,7 +1,6 @@
-// What the simulator's checks and a user interface may ask of the job machines. Nothing here changes
-// anything.
+// These read-only queries expose the job state machines to the simulator's checks and the user interface.
 
-/// A count and the bound that it keeps (Invariants.md, S11).
+/// The current size of a collection and its limit (Invariants.md, S11).
 public struct JobBound: Equatable, Sendable {
     /// What is counted.
     public let what: String
@@ -10,37 +9,38 @@ public struct JobBound: Equatable, Sendable {
 }
 
 extension Coordinator {
-    /// The header as this coordinator has it; the book has the same.
+    /// The coordinator's copy of the header, which equals the one in the job table.
     public var header: JobHeader { record.header }
 
-    /// Which job.
+    /// The job's id.
     public var job: JobID { header.id }
 
-    /// Its term is on its disk: it may speak.
-    public var isStored: Bool { record.keepers.isStoredHere }
+    /// Whether the term is on disk, so that the coordinator may send messages.
+    public var isStored: Bool { record.recordReplicas.isStoredHere }
 
-    /// Disks that hold the record, as far as is known here; 0: the client of a new job still waits for it.
+    /// The known number of disks with the job's record. It is 0 until a new job is acknowledged.
     var diskCount: Int {
-        header.term.counter == 1 ? record.keepers.copies : max(1, record.keepers.copies)
+        header.term.counter == 1
+            ? record.recordReplicas.acknowledgedReplicas : max(1, record.recordReplicas.acknowledgedReplicas)
     }
 
-    /// Where what it knows contradicts itself; nil: nowhere. Debug builds and the simulator look.
+    /// Describes an internal inconsistency, if any. Debug builds and the simulator check it.
     public var flaw: String? {
-        guard case .working(let work) = phase else { return record.keepers.flaw }
-        return record.keepers.flaw ?? work.scheduler.claims.flaw ?? work.scheduler.failures.flaw
+        guard case .working(let work) = phase else { return record.recordReplicas.flaw }
+        return record.recordReplicas.flaw ?? work.scheduler.claims.flaw ?? work.scheduler.failures.flaw
     }
 
-    /// It took over and waits for reports, at most three seconds.
+    /// Whether the coordinator is waiting for workers' reports after a takeover, for at most three seconds.
     public var isGathering: Bool {
         if case .working(let work) = phase, case .gathering = work.stage { true } else { false }
     }
 
-    /// It grants tasks: the take-over, if there was one, is over.
+    /// Whether the coordinator is assigning tasks.
     public var isGranting: Bool {
         if case .working(let work) = phase { work.stage == .granting } else { false }
     }
 
-    /// When the job's sheets or partitions are next looked up in the book; nil if it has none.
+    /// When the job's sheets or partitions are next looked up in the job table; nil if it has none.
     var nextReview: Instant? { if case .working(let work) = phase { work.nextReview } else { nil } }
 
     /// The tasks whose results nobody needs any more, because their partitions are finished.
@@ -48,10 +48,10 @@ extension Coordinator {
         if case .working(let work) = phase { work.partitions?.assembledTasks ?? TaskSet() } else { TaskSet() }
     }
 
-    /// True when nothing is left to do: the machine may go, the header stays.
+    /// Whether nothing is left to do, so that this coordinator can be discarded. The header is kept.
     public var isOver: Bool { if case .ended = phase { record.storeAgain == nil } else { false } }
 
-    /// The results of the plan, once its content is here.
+    /// The results of the plan, once the plan is on this node.
     var results: PlanResults? {
         switch phase {
         case .working(let work): work.results
@@ -63,22 +63,21 @@ extension Coordinator {
 
     var plan: JobPlan? { results?.plan }
 
-    /// Task → digest, once there is a plan.
+    /// The digest of each finished task, once there is a plan.
     public var done: DoneLog? { results?.done }
 
-    /// Who holds what, once there is a plan.
-    public var holders: Holders? { results?.holders }
+    /// The locations of the result blobs, once there is a plan.
+    public var blobLocations: BlobLocations? { results?.blobLocations }
 
-    /// Who hands out the tasks, while there is work.
     private var scheduler: Scheduler? { if case .working(let work) = phase { work.scheduler } else { nil } }
 
-    /// Who owns what, from the first heartbeat or grant on.
+    /// The nodes' claims on tasks, from the first heartbeat or grant on.
     public var claims: Claims? { scheduler.flatMap { $0.hasBegun ? $0.claims : nil } }
 
-    /// Copies on purpose.
-    public var copies: Copies { scheduler?.copies ?? Copies() }
+    /// The rescue and speculative copies of tasks.
+    public var taskCopies: TaskCopies { scheduler?.taskCopies ?? TaskCopies() }
 
-    /// What did not work out.
+    /// The failed attempts at tasks.
     public var failures: Failures {
         switch phase {
         case .working(let work): work.scheduler.failures
@@ -87,7 +86,7 @@ extension Coordinator {
         }
     }
 
-    /// Undone tasks that nobody claims and that are granted to the next who asks (S4).
+    /// The unfinished, unclaimed tasks, which go to the next node that asks (Invariants.md, S4).
     public var free: TaskSet { claims?.free ?? TaskSet() }
 
     /// Free tasks that `thief` would get if it asked now (L7).
@@ -96,7 +95,7 @@ extension Coordinator {
         return scheduler.grantable(to: thief, ask, record, view, now: now)
     }
 
-    /// Where it stands, in a line for logs and reports.
+    /// A one-line summary for logs and reports.
     public var description: String {
         let tasks = results.map { "\($0.done.done.count) of \($0.plan.count) tasks known" } ?? "no plan"
         switch phase {
@@ -105,7 +104,7 @@ extension Coordinator {
         case .planning: return "planning, \(tasks)"
         case .ended: return "ended, \(tasks)"
         case .working(let work):
-            let (holders, claims) = (work.results.holders, work.scheduler.claims)
+            let (holders, claims) = (work.results.blobLocations, work.scheduler.claims)
             let failures = work.scheduler.failures
             return "\(work.stage), \(tasks), held \(holders.held), here \(holders.held(by: record.me)), "
                 + "open \(claims.open), free \(claims.free), waiting \(failures.waiting), "
@@ -113,12 +112,13 @@ extension Coordinator {
         }
     }
 
-    /// What it holds against its bounds.
+    /// Returns the sizes of the coordinator's collections and their limits.
     public func bounds(_ view: PeerView) -> [JobBound] {
         [
             JobBound(
                 what: "blobs under way", count: results?.pulling.count ?? 0, limit: PlanResults.pullLimit),
-            JobBound(what: "keepers", count: header.reign.keepers.count, limit: Keepers.wanted),
+            JobBound(
+                what: "keepers", count: header.termState.recordReplicas.count, limit: RecordReplicas.wanted),
             JobBound(what: "bytes of header", count: header.encodedSize, limit: JobHeader.sizeLimit),
             JobBound(what: "nodes with claims", count: claims?.nodes.count ?? 0, limit: view.peers.count),
             JobBound(
@@ -128,10 +128,10 @@ extension Coordinator {
 }
 
 extension NodeJobs {
-    /// The question that this node would ask about a job now.
+    /// Returns the request for work that this node would send now.
     public func question(about job: JobID, now: Instant) -> AskForWork {
         AskForWork(
-            request: .max, start: start, idleSlots: worker.idleSlots, memory: view.own.memory,
+            request: .max, start: start, idleSlots: worker.idleSlots, memory: view.localPeer.memory,
             secondsPerCost: worker.secondsPerCost(of: job),
             holdsInputs: records[job]?.plan.map { !$0.inputs.isEmpty && $0.isLocal(to: me) } ?? false,
             bytesPerSecond: measured.map { $0.link.aged(now - $0.at).bytesPerSecond } ?? 0)
@@ -141,25 +141,27 @@ extension NodeJobs {
     public func wouldGive(
         _ ask: AskForWork, of job: JobID, to thief: NodeID, over link: LinkMeasure, now: Instant
     ) -> TaskSet {
+        guard canRun(job, on: thief) else { return TaskSet() }
         var worker = worker
         return worker.asked(
             ask, of: job, by: thief, over: link, assemblesHere: gathersResults(of: job), now: now
         ).given
     }
 
-    /// What this node holds against its bounds.
+    /// The sizes of this node's job collections and their limits.
     public var bounds: [JobBound] {
         var bounds = [
-            JobBound(what: "live jobs", count: book.live, limit: JobTable.liveLimit),
-            JobBound(what: "jobs watched", count: watches.count, limit: book.live),
+            JobBound(what: "live jobs", count: jobTable.live, limit: JobTable.liveLimit),
+            JobBound(what: "jobs watched", count: takeoverMonitors.count, limit: jobTable.live),
             JobBound(
-                what: "records", count: records.keys.count { book[$0] == nil && coordinators[$0] == nil },
+                what: "records", count: records.keys.count { jobTable[$0] == nil && coordinators[$0] == nil },
                 limit: 0),
             JobBound(what: "users' requests", count: requests.count, limit: Self.requestLimit),
             JobBound(what: "answers kept", count: answers.count, limit: Self.answerLimit),
             JobBound(what: "questions for work", count: thief.openCount, limit: Thief.openLimit),
             JobBound(
-                what: "shares without a job", count: worker.shares.keys.count { book[$0] == nil }, limit: 0),
+                what: "shares without a job", count: worker.claimedWork.keys.count { jobTable[$0] == nil },
+                limit: 0),
         ]
         for id in coordinators.keys.sorted() { bounds += coordinators[id]?.bounds(view) ?? [] }
         return bounds
@@ -167,15 +169,15 @@ extension NodeJobs {
 }
 
 extension Node {
-    /// What this node holds for jobs against its bounds.
+    /// The sizes and limits of all job collections, including the message queues.
     public var jobBounds: [JobBound] {
-        let waiting = port.waiting.values.map(\.count).max() ?? 0
-        return (port.jobs?.bounds ?? []) + [
-            JobBound(what: "frames that wait for one link", count: waiting, limit: JobsPort.maxWaiting),
+        let waiting = jobLayer.waiting.values.map(\.count).max() ?? 0
+        return (jobLayer.jobs?.bounds ?? []) + [
+            JobBound(what: "frames that wait for one link", count: waiting, limit: JobLayer.maxWaiting),
             JobBound(
-                what: "nodes for which frames wait", count: port.waiting.count,
+                what: "nodes for which frames wait", count: jobLayer.waiting.count,
                 limit: membership.table.count),
-            JobBound(what: "rumours", count: port.rumours.count, limit: JobGossip.most),
+            JobBound(what: "rumours", count: jobLayer.rumours.count, limit: JobGossip.maxRumours),
         ]
     }
 }

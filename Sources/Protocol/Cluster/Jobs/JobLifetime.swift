@@ -1,82 +1,83 @@
-/// How long ended jobs stay (`jobs.keep`). Ages outlive a restart by the clock on the wall, and that may be
-/// wrong. So a node asks others how old a job is before it deletes it for all. The youngest answer counts.
+/// Decides when ended jobs expire (`jobs.keep`). Across restarts, ages rely on the wall clock, which may be
+/// wrong. So a node asks its peers for a job's age before deleting it everywhere, and uses the lowest answer.
 struct JobLifetime: Sendable {
-    /// A node that was away may not know yet that a job was resumed.
-    static let lookingAround = Span.seconds(600)
+    /// Nothing expires this soon after a start, since the node may not know yet that a job was resumed.
+    static let startupGrace = Span.seconds(600)
+    /// How long peers may take to report a job's age.
     static let answersWithin = Span.seconds(60)
-    /// Nodes that are asked about a job.
+    /// The maximum number of peers that are asked about a job.
     static let maxAsked = 5
 
     /// What to do with jobs that seem old enough.
     struct Verdict {
-        /// Others are to be asked for the age of these.
-        var doubted: [JobID] = []
-        /// These go.
+        /// The jobs whose age peers have to confirm.
+        var toConfirm: [JobID] = []
+        /// The jobs to delete.
         var over: [JobID] = []
-        /// Others saw these end later, at that time.
+        /// The jobs for which peers reported a later end, with that time.
         var younger: [JobID: Instant] = [:]
     }
 
-    private struct Question {
+    private struct AgeQuery {
         let asked: Instant
         var latestEnd: Instant
         var isAnswered = false
     }
 
     private let span: Span
-    private let from: Instant
-    private var questions: [JobID: Question] = [:]
-    /// When there is something to judge.
+    private let earliestExpiry: Instant
+    private var ageQueries: [JobID: AgeQuery] = [:]
+    /// The time of the next expiry check.
     private(set) var due: Instant?
 
     init(_ span: Span, now: Instant) {
-        (self.span, from) = (span, now + Self.lookingAround)
-        due = from
+        (self.span, earliestExpiry) = (span, now + Self.startupGrace)
+        due = earliestExpiry
     }
 
-    /// A job ended then.
+    /// Schedules the expiry check of a job that ended at `end`.
     mutating func ended(_ job: JobID, at end: Instant) {
-        if questions[job] == nil { wake(at: max(end + span, from)) }
+        if ageQueries[job] == nil { wake(at: max(end + span, earliestExpiry)) }
     }
 
-    /// A peer saw a job end so long ago; zero means that it does not know.
+    /// Records a peer's answer that a job ended `age` ago. Zero means that the peer does not know.
     mutating func heard(_ age: Span, of job: JobID, now: Instant) {
-        guard age > .zero, let question = questions[job] else { return }
-        questions[job]?.latestEnd = max(question.latestEnd, now - age)
-        questions[job]?.isAnswered = true
+        guard age > .zero, let query = ageQueries[job] else { return }
+        ageQueries[job]?.latestEnd = max(query.latestEnd, now - age)
+        ageQueries[job]?.isAnswered = true
     }
 
-    /// Judges all ended jobs by the time of their end.
+    /// Decides from their end times which jobs have expired.
     ///
     /// - Parameters:
-    ///   - most: so many jobs are asked about at a time.
-    ///   - isAlone: there is nobody who could answer, now or later.
+    ///   - most: the maximum number of jobs that peers are asked about at a time.
+    ///   - isAlone: whether no peer could answer, now or later.
     mutating func judge(_ ends: [JobID: Instant], most: Int, isAlone: Bool, now: Instant) -> Verdict {
         due = nil
-        // A job that was resumed meanwhile is young again.
-        questions = questions.filter { question in ends[question.key].map { $0 + span <= now } ?? false }
+        // A job that was resumed meanwhile is no longer expired.
+        ageQueries = ageQueries.filter { query in ends[query.key].map { $0 + span <= now } ?? false }
         var verdict = Verdict()
         var old: [(job: JobID, end: Instant)] = []
         for (job, end) in ends {
-            if end + span > now { wake(at: max(end + span, from)) } else { old.append((job, end)) }
+            if end + span > now { wake(at: max(end + span, earliestExpiry)) } else { old.append((job, end)) }
         }
         for (job, end) in old.sorted(by: { $0.job < $1.job }) {
-            if let question = questions[job], question.asked + Self.answersWithin > now {
-                wake(at: question.asked + Self.answersWithin)
-            } else if let question = questions[job], question.isAnswered || isAlone {
-                questions[job] = nil
-                if question.latestEnd + span <= now {
+            if let query = ageQueries[job], query.asked + Self.answersWithin > now {
+                wake(at: query.asked + Self.answersWithin)
+            } else if let query = ageQueries[job], query.isAnswered || isAlone {
+                ageQueries[job] = nil
+                if query.latestEnd + span <= now {
                     verdict.over.append(job)
                 } else {
-                    verdict.younger[job] = question.latestEnd
-                    wake(at: question.latestEnd + span)
+                    verdict.younger[job] = query.latestEnd
+                    wake(at: query.latestEnd + span)
                 }
             } else {
                 // Nobody was asked yet, or nobody answered.
                 wake(at: now + Self.answersWithin)
-                guard questions[job] != nil || questions.count < most else { continue }
-                questions[job] = Question(asked: now, latestEnd: end)
-                verdict.doubted.append(job)
+                guard ageQueries[job] != nil || ageQueries.count < most else { continue }
+                ageQueries[job] = AgeQuery(asked: now, latestEnd: end)
+                verdict.toConfirm.append(job)
             }
         }
         return verdict

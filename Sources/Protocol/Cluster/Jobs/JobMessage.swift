@@ -1,52 +1,46 @@
-// All that nodes say to each other about one job. Every message carries the sender's run and term, so that
-// whoever is behind is told (Jobs.md). Handlers are idempotent: each message may be lost, doubled, late
-// or reordered.
-
-/// A message about one job.
+/// A message between nodes about one job. It carries the sender's run and coordinator term, so that outdated
+/// nodes are detected (Jobs.md). Handlers are idempotent, as messages may be lost, duplicated, late or
+/// reordered.
 public struct JobMessage: Equatable, Sendable {
-    /// Which job.
     public let job: JobID
     /// The run that the sender knows.
     public let run: RunID
     /// The highest term that the sender knows.
     public let term: Term
-    /// What it says.
     public let body: Body
 
-    /// `body`, said by a node that knows `run` and `term` of `job`.
     public init(job: JobID, run: RunID, term: Term, body: Body) {
         (self.job, self.run, self.term, self.body) = (job, run, term, body)
     }
 
-    /// The most results in one message.
+    /// The maximum number of results in one message.
     public static let resultLimit = 500
 
-    /// What messages say, by who receives them. The part decides how a message is obeyed, so that a new one
-    /// cannot be forgotten there.
+    /// The payloads, grouped by recipient. Checks apply to a whole group, so a new message cannot miss them.
     public enum Body: Equatable, Sendable {
-        /// To the coordinator, which alone handles it.
+        /// A report, which only the coordinator handles.
         case report(Report)
-        /// Tells the receiver what to do: not obeyed under a lower term (S8).
+        /// A command, which is ignored if its term is outdated (Invariants.md, S8).
         case order(Order)
-        /// To whoever knows the job: questions, answers and facts.
-        case talk(Talk)
+        /// A query, answer or update for any node that knows the job.
+        case peer(PeerMessage)
     }
 
-    /// What a coordinator is told; the comment names the sender.
+    /// A report to the coordinator. The comment of each case begins with the sender.
     public enum Report: Equatable, Sendable {
-        /// Keeper: the header of this term and revision is on my disk, with that plan, and these results.
+        /// Record replica: I have stored this revision of the header, this plan and these results.
         case kept(Term, revision: UInt32, plan: Digest?, done: TaskSet, checksum: UInt64)
-        /// Candidate or keeper: not here.
+        /// Record replica or candidate: I do not store the job's record.
         case notKept(reason: String)
-        /// Keeper, loser of a term: I know the digests of these, with this checksum.
+        /// Record replica or former coordinator: I know the digests of these tasks, with this checksum.
         case knows(plan: Digest, TaskSet, checksum: UInt64)
-        /// Worker, each second.
+        /// Worker: these are my claimed tasks. It is sent every second.
         case heartbeat(plan: Digest, Heartbeat)
         /// Worker: a result, the time it took, and the number of this change of the worker's blobs.
         case finished(plan: Digest, TaskResult, took: Span?, start: UInt64, holdSequence: UInt64)
-        /// Worker.
+        /// Worker: this task failed.
         case failed(plan: Digest, TaskID, FailureKind)
-        /// Anyone: all that I hold.
+        /// Any node: these are all the blobs that I store.
         case holdings(plan: Digest, TaskSet, start: UInt64, sequence: UInt64)
         /// Any node: I have stored a replica of these outputs.
         case outputsKept(Digest)
@@ -54,55 +48,58 @@ public struct JobMessage: Equatable, Sendable {
         case partition(key: Digest, PartitionFailure?)
     }
 
-    /// What a node is told to do; the comment names the receiver, and the sender if it is no coordinator.
+    /// A command. The comment of each case begins with the receiver, and names the sender if that is not the
+    /// coordinator. In work stealing, an idle node (thief) takes tasks from a busy one (victim).
     public enum Order: Equatable, Sendable {
-        /// Keeper or candidate: put header, request and plan on disk (contents are fetched by digest).
+        /// Record replica or candidate: store the header, request and plan. The last two are fetched by
+        /// digest.
         case keep(JobHeader)
-        /// Keeper, each second.
+        /// Record replica: the coordinator is alive. It is sent every second.
         case beat(revision: UInt32)
-        /// Successor: you have the fingerprint, or the room, that I lack.
+        /// Successor: take the job over, since you have the engine or the disk space that I lack.
         case handOver(JobHeader)
-        /// Whoever knows: send me these; an empty set is the receipt of `knows`.
+        /// Any node: send me these results. An empty set acknowledges `knows`.
         case wantResults(plan: Digest, TaskSet)
-        /// Worker.
+        /// Worker: this answers your heartbeat.
         case reply(HeartbeatReply)
-        /// Thief: ask this node.
+        /// Thief (an idle node): ask this node for tasks.
         case victim(NodeID, request: UInt64)
-        /// Thief, also from a victim, or unasked at the start of a run.
+        /// Thief: run these tasks. A victim may send this too. At the start of a run it is unrequested.
         case grant(Grant)
-        /// Holder: the receipt.
+        /// Node with blobs: I have received your list.
         case holdingsSeen(sequence: UInt64)
         /// Home node: assemble this partition.
         case assemble(PartitionOrder)
-        /// Holder: your blob does not match its digest.
+        /// Node with blobs: this blob does not match its digest.
         case damaged(plan: Digest, TaskID)
-        /// Any node, also from a holder: copy the files of the run, which `RunFiles.name` names.
+        /// Any node: replicate the run's files with this `RunFiles.name`. A replica node may send this too.
         case keepOutputs(Digest)
         /// Any node with the job's engine: coordinate this sheet of the plan, as a job of this id.
         case takeSheet(JobID, PlannedSheet, plan: Digest)
     }
 
-    /// What nodes say to each other whatever their part in the job is.
-    public enum Talk: Equatable, Sendable {
-        /// Anyone → anyone: the header as I know it; refuses what a lower term said, announces a take-over.
+    /// A message between nodes in any role. The comment of each case begins with sender → receiver.
+    public enum PeerMessage: Equatable, Sendable {
+        /// Any node → any node: my copy of the header. It corrects an outdated term or announces a takeover.
         case header(JobHeader)
-        /// Keeper → relay: does the coordinator answer you? Relay → coordinator: the same, for `origin`.
+        /// Record replica → relay: does the coordinator answer you? The relay forwards this to the
+        /// coordinator on behalf of `origin`.
         case probe(origin: NodeID)
         /// Coordinator → relay → `origin`: it still coordinates.
         case coordinating(origin: NodeID)
-        /// Facts, to a keeper or to a coordinator; at most `resultLimit`.
+        /// Anyone → record replica or coordinator: at most `resultLimit` results.
         case results(plan: Digest, [TaskResult])
-        /// Thief → coordinator, or `asVictim` → worker.
+        /// Thief → coordinator, or with `asVictim` thief → worker: a request for tasks.
         case ask(AskForWork, asVictim: Bool)
-        /// Coordinator or victim → thief: nothing now.
+        /// Coordinator or victim → thief: no tasks are available now.
         case nothing(request: UInt64, byVictim: Bool)
         /// Any node → coordinator: a user's request for the run in this message.
         case request(UserRequest, number: UInt64)
-        /// Coordinator → that node.
+        /// Coordinator → the requesting node: the answer to `request`.
         case answer(UserAnswer, number: UInt64)
-        /// A node that leaves → a holder: do you stay, with these files and all contents that I have?
+        /// Draining node → replica node: will you keep these files and all contents that I have?
         case leaving(Digest, missing: [Digest], drain: UInt64)
-        /// That holder → the node that leaves: I do.
+        /// Replica node → draining node: I will.
         case staying(Digest, drain: UInt64)
     }
 }
@@ -111,24 +108,23 @@ extension JobMessage.Body {
     /// The header that the message carries.
     var header: JobHeader? {
         switch self {
-        case .order(.keep(let header)), .order(.handOver(let header)), .talk(.header(let header)): header
+        case .order(.keep(let header)), .order(.handOver(let header)), .peer(.header(let header)): header
         case .order(.beat), .order(.wantResults), .order(.reply), .order(.victim), .order(.grant),
             .order(.holdingsSeen), .order(.assemble), .order(.damaged), .order(.keepOutputs),
-            .order(.takeSheet),
-            .report,
-            .talk(.probe), .talk(.coordinating), .talk(.results), .talk(.ask), .talk(.nothing),
-            .talk(.request), .talk(.answer), .talk(.leaving), .talk(.staying):
+            .order(.takeSheet), .report,
+            .peer(.probe), .peer(.coordinating), .peer(.results), .peer(.ask), .peer(.nothing),
+            .peer(.request), .peer(.answer), .peer(.leaving), .peer(.staying):
             nil
         }
     }
 }
 
-/// What a user asks of a job; always of one run.
+/// A user's request about a job. It always applies to one run.
 public enum UserRequest: UInt8, Hashable, Sendable { case cancel, resume }
 
-/// What a user is told.
+/// The answer to a user's request.
 public enum UserAnswer: Hashable, Sendable {
-    /// Done.
+    /// The request was carried out.
     case accepted
     /// A later run began meanwhile.
     case superseded(by: RunID)
@@ -137,22 +133,22 @@ public enum UserAnswer: Hashable, Sendable {
 }
 
 extension JobHeader {
-    /// What a user is told who cancels or resumes `run`; nil when that can be done.
+    /// Answers a request to cancel or resume `run` at once, or returns nil if it is to be carried out.
     ///
-    /// - Parameter isAtWork: whether the present run goes on; nil: as the header says.
+    /// - Parameter isAtWork: whether the current run is still running. With nil, the header decides.
     func answer(to request: UserRequest, of run: RunID, isAtWork: Bool? = nil) -> UserAnswer? {
         if run < state.run { return .superseded(by: state.run) }
         guard run == state.run else { return .refused(reason: "\(run) has not begun") }
         let isAtWork = isAtWork ?? isLive
         switch request {
-        case .resume: return isAtWork ? .refused(reason: "\(run) is at work") : nil
-        case .cancel where state.manifest == .cancelled: return .accepted
+        case .resume: return isAtWork ? .refused(reason: "\(run) is still running") : nil
+        case .cancel where state.outcome == .cancelled: return .accepted
         case .cancel:
-            return isAtWork && state.manifest == .running ? nil : .refused(reason: "\(run) has ended")
+            return isAtWork && state.outcome == .running ? nil : .refused(reason: "\(run) has ended")
         }
     }
 
-    /// What a user is told who resumes a run whose outputs are all there; nil when some are missing.
+    /// Returns the refusal to resume a complete run, or nil if any of its outputs are missing.
     func nothingToResume(_ view: PeerView, hasObjectStore: Bool, lacksSheets: Bool) -> UserAnswer? {
         guard isComplete, hasObjectStore || isServed(in: view), !lacksSheets else { return nil }
         return .refused(reason: "\(state.run) is complete; there is nothing to resume")

@@ -1,20 +1,19 @@
-// The plan as the cluster sees it: for each task a key, a predicted cost and byte counts. What a task means,
-// only the shell knows.
+// The scheduler's view of a plan has only a key, a predicted cost and byte counts for each task. What a task
+// computes is known to the rendering modules alone.
 
 /// One task of a plan (Stealing.md, Plans and costs).
 public struct PlannedTask: Hashable, Sendable {
-    /// Hash of all that decides the task's bytes.
+    /// A hash of everything that determines the task's result.
     public var key: Digest
     /// Predicted work, roughly in seconds of one core.
     public var cost: Double
-    /// Bytes of its inputs, fetched when they are elsewhere.
+    /// The size of the task's inputs in bytes, which are fetched if they are on another node.
     public var inputBytes: Int
     /// Bytes of its result, predicted.
     public var resultBytes: Int
     /// Bytes of memory that it needs while it runs.
     public var memory: Int
 
-    /// A task as the planner describes it.
     public init(key: Digest, cost: Double, inputBytes: Int = 0, resultBytes: Int = 0, memory: Int = 0) {
         self.key = key
         self.cost = cost
@@ -24,26 +23,26 @@ public struct PlannedTask: Hashable, Sendable {
     }
 }
 
-/// The tasks of a job in the order in which neighbours share inputs. Splitting happens here and only here
-/// (Stealing.md, Plans and costs).
+/// The tasks of a job, ordered so that neighbours share inputs. All splitting of task sets is done by this
+/// type (Stealing.md, Plans and costs).
 public struct JobPlan: Sendable {
-    /// The most tasks of a plan: a message that names later ones is refused before anything is sized by it.
+    /// The maximum number of tasks. Messages with higher indices are refused before anything is allocated.
     public static let maxTasks = 1 << 20
     /// The plan's own content digest.
     public let digest: Digest
     /// The engine fingerprint that the task keys contain.
     public let fingerprint: Digest
-    /// The tasks in that order.
+    /// The tasks in plan order.
     public let tasks: [PlannedTask]
     /// Says which nodes can read which inputs. Files at servers are in no group.
     let inputs: [InputGroup]
     /// For each of `inputs`, the tasks that mainly read it.
     let tasksByInput: [TaskSet]
     /// The providers of `inputs`, sorted.
-    public let inputHolders: [NodeID]
-    /// False: the first task that is given up ends the job without outputs.
+    public let inputProviders: [NodeID]
+    /// Whether the outputs may lack tasks. If not, the first task that is given up fails the job.
     public let allowsHoles: Bool
-    /// Jobs of their own that have to end before the tasks begin; none for a mosaic in one piece.
+    /// The sub-jobs that have to end before the tasks begin. A mosaic that is not tiled has none.
     public let sheets: [PlannedSheet]
     /// The groups of files that different nodes may assemble, numbered from 1. Small jobs have none.
     public var partitions: [PlannedPartition] = []
@@ -51,21 +50,23 @@ public struct JobPlan: Sendable {
     public var assemblyMemory = 0
     /// The part of each task's memory that a node needs only once for all of them, such as that of models.
     public var sharedMemory = 0
-    /// What the home node of the largest sheet needs.
+    /// The fingerprint of the Python environment that the tasks need, if they call a user's function.
+    public var python: UInt64?
+    /// The resources that a node needs to assemble the largest sheet.
     public var sheetNeed = AssemblyNeed()
-    /// The most bytes of memory that any of the tasks needs.
+    /// The maximum number of bytes of memory that any of the tasks needs.
     public let largestMemory: Int
-    /// The cost of all tasks before each index, and at the end the cost of all.
+    /// The prefix sums of the task costs. The last element is the total.
     private let costBefore: [Double]
-    /// Likewise the bytes of inputs and of results.
+    /// The prefix sums of the input bytes and the result bytes.
     private let inputBefore: [Int]
     private let resultBefore: [Int]
-    /// The tasks by how much they compute for a byte of their inputs, the lightest first; those of one weight
-    /// are alike to a factor of four. All are alike when nobody holds the inputs.
-    let weights: [TaskSet]
+    /// The tasks grouped by cost per input byte, lowest first. Each group spans a factor of four. There is
+    /// only one group if no node provides inputs.
+    let groupsByCostPerByte: [TaskSet]
 
-    /// Costs that are not finite or not positive count as a tiny one, and sizes are held to 4 TiB, so that no
-    /// sum goes wrong.
+    /// Creates a plan. A cost that is not finite and positive is replaced by a tiny one, and sizes are
+    /// clamped to 4 TiB, so that sums stay valid.
     public init(
         digest: Digest, fingerprint: Digest, tasks: [PlannedTask], inputs: [InputGroup] = [],
         allowsHoles: Bool = true, sheets: [PlannedSheet] = []
@@ -73,13 +74,13 @@ public struct JobPlan: Sendable {
         self.sheets = sheets
         self.digest = digest
         self.allowsHoles = allowsHoles
-        (self.inputs, inputHolders) = (inputs, Set(inputs.map(\.provider)).sorted())
+        (self.inputs, inputProviders) = (inputs, Set(inputs.map(\.provider)).sorted())
         tasksByInput = InputGroup.mainTasks(of: inputs, count: tasks.count)
         self.fingerprint = fingerprint
         var (cost, input, result) = ([0.0], [0], [0])
         for task in tasks {
-            let sane = task.cost.isFinite && task.cost > 0 ? min(task.cost, 1e18) : 1e-9
-            cost.append(cost[cost.count - 1] + sane)
+            let validCost = task.cost.isFinite && task.cost > 0 ? min(task.cost, 1e18) : 1e-9
+            cost.append(cost[cost.count - 1] + validCost)
             input.append(input[input.count - 1] + min(max(0, task.inputBytes), 1 << 42))
             result.append(result[result.count - 1] + min(max(0, task.resultBytes), 1 << 42))
         }
@@ -90,17 +91,19 @@ public struct JobPlan: Sendable {
         }
         largestMemory = self.tasks.map(\.memory).max() ?? 0
         (costBefore, inputBefore, resultBefore) = (cost, input, result)
-        weights = inputHolders.isEmpty ? [TaskSet(0, tasks.count)] : Self.weights(cost, input)
+        groupsByCostPerByte =
+            inputProviders.isEmpty ? [TaskSet(0, tasks.count)] : Self.groupsByCostPerByte(cost, input)
     }
 
-    private static func weights(_ cost: [Double], _ input: [Int]) -> [TaskSet] {
+    private static func groupsByCostPerByte(_ cost: [Double], _ input: [Int]) -> [TaskSet] {
         let ratios = zip(zip(cost, cost.dropFirst()), zip(input, input.dropFirst())).map { cost, input in
             (cost.1 - cost.0) / Double(max(1, input.1 - input.0))
         }
         guard let least = ratios.min(), least > 0 else { return [TaskSet(0, ratios.count)] }
-        // The hundredth keeps equal tasks together whatever their rounding.
-        let alike = Dictionary(grouping: ratios.indices) { Int((ratios[$0] / least * 1.01).exponent) / 2 }
-        return alike.sorted { $0.key < $1.key }.map { TaskSet($0.value.map { TaskID($0) }) }
+        // Half of the binary exponent is the logarithm to base 4. The factor 1.01 keeps equal tasks in one
+        // group despite rounding errors.
+        let groups = Dictionary(grouping: ratios.indices) { Int((ratios[$0] / least * 1.01).exponent) / 2 }
+        return groups.sorted { $0.key < $1.key }.map { TaskSet($0.value.map { TaskID($0) }) }
     }
 
     /// How many tasks.
@@ -133,5 +136,10 @@ public struct JobPlan: Sendable {
 
 extension JobPlan {
     /// Returns the memory that a task needs beside other tasks of the job.
-    func ownMemory(of task: TaskID) -> Int { max(0, tasks[task.index].memory - sharedMemory) }
+    func unsharedMemory(of task: TaskID) -> Int { max(0, tasks[task.index].memory - sharedMemory) }
+}
+
+extension JobPlan {
+    /// Returns whether a node has the Python environment that the tasks need, if they need one.
+    public func canRun(on peer: Peer?) -> Bool { python == nil || peer?.python == python }
 }

@@ -1,23 +1,23 @@
-/// Why a job or a task stands as it does. Programs go by the code and the values. The text is for people, and
-/// for nodes that do not know the code: nobody looks into it (Jobs.md, Reasons).
+/// Explains the state of a job or task. Programs use the code and the values. The text is only displayed,
+/// even by nodes that do not know the code, and is never parsed (Jobs.md, Reasons).
 public struct JobReason: Hashable, Sendable, CustomStringConvertible {
     /// What kind of reason it is.
     public enum Code: String, CaseIterable, Sendable {
-        /// Any other error, and whatever a node of another version says.
+        /// Any other error, including unknown codes from other releases.
         case other
-        /// How far planning is.
+        /// These codes report the progress of planning.
         case findingScenes, openingFiles, checkingScenes
-        /// How many sheets have ended.
+        /// Reports how many sheets (sub-jobs of a tiled mosaic) have ended.
         case makingSheets
         /// Planning waits for nodes that may have its scenes.
         case waitingForNodes
-        /// Planning tries again after an error that may pass.
+        /// Planning will be retried after a transient error.
         case waitingToRetry
         /// A task cannot read a file.
         case unreadable
         /// No node has the memory that the job needs. The tally has the limit and the need, in MB.
         case noMemory
-        /// A task did not get on.
+        /// A task made no progress.
         case hung
         /// A task gave two different results.
         case conflict
@@ -33,21 +33,21 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         /// The job killed the child process that planned or assembled it.
         case crashed
 
-        /// It tells how far the work is, and nothing hinders that.
+        /// Whether the code reports progress and not a problem.
         public var isProgress: Bool {
             [.findingScenes, .openingFiles, .checkingScenes, .makingSheets].contains(self)
         }
 
-        /// Its text says what is waited for, and that it is.
+        /// Whether the reason's text already says that the job is waiting, and for what.
         public var isWait: Bool { self == .waitingForNodes || self == .waitingToRetry || isWaitOfNode }
 
-        /// The work waits for something that a node lacks.
+        /// Whether the work waits for a resource of a node: memory, a read or a slot.
         var isWaitOfNode: Bool {
             [.noMemory, .waitingForMemory, .waitingForRead, .waitingForTurn].contains(self)
         }
     }
 
-    /// So many of so many.
+    /// A count out of a total.
     public struct Tally: Hashable, Sendable {
         public let count: Int
         public let total: Int
@@ -55,21 +55,21 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
         public init(_ count: Int, of total: Int) { (self.count, self.total) = (count, total) }
     }
 
-    /// The most nodes that a reason names.
+    /// The maximum number of nodes that a reason names.
     public static let maxNodes = 4
-    /// The most bytes of a file's address.
+    /// The maximum number of bytes of a file's address.
     public static let maxFileBytes = 1024
-    /// All is well.
+    /// The empty reason, which means that all is well.
     public static let none = JobReason("")
 
     public let code: Code
-    /// A sentence.
+    /// The message for users.
     public private(set) var text: String
-    /// What is done, or has failed.
+    /// The counts that the reason reports, such as finished or failed items out of a total.
     public let tally: Tally?
-    /// Those that are waited for, or are at fault.
+    /// The nodes that are awaited or at fault.
     public let nodes: [NodeID]
-    /// The one that cannot be read; only of tasks.
+    /// The file that a task cannot read.
     public private(set) var file: String?
 
     public init(
@@ -85,33 +85,33 @@ public struct JobReason: Hashable, Sendable, CustomStringConvertible {
     /// Whether all is well.
     public var isEmpty: Bool { text.isEmpty }
 
-    /// It keeps the work from going on.
-    public var hinders: Bool { !isEmpty && !code.isProgress }
+    /// Whether the reason blocks the work.
+    public var blocksWork: Bool { !isEmpty && !code.isProgress }
 
-    /// Equal for tasks that fail of one thing, as at different places of one file.
+    /// A key that is equal for failures with one cause, such as different parts of one unreadable file.
     var cause: [String] { [code.rawValue, file ?? ([.other, .unreadable].contains(code) ? text : "")] }
 
-    /// Bytes on the wire, counted generously.
+    /// An upper estimate of the encoded size in bytes.
     var encodedSize: Int {
         text.utf8.count + (code == .other ? 0 : 40 + 8 * nodes.count + (file?.utf8.count ?? 0))
     }
 
-    /// With a text of at most so many bytes.
+    /// Returns the reason with its text truncated to `limit` bytes.
     func cut(toBytes limit: Int) -> JobReason {
         var short = self
         short.text = text.cut(toBytes: limit)
         return short
     }
 
-    /// As a job's header holds it.
+    /// The reason as a header stores it: truncated, and without the file.
     var forHeader: JobReason {
         var short = cut(toBytes: JobHeader.noteLimit)
         short.file = nil
         return short
     }
 
-    /// The same one of two, whichever comes first. An older node hands on the text alone, which loses.
-    static func fuller(_ one: JobReason, _ other: JobReason) -> JobReason {
+    /// Chooses between two reasons commutatively. The bare text that older releases forward loses.
+    static func moreComplete(_ one: JobReason, _ other: JobReason) -> JobReason {
         guard one.text == other.text else { return one.text > other.text ? one : other }
         func rank(_ reason: JobReason) -> [UInt64] {
             let numbers = [

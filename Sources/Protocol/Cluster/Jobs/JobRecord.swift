@@ -1,15 +1,13 @@
-// What a node keeps of a job beside the header: the plan, results that it knows, blobs that it holds, and
-// what of it the present coordinator has confirmed to know (Jobs.md, The record).
-
-/// One node's part of one job's record.
+/// A node's local state for one job: the plan, the known results, the stored blobs, and how much of this the
+/// current coordinator has acknowledged (Jobs.md, The record).
 struct JobRecord: Sendable {
-    /// A header on our disk, with its request and plan.
+    /// The version of a header that is stored with its request and plan.
     struct Stored: Equatable, Sendable {
         let term: Term
         let revision: UInt32
     }
 
-    /// What the shell found of the request and the plan of an ended run.
+    /// Records whether the request and the plan of an ended run are on this node.
     struct Contents: Sendable {
         let files: RunFiles
         let missing: [Digest]
@@ -17,30 +15,30 @@ struct JobRecord: Sendable {
 
     /// The newest header that is on disk, if this node keeps the record.
     var stored: Stored?
-    /// The newest header that is on its way there.
+    /// The newest header that is being written.
     var storing: Stored?
-    /// Who else may have its content, if the one that was asked first has not.
+    /// Other nodes to ask for the request and plan if the first one lacks them.
     var sources: [NodeID] = []
     /// The plan's content.
     var plan: JobPlan?
-    /// Task → digest, as a keeper or as a coordinator of an earlier term.
+    /// The results that this node knows as a replica node or former coordinator.
     var done: DoneLog?
     /// Blobs on this node's disk.
-    var holdings: Holdings?
-    /// Blobs are pinned for this plan.
+    var holdings: StoredBlobs?
+    /// The plan whose blobs are protected from eviction.
     var pinned: Digest?
     /// Outputs on this node's disk.
     var outputs: Digest?
     var contents: Contents?
-    /// The node is to hold the run's files, and does not say so before it has tried to get the contents.
+    /// Whether the node must try to fetch the request and plan before it lists itself as a replica node.
     var awaitsContents = false
-    /// The term whose coordinator was told, what of it it confirmed, and when to tell it again.
+    /// The term of the coordinator to which this node reports its results and blobs.
     private(set) var reportedTo: Term?
     var knowsSeen = false
     var holdingsSeen = false
     private var reportAgain: RetryBackoff?
 
-    /// Another coordinator has to be told everything. False: it is the one that we know.
+    /// Schedules a full report to a new coordinator. Returns false if the term is unchanged.
     @discardableResult
     mutating func coordinatorChanged(_ term: Term, now: Instant) -> Bool {
         guard reportedTo != term else { return false }
@@ -50,20 +48,20 @@ struct JobRecord: Sendable {
         return true
     }
 
-    /// There is something new to tell.
+    /// Schedules a new report of the stored blobs.
     mutating func changed(now: Instant) {
         holdingsSeen = false
         reportAgain = RetryBackoff(at: now)
     }
 
-    /// The plan of the job's present run is known: results and blobs of another one say nothing about it.
+    /// Adopts the plan of the job's current run. Results and blobs of another plan no longer count.
     mutating func adopt(_ plan: JobPlan) {
         self.plan = plan
         if done?.plan != plan.digest { done = nil }
         if holdings?.plan != plan.digest { holdings = nil }
     }
 
-    /// Facts that another node knows.
+    /// Merges results from another node.
     mutating func unite(_ results: [TaskResult], of plan: JobPlan) -> (
         new: [TaskResult], conflicts: [TaskResult]
     ) {
@@ -71,16 +69,16 @@ struct JobRecord: Sendable {
         return done?.unite(results) ?? ([], [])
     }
 
-    /// A blob is on our disk.
+    /// Records a blob on the local disk.
     mutating func hold(_ result: TaskResult, plan: Digest) {
-        if holdings?.plan != plan { holdings = Holdings(plan: plan) }
+        if holdings?.plan != plan { holdings = StoredBlobs(plan: plan) }
         holdings?.add(result)
     }
 
-    /// What the coordinator has to be told now, until it confirms.
+    /// Returns the reports that are due. They are repeated until the coordinator confirms them.
     mutating func report(_ header: JobHeader, start: UInt64, now: Instant) -> [JobMessage.Report] {
-        guard reportAgain?.isDue(now) == true else { return [] }
-        guard header.isLive, let plan = header.reign.plan else {
+        guard reportAgain?.fireIfDue(now) == true else { return [] }
+        guard header.isLive, let plan = header.termState.plan else {
             reportAgain = nil
             return []
         }
@@ -97,6 +95,6 @@ struct JobRecord: Sendable {
         return reports
     }
 
-    /// When `report` has something to say.
+    /// The time at which `report` must next be called.
     var nextDeadline: Instant? { reportAgain?.due }
 }

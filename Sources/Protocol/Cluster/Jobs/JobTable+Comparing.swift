@@ -1,27 +1,28 @@
-// Two nodes make their books equal by digests: of the whole, of 256 buckets, and of 64 slices of a large
-// bucket. So what they send grows with the difference, and hardly with the book (Jobs.md, The job book).
+// Two nodes synchronise their job tables (anti-entropy) with a hash tree: a root, 256 buckets, and 64 slices
+// of each large bucket. Traffic thus grows with the difference, and hardly with the table (Jobs.md, The job
+// table).
 
 extension JobTable {
     static let bucketCount = 256
-    /// The digests in a `slices` message.
+    /// The number of digests in a `slices` message.
     public static let sliceCount = 64
     /// A bucket with more headers is compared by slices.
     static let smallBucket = 8
-    /// Large buckets that one exchange looks into. A new node gets a long book in several exchanges.
+    /// The number of large buckets per exchange. A new node gets a large table in several exchanges.
     static let bucketsAtOnce = 16
     /// Release 0.4.0 forgets ended jobs after this time, and beyond this number.
     static let formerLifetime = Span.seconds(90 * 24 * 3600)
     static let formerLimit = 10_000
 
-    /// The start of an exchange with `peer`, every 10 s with a random member.
+    /// Starts an exchange with `peer`. A node does this every 10 s with a random member.
     ///
     /// - Parameter forgets: the peer runs a release that forgets old jobs.
     public func compare(with peer: NodeID, forgets: Bool = false, now: Instant = .zero) -> [Action] {
-        guard !fault.is.booksNeverCompared else { return [] }
+        guard !fault.isInjected.booksNeverCompared else { return [] }
         return [.send(Self.root(of: forgets ? sums(of: recent(now)) : bucketSums), to: peer)]
     }
 
-    /// A message of the exchange.
+    /// Handles a message of the exchange.
     ///
     /// - Parameter forgets: as for `compare`.
     public mutating func received(
@@ -44,8 +45,8 @@ extension JobTable {
             }
             let ours = sliceSums(Int(bucket))
             let differing = buckets[Int(bucket)].filter { ours[Self.slice($0)] != theirs[Self.slice($0)] }
-            let mine: [Action] = answer ? [.send(.slices(bucket, ours, answer: false), to: peer)] : []
-            return mine + send(differing.sorted(), to: peer, now)
+            let reply: [Action] = answer ? [.send(.slices(bucket, ours, answer: false), to: peer)] : []
+            return reply + send(differing.sorted(), to: peer, now)
         case .want(let jobs):
             guard jobs.count <= Self.chunk else {
                 return [.drop(peer, reason: "asks for \(jobs.count) headers at once")]
@@ -66,7 +67,7 @@ extension JobTable {
     private mutating func compare(_ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ now: Instant)
         -> [Action]
     {
-        var (told, differing, slices) = (bucketSums, [JobID](), [Action]())
+        var (sentSums, differing, slices) = (bucketSums, [JobID](), [Action]())
         let first = nextBucket
         for step in 0..<Self.bucketCount {
             let bucket = (first + step) % Self.bucketCount
@@ -75,28 +76,28 @@ extension JobTable {
                 differing += buckets[bucket]
                 continue
             }
-            // The peer is not to begin with this bucket, too.
-            told[bucket] = theirs[bucket]
+            // Reporting the bucket as equal keeps the peer from starting the same comparison.
+            sentSums[bucket] = theirs[bucket]
             guard slices.count < Self.bucketsAtOnce else { continue }
             slices.append(.send(.slices(UInt8(bucket), sliceSums(bucket), answer: true), to: peer))
             nextBucket = (bucket + 1) % Self.bucketCount
         }
-        let mine: [Action] = answer ? [.send(.buckets(told, answer: false), to: peer)] : []
-        return mine + slices + send(differing.sorted(), to: peer, now)
+        let reply: [Action] = answer ? [.send(.buckets(sentSums, answer: false), to: peer)] : []
+        return reply + slices + send(differing.sorted(), to: peer, now)
     }
 
-    /// The same with a node that forgets: it would be sent all that it has forgotten, in each exchange.
+    /// Compares only recent jobs, since a peer that forgets old ones would be sent them in every exchange.
     private func compareRecent(_ theirs: [UInt64], answer: Bool, _ peer: NodeID, _ now: Instant) -> [Action] {
         let jobs = recent(now)
         let ours = sums(of: jobs)
         let differing = jobs.filter { ours[Self.bucket($0)] != theirs[Self.bucket($0)] }
-        let mine: [Action] = answer ? [.send(.buckets(ours, answer: false), to: peer)] : []
-        return mine + send(differing.sorted(), to: peer, now)
+        let reply: [Action] = answer ? [.send(.buckets(ours, answer: false), to: peer)] : []
+        return reply + send(differing.sorted(), to: peer, now)
     }
 
     /// The jobs that release 0.4.0 keeps.
     private func recent(_ now: Instant) -> [JobID] {
-        var young = finishedAt.filter { now - $0.value < Self.formerLifetime && !agesWithItsWhole($0.key) }
+        var young = finishedAt.filter { now - $0.value < Self.formerLifetime && !expiresWithParent($0.key) }
             .map { (end: $0.value, id: $0.key) }
         if young.count > Self.formerLimit {
             young = Array(young.sorted { ($0.end, $0.id) > ($1.end, $1.id) }.prefix(Self.formerLimit))
@@ -124,13 +125,13 @@ extension JobTable {
 
     private func sums(of jobs: [JobID]) -> [UInt64] {
         var sums = [UInt64](repeating: 0, count: Self.bucketCount)
-        for id in jobs { sums[Self.bucket(id)] &+= self[id]?.word ?? 0 }
+        for id in jobs { sums[Self.bucket(id)] &+= self[id]?.comparisonHash ?? 0 }
         return sums
     }
 
     private func sliceSums(_ bucket: Int) -> [UInt64] {
         var sums = [UInt64](repeating: 0, count: Self.sliceCount)
-        for id in buckets[bucket] { sums[Self.slice(id)] &+= self[id]?.word ?? 0 }
+        for id in buckets[bucket] { sums[Self.slice(id)] &+= self[id]?.comparisonHash ?? 0 }
         return sums
     }
 

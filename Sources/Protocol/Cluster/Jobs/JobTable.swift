@@ -1,23 +1,22 @@
-// Every node knows every job by its header. Changes travel as rumours, the headers themselves are pulled, and
-// what the rumours miss is found by comparing digests. No job is ever forgotten (Jobs.md).
+// The job table holds the header of every job, on every node. Gossip announces changes, nodes then fetch the
+// headers, and periodic digest comparisons find what gossip missed. No entry is ever removed (Jobs.md).
 
-/// A header on its way to another node.
+/// A job header and its age, as sent to another node.
 public struct AgedHeader: Hashable, Sendable {
-    /// The header.
     public let header: JobHeader
     /// How long ago the sender saw the job end; zero for a live one.
     public let finishedFor: Span
 
-    /// `header`, which ended `finishedFor` ago.
+    /// Creates an entry for a job that ended `finishedFor` ago.
     public init(header: JobHeader, finishedFor: Span) {
         self.header = header
         self.finishedFor = finishedFor
     }
 }
 
-/// What two nodes tell each other to make their books equal.
+/// A message with which two nodes synchronise their job tables.
 public enum JobTableMessage: Equatable, Sendable {
-    /// "My book's 16-byte digest."
+    /// The 16-byte digest of the sender's table.
     case root(UInt64, UInt64)
     /// The digests of the 256 buckets, after the roots differed; `answer` asks for the receiver's.
     case buckets([UInt64], answer: Bool)
@@ -25,7 +24,7 @@ public enum JobTableMessage: Equatable, Sendable {
     case slices(UInt8, [UInt64], answer: Bool)
     /// Headers, at most `JobTable.chunk` in one message; the receiver merges them.
     case headers([AgedHeader])
-    /// "Send me these", after a rumour; at most `JobTable.chunk`.
+    /// Requests the headers of at most `JobTable.chunk` jobs, as after a rumour.
     case want([JobID])
 }
 
@@ -37,7 +36,7 @@ public struct JobTable: Sendable {
     /// After this time another node is asked for a header.
     static let answerTime = Span.seconds(1)
 
-    /// What the owner of the book has to do.
+    /// An action for the caller to perform.
     public enum Action: Equatable, Sendable {
         /// This header is new or changed: store it, watch its coordinator, tell the UI.
         case changed(JobHeader)
@@ -49,75 +48,74 @@ public struct JobTable: Sendable {
         case drop(NodeID, reason: String)
     }
 
-    /// A header that a node was asked for, and who else spoke of the job since, with what news.
+    /// A pending request for a header, and the last peer that has mentioned the job since.
     private struct Asked {
         let at: Instant
-        var later: (peer: NodeID, news: JobRumour?)?
+        var laterMention: (peer: NodeID, news: JobRumour?)?
     }
 
     /// All headers, in the order in which they came.
     public private(set) var headers: [JobHeader] = []
     /// Where each job is in `headers`. A dictionary of headers would take three times the memory.
-    private var places: [JobID: Int] = [:]
-    /// How the jobs stand.
+    private var indexByID: [JobID: Int] = [:]
+    /// The number of jobs in each state.
     public private(set) var counts = JobCounts()
-    /// The jobs that make sheets, by the job of their whole.
+    /// The jobs of sheets, by their parent job.
     private var sheetIDs: [JobID: Set<JobID>] = [:]
     private var sheetCount = 0
-    private var asked: [JobID: Asked] = [:]
+    private var pendingRequests: [JobID: Asked] = [:]
     private(set) var finishedAt: [JobID: Instant] = [:]
-    /// Ended jobs of which nobody has said yet when that was: those who know better are believed.
-    private var guesses: Set<JobID> = []
+    /// The ended jobs whose end time is a guess, which a peer may correct.
+    private var guessedEnds: Set<JobID> = []
     private(set) var bucketSums = [UInt64](repeating: 0, count: JobTable.bucketCount)
     /// The jobs of each bucket.
     private(set) var buckets = [[JobID]](repeating: [], count: JobTable.bucketCount)
     /// The next exchange begins with this bucket, so that each has its turn.
     var nextBucket = 0
     private var lifetime: JobLifetime?
-    /// The protocol fault that is switched on: for tests only.
+    /// The injected protocol bug, for tests only.
     var fault: DeliberateFault?
 
-    /// An empty book.
     public init() {}
 
     /// The header of a job.
-    public subscript(id: JobID) -> JobHeader? { places[id].map { headers[$0] } }
+    public subscript(id: JobID) -> JobHeader? { indexByID[id].map { headers[$0] } }
 
-    /// How many jobs the book knows.
+    /// How many jobs the job table knows.
     public var count: Int { headers.count }
 
     /// All headers, by id.
-    public var all: [JobHeader] { places.keys.sorted().compactMap { self[$0] } }
+    public var all: [JobHeader] { indexByID.keys.sorted().compactMap { self[$0] } }
 
-    /// The jobs that make or made sheets of a mosaic, by id.
+    /// Returns the sub-jobs for the sheets of a mosaic, including those of earlier runs, sorted by id.
     public func sheets(of whole: JobID, includingDeleted: Bool = false) -> [JobHeader] {
         sheetIDs[whole]?.sorted().compactMap { self[$0] }.filter { includingDeleted || !$0.isDeleted }
             ?? []
     }
 
-    /// Whether any job makes a sheet.
+    /// Whether any job is a sheet of another.
     var hasSheets: Bool { sheetCount > 0 }
 
-    /// The job of the mosaic that a job makes a sheet of; nil for other jobs, and while that one is unknown.
+    /// Returns the parent of a sheet's job. It is nil for other jobs, and while the parent is unknown.
     public func whole(of header: JobHeader) -> JobHeader? {
         header.sheet.flatMap { self[$0.whole] }.flatMap { $0.sheet == nil ? $0 : nil }
     }
 
-    /// When `advance` has something to delete.
+    /// The time at which `advance` must next be called.
     public var nextDeadline: Instant? { lifetime?.due }
 
-    /// How many of them have not ended.
+    /// The number of jobs that have not ended.
     public var live: Int { headers.count - finishedAt.count }
 
-    /// How long ago a job ended; nil while it goes on.
+    /// How long ago a job ended; nil while it continues.
     public func age(ofEnded id: JobID, now: Instant) -> Span? { finishedAt[id].map { now - $0 } }
 
-    /// True when one more live job would break the bound (S11): a submit is answered "too many jobs".
+    /// Whether the limit of running jobs is reached (S11), so that submissions get "too many jobs".
     public var isFull: Bool { live >= Self.liveLimit }
 
     // MARK: Events
 
-    /// Our own coordinator changed a header, or the disk told what it held at the start.
+    /// Merges a header that a local coordinator changed, or that was read from disk at startup.
     public mutating func update(_ header: JobHeader, finishedFor: Span = .zero, now: Instant) -> [Action] {
         let isGuess = finishedFor == .zero && self[header.id] == nil
         guard let merged = merge(header, finishedFor: finishedFor, isGuess: isGuess, now: now) else {
@@ -128,33 +126,36 @@ public struct JobTable: Sendable {
 
     /// A rumour came in with gossip from `peer`.
     public mutating func heard(_ rumour: JobRumour, from peer: NodeID, now: Instant) -> [Action] {
-        rumour.tellsNews(to: self[rumour.job]) ? wants(rumour.job, of: peer, rumour, now: now) : []
+        rumour.mayAddInformation(to: self[rumour.job]) ? wants(rumour.job, of: peer, rumour, now: now) : []
     }
 
-    /// Asks for a header, one node at a time: while its answer is on the way, others would send the same.
+    /// Requests a header from one node at a time, since others would only send the same header.
     mutating func wants(_ job: JobID, of peer: NodeID, _ news: JobRumour? = nil, now: Instant) -> [Action] {
-        if let asked = asked[job], now - asked.at < Self.answerTime {
-            self.asked[job]?.later = (peer, news)
+        if let pending = pendingRequests[job], now - pending.at < Self.answerTime {
+            pendingRequests[job]?.laterMention = (peer, news)
             return []
         }
-        if asked.count >= Self.chunk { asked = asked.filter { now - $0.value.at < Self.answerTime } }
-        asked[job] = Asked(at: now)
+        if pendingRequests.count >= Self.chunk {
+            pendingRequests = pendingRequests.filter { now - $0.value.at < Self.answerTime }
+        }
+        pendingRequests[job] = Asked(at: now)
         return [.send(.want([job]), to: peer)]
     }
 
-    /// A header came. What was heard meanwhile may tell of a newer one.
+    /// Handles a header's arrival, and asks again if a rumour has announced a newer one meanwhile.
     private mutating func answered(_ job: JobID, now: Instant) -> [Action] {
-        guard let asked = asked.removeValue(forKey: job), let (peer, news) = asked.later else { return [] }
-        return news?.tellsNews(to: self[job]) ?? false ? wants(job, of: peer, news, now: now) : []
+        guard let pending = pendingRequests.removeValue(forKey: job), let (peer, news) = pending.laterMention
+        else { return [] }
+        return news?.mayAddInformation(to: self[job]) ?? false ? wants(job, of: peer, news, now: now) : []
     }
 
-    /// A header came in an exchange, perhaps because this node asked how old its job is.
+    /// Records the age in a received header, which may answer this node's question about the job's expiry.
     mutating func noteAnswer(_ aged: AgedHeader, now: Instant) {
         guard aged.header.state.run == self[aged.header.id]?.state.run else { return }
         lifetime?.heard(aged.finishedFor, of: aged.header.id, now: now)
     }
 
-    /// A header from `peer`, in an exchange or with any message.
+    /// Merges a header that `peer` sent in a table comparison or with any other message.
     public mutating func received(_ aged: AgedHeader, from peer: NodeID, now: Instant) -> [Action] {
         if let flaw = aged.header.flaw { return [.drop(peer, reason: flaw)] }
         guard aged.finishedFor >= .zero else {
@@ -170,79 +171,78 @@ public struct JobTable: Sendable {
         return announce(merged, now) + answered(merged.id, now: now)
     }
 
-    /// Deletes what has had its time.
+    /// Deletes the jobs whose retention period has expired.
     ///
-    /// - Parameter view: who can be asked how old a job is; nil: this node is alone.
+    /// - Parameter view: the nodes that can be asked for a job's age, or nil if this node is alone.
     public mutating func advance(now: Instant, view: PeerView? = nil) -> [Action] {
-        lifetime?.due.map { $0 <= now } == true ? deleteTheOld(now, view) : []
+        lifetime?.due.map { $0 <= now } == true ? deleteExpired(now, view) : []
     }
 
     // MARK: Deleting
 
-    /// The job is deleted: whatever anybody says of it from now on, it stays so.
+    /// Deletes a job irreversibly.
     public mutating func delete(_ id: JobID, now: Instant) -> [Action] {
         guard let header = self[id], !header.isDeleted else { return [] }
         return update(header.deleted, now: now)
     }
 
-    /// A header changed. Sheets go with their whole: on every node by itself, also those that the node which
-    /// deleted the whole never heard of.
+    /// Announces a changed header. Each node deletes the sheets of a deleted parent itself, which covers
+    /// sheets that the deleting node never heard of.
     private mutating func announce(_ header: JobHeader, _ now: Instant) -> [Action] {
         let news: [Action] = [.changed(header), .rumour(header.rumour)]
-        guard !fault.is.sheetsOutliveDeletion else { return news }
+        guard !fault.isInjected.sheetsOutliveDeletion else { return news }
         if header.isDeleted {
             return news + sheets(of: header.id).flatMap { delete($0.id, now: now) }
         }
         return whole(of: header)?.isDeleted == true ? delete(header.id, now: now) : news
     }
 
-    /// A sheet stays as long as its whole, however long ago it ended itself.
-    func agesWithItsWhole(_ id: JobID) -> Bool {
+    /// Returns whether a job is a sheet, which expires with its parent regardless of its own age.
+    func expiresWithParent(_ id: JobID) -> Bool {
         self[id].map { !$0.isDeleted && whole(of: $0) != nil } ?? false
     }
 
-    /// From now on jobs are deleted when they ended so long ago: in the whole cluster, by the first node that
-    /// finds it.
+    /// Sets the retention period. The first node that finds a job expired deletes it in the whole cluster.
     public mutating func keepEnded(for span: Span, now: Instant) { lifetime = JobLifetime(span, now: now) }
 
-    private mutating func deleteTheOld(_ now: Instant, _ view: PeerView?) -> [Action] {
+    private mutating func deleteExpired(_ now: Instant, _ view: PeerView?) -> [Action] {
         let ends = finishedAt.filter { id, _ in
-            places[id].map { !headers[$0].isDeleted && whole(of: headers[$0]) == nil } ?? false
+            indexByID[id].map { !headers[$0].isDeleted && whole(of: headers[$0]) == nil } ?? false
         }
         let isAlone = (view?.peers.count ?? 1) == 1
         guard let verdict = lifetime?.judge(ends, most: Self.chunk, isAlone: isAlone, now: now) else {
             return []
         }
         finishedAt.merge(verdict.younger) { $1 }
-        var questions: [Action] = []
-        if let first = verdict.doubted.first, let others = view?.others, !others.isEmpty {
-            // Others each time, so that the work is shared.
-            questions = (0..<min(JobLifetime.maxAsked, others.count)).map { place in
+        var ageRequests: [Action] = []
+        if let first = verdict.toConfirm.first, let others = view?.others, !others.isEmpty {
+            // The peers vary with the job, to spread the load.
+            ageRequests = (0..<min(JobLifetime.maxAsked, others.count)).map { place in
                 let peer = others[(Int(first.low % UInt64(others.count)) + place) % others.count]
-                return .send(.want(verdict.doubted), to: peer.id)
+                return .send(.want(verdict.toConfirm), to: peer.id)
             }
         }
-        return questions + verdict.over.flatMap { delete($0, now: now) }
+        return ageRequests + verdict.over.flatMap { delete($0, now: now) }
     }
 
     // MARK: Helpers
 
-    /// The merged header if it differs from what was known.
+    /// Merges a header, and returns the result if it differs from the known one.
     private mutating func merge(
         _ header: JobHeader, finishedFor age: Span, isGuess: Bool, now: Instant
     ) -> JobHeader? {
         let old = self[header.id]
-        var merged = old?.merged(with: header) ?? header.settled
-        if fault.is.termsByCounter, let old, old.term.counter == header.term.counter, old.term != header.term
+        var merged = old?.merged(with: header) ?? header.normalized
+        if fault.isInjected.termsByCounter, let old, old.term.counter == header.term.counter,
+            old.term != header.term
         {
-            merged.reign = old.reign
+            merged.termState = old.termState
         }
-        if fault.is.manifestOrderIgnored { merged.state = header.state }
-        if fault.is.deletedJobsReturn, merged.isDeleted, !header.isDeleted { merged = header }
-        // An age is that of one run's end: a resumed job is as old as its last run, and a deleted one as its
-        // deletion.
+        if fault.isInjected.manifestOrderIgnored { merged.state = header.state }
+        if fault.isInjected.deletedJobsReturn, merged.isDeleted, !header.isDeleted { merged = header }
+        // A job's age counts from the end of its last run, or from its deletion.
         if let old, merged.state.run != old.state.run { forgetEnd(of: merged.id) }
-        let isSameEnd = merged.state.run == header.settled.state.run
+        let isSameEnd = merged.state.run == header.normalized.state.run
         if let old {
             if !merged.isLive, isSameEnd { note(finished: merged, at: now - age, isGuess) }
             guard old != merged else { return nil }
@@ -257,25 +257,25 @@ public struct JobTable: Sendable {
         return merged
     }
 
-    /// Puts a header into the book, its sums and its lists of sheets.
+    /// Adds a header to the job table, its digests and its lists of sheets.
     private mutating func list(_ header: JobHeader) {
-        if let place = places[header.id] {
+        if let place = indexByID[header.id] {
             headers[place] = header
         } else {
-            places[header.id] = headers.count
+            indexByID[header.id] = headers.count
             headers.append(header)
             buckets[Self.bucket(header.id)].append(header.id)
         }
-        bucketSums[Self.bucket(header.id)] &+= header.word
+        bucketSums[Self.bucket(header.id)] &+= header.comparisonHash
         counts.add(header, 1)
         guard let whole = header.sheet?.whole else { return }
         sheetIDs[whole, default: []].insert(header.id)
         sheetCount += 1
     }
 
-    /// Takes a header out of the sums and the lists of sheets.
+    /// Removes a header from the digests and the lists of sheets.
     private mutating func unlist(_ header: JobHeader) {
-        bucketSums[Self.bucket(header.id)] &-= header.word
+        bucketSums[Self.bucket(header.id)] &-= header.comparisonHash
         counts.add(header, -1)
         guard let whole = header.sheet?.whole else { return }
         sheetIDs[whole]?.remove(header.id)
@@ -285,14 +285,14 @@ public struct JobTable: Sendable {
 
     private mutating func forgetEnd(of job: JobID) {
         finishedAt[job] = nil
-        guesses.remove(job)
+        guessedEnds.remove(job)
     }
 
-    /// What this node knows of a job's end stands: the clock of another one may be wrong.
+    /// Records when a job ended. A known time is kept, since another node's clock may be wrong.
     private mutating func note(finished header: JobHeader, at time: Instant, _ isGuess: Bool) {
         let id = header.id
-        if let known = finishedAt[id], isGuess || !guesses.contains(id) || known <= time { return }
-        if isGuess { guesses.insert(id) } else { guesses.remove(id) }
+        if let known = finishedAt[id], isGuess || !guessedEnds.contains(id) || known <= time { return }
+        if isGuess { guessedEnds.insert(id) } else { guessedEnds.remove(id) }
         finishedAt[id] = time
         if !header.isDeleted { lifetime?.ended(id, at: time) }
     }

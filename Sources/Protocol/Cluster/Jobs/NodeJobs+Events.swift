@@ -1,11 +1,11 @@
-// What the shell tells, and what a changed header means for this node: who watches, who steps down, whose
-// work ends.
+// This extension handles events from the runtime and changes of job headers. A changed header may make this
+// node monitor a new coordinator, step down as coordinator, or stop its tasks.
 
 extension NodeJobs {
     // MARK: Headers
 
-    /// The book's actions, and what follows from a changed header.
-    mutating func map(_ steps: [JobTable.Action], _ now: Instant) -> [JobAction] {
+    /// Translates the job table's actions into job actions, and reacts to changed headers.
+    mutating func applyTableActions(_ steps: [JobTable.Action], _ now: Instant) -> [JobAction] {
         var actions: [JobAction] = []
         for step in steps {
             switch step {
@@ -21,50 +21,51 @@ extension NodeJobs {
     }
 
     private mutating func headerChanged(_ header: JobHeader, _ now: Instant) -> [JobAction] {
-        if header.isDeleted { return bury(header, now) }
+        if header.isDeleted { return discardDeletedJob(header, now) }
         let id = header.id
-        stirred.insert(id)
+        changedJobIDs.insert(id)
         var actions: [JobAction] = []
         if let ours = coordinators[id]?.header {
-            let isAwaited = coordinators[id]?.diskCount == 0
-            if header.term > ours.term, !fault.is.loserStaysCoordinator {
+            let isClientWaiting = coordinators[id]?.diskCount == 0
+            if header.term > ours.term, !fault.isInjected.loserStaysCoordinator {
                 actions += stepDown(id, before: header, now)
             } else {
                 actions += coordinate(id, now) { $0.adopted(header, $1, now: now) }
-                dismiss(id)
+                removeCoordinatorIfDone(id)
             }
-            // Whoever handed the job in here hears of it from nobody else.
-            if isAwaited, coordinators[id]?.header.request != ours.request {
+            // No other node will answer the client that submitted the job here.
+            if isClientWaiting, coordinators[id]?.header.request != ours.request {
                 actions += answer(ours.request, under: id)
             }
         }
-        // A successor that lost the plan makes another one: nobody hears of what is done under the old.
-        if let share = worker.shares[id],
+        // A successor that lost the plan makes a new one, so work under the old plan is useless.
+        if let share = worker.claimedWork[id],
             !header.isLive || share.run != header.state.run
-                || header.reign.plan.map({ $0 != share.digest }) ?? false
+                || header.termState.plan.map({ $0 != share.digest }) ?? false
         {
-            actions += work(worker.end(id), now)
+            actions += applyWorkerActions(worker.end(id), now)
         }
         if header.isLive, coordinators[id] == nil {
             let isNew = records[id, default: JobRecord()].coordinatorChanged(header.term, now: now)
-            if watches[id] == nil {
-                watches[id] = TakeOver(term: header.term, impatient: header.term.node == me, now: now)
+            if takeoverMonitors[id] == nil {
+                takeoverMonitors[id] = TakeOver(
+                    term: header.term, hasRestarted: header.term.node == me, now: now)
             } else if isNew {
-                watches[id]?.heard(header.term, now: now)
+                takeoverMonitors[id]?.heard(header.term, now: now)
             }
-            if isNew { actions += work(worker.coordinatorChanged(id, now: now), now) }
+            if isNew { actions += applyWorkerActions(worker.coordinatorChanged(id, now: now), now) }
         } else {
-            watches[id] = nil
+            takeoverMonitors[id] = nil
         }
-        if !header.isLive { actions += wind(down: header) }
-        return actions + reviewHolding(header, now)
+        if !header.isLive { actions += releaseState(of: header) }
+        return actions + reviewLocalReplica(header, now)
     }
 
-    /// Another node has the higher term: what we know becomes a record, of which the winner is told.
+    /// Yields to a higher term. The plan and results move to the local record, to be reported to the winner.
     private mutating func stepDown(_ id: JobID, before winner: JobHeader, _ now: Instant) -> [JobAction] {
         guard let coordinator = coordinators.removeValue(forKey: id) else { return [] }
         guard coordinator.header.request == winner.request else {
-            // Our disk would bring the other request back to life at the next start.
+            // Otherwise the losing request would be restored from disk at the next start.
             records[id]?.stored = nil
             return keep(winner, from: winner.term.node, now: now)
         }
@@ -72,26 +73,29 @@ extension NodeJobs {
         record.plan = coordinator.plan ?? record.plan
         record.done = coordinator.done ?? record.done
         let header = coordinator.header
-        if coordinator.isStored, header.reign.plan == nil || record.plan?.digest == header.reign.plan {
-            record.stored = JobRecord.Stored(term: header.term, revision: header.reign.revision)
+        if coordinator.isStored, header.termState.plan == nil || record.plan?.digest == header.termState.plan
+        {
+            record.stored = JobRecord.Stored(term: header.term, revision: header.termState.revision)
         }
         records[id] = record
         return []
     }
 
-    /// The job ended. What a resume could use stays; the rest is let go.
-    private mutating func wind(down header: JobHeader) -> [JobAction] {
+    /// Releases the state of an ended job, except what a resume could use.
+    private mutating func releaseState(of header: JobHeader) -> [JobAction] {
         guard var record = records[header.id] else { return [] }
         var actions = record.pinned.map { pin(header.id, $0, false) } ?? []
-        // Until the outputs have their second copy, a death may want them made of the results again.
-        let nodes = view.peers.count { view.isAlive($0.id) && !$0.onlyRenders }
-        let isSafe = header.outputHolders.count >= OutputCopies.wanted || nodes < OutputCopies.wanted
-        if case .complete = header.state.manifest, isSafe || hasObjectStore {
+        // Until the outputs have a replica, a node failure may require assembling them again.
+        let nodes = view.peers.count { view.isAlive($0.id) && !$0.isRenderOnlyGuest }
+        let isSafe =
+            header.outputReplicas.count >= OutputReplicator.replicationFactor
+            || nodes < OutputReplicator.replicationFactor
+        if case .complete = header.state.outcome, isSafe || hasObjectStore {
             (record.plan, record.done, record.holdings) = (nil, nil, nil)
         }
         record.pinned = nil
-        // The disk would bring the job back to life at the next start.
-        let newest = JobRecord.Stored(term: header.term, revision: header.reign.revision)
+        // Otherwise the job would be restored from disk as running at the next start.
+        let newest = JobRecord.Stored(term: header.term, revision: header.termState.revision)
         if coordinators[header.id] == nil, let known = record.storing ?? record.stored,
             newest.isNewer(than: known)
         {
@@ -102,29 +106,29 @@ extension NodeJobs {
         return actions
     }
 
-    // MARK: Coordinators come and go
+    // MARK: Changes of coordinator
 
     /// Watches the coordinator of a live job.
     mutating func watch(_ id: JobID, _ now: Instant) -> [JobAction] {
-        guard let header = book[id], coordinators[id] == nil else { return [] }
-        let steps = watches[id]?.advance(header, view, silence: backoff.silence, now: now) ?? []
+        guard let header = jobTable[id], coordinators[id] == nil else { return [] }
+        let steps = takeoverMonitors[id]?.advance(header, view, silence: backoff.silence, now: now) ?? []
         return steps.flatMap { follow($0, header, now) }
     }
 
     mutating func follow(_ step: TakeOver.Action, _ header: JobHeader, _ now: Instant) -> [JobAction] {
         switch step {
-        case .probe(let relay): [.send(message(header, .talk(.probe(origin: me))), to: relay)]
-        case .takeOver: inherit(header, now)
+        case .probe(let relay): [.send(message(header, .peer(.probe(origin: me))), to: relay)]
+        case .takeOver: replaceCoordinator(header, now)
         }
     }
 
     /// Replaces a coordinator that is silent.
-    private mutating func inherit(_ header: JobHeader, _ now: Instant) -> [JobAction] {
+    private mutating func replaceCoordinator(_ header: JobHeader, _ now: Instant) -> [JobAction] {
         if header.term.node != me {
             backoff.takes(from: header.term.node, start: header.term.start, now: now)
         }
         var header = header
-        if !view.hasStopped(header.term.node) { header.reign.deaths.add(in: header.reign.phase) }
+        if !view.hasStopped(header.term.node) { header.termState.deaths.add(in: header.termState.phase) }
         return takeOver(header, now)
     }
 
@@ -132,8 +136,8 @@ extension NodeJobs {
     mutating func takeOver(_ header: JobHeader, contentFrom peer: NodeID? = nil, _ now: Instant)
         -> [JobAction]
     {
-        guard !fault.is.nobodyTakesOver else { return [] }
-        if fault.is.doneForgottenAtTakeOver { records[header.id]?.done = nil }
+        guard !fault.isInjected.nobodyTakesOver else { return [] }
+        if fault.isInjected.doneForgottenAtTakeOver { records[header.id]?.done = nil }
         let record = records[header.id]
         var new = Coordinator(
             takingOver: header, plan: record?.plan, done: record?.done, me: me, start: start,
@@ -141,57 +145,57 @@ extension NodeJobs {
         new.fault = fault
         let actions = new.begin(contentFrom: peer)
         coordinators[header.id] = new
-        watches[header.id] = nil
+        takeoverMonitors[header.id] = nil
         return actions + useEarly(header.id, now)
     }
 
-    /// The deliberate fault of a term that is used before it is on disk; nothing otherwise.
+    /// Injects the test fault `termUsedBeforeDisk`. It does nothing unless that fault is switched on.
     mutating func useEarly(_ id: JobID, _ now: Instant) -> [JobAction] {
-        guard fault.is.termUsedBeforeDisk, let term = coordinators[id]?.header.term else { return [] }
+        guard fault.isInjected.termUsedBeforeDisk, let term = coordinators[id]?.header.term else { return [] }
         return coordinate(id, now) { $0.persisted(term: term, plan: nil, log: nil, $1, now: now) }
     }
 
-    // MARK: Events of the shell
+    // MARK: Events of the runtime
 
     /// A header is on disk, with its request and its plan, if it names one.
     public mutating func persisted(
         _ header: JobHeader, plan: JobPlan?, now: Instant
     ) -> [JobAction] {
         let id = header.id
-        let steps = plan.map { learn($0, id, now) } ?? []
+        let steps = plan.map { adoptPlan($0, id, now) } ?? []
         if coordinators[id]?.header.term == header.term {
             let log = records[id]?.done
             let actions =
                 steps
                 + coordinate(id, now) { $0.persisted(term: header.term, plan: plan, log: log, $1, now: now) }
-            reportOwn(id, now)
+            reportLocalBlobs(id, now)
             return actions
         }
-        // A coordinator that lost its term meanwhile has its header on disk, and no record without the plan,
-        // or when the id went to another request.
-        guard header.request == book[id]?.request,
-            header.reign.plan == nil || plan?.digest == header.reign.plan
+        // This node may have lost its term meanwhile. The stored header does not count as a record replica if
+        // the plan is missing, or if the id now belongs to another request.
+        guard header.request == jobTable[id]?.request,
+            header.termState.plan == nil || plan?.digest == header.termState.plan
         else { return steps }
-        let stored = JobRecord.Stored(term: header.term, revision: header.reign.revision)
+        let stored = JobRecord.Stored(term: header.term, revision: header.termState.revision)
         var record = records[id] ?? JobRecord()
         if record.storing.map({ !$0.isNewer(than: stored) }) ?? false { record.storing = nil }
         if record.stored.map({ stored.isNewer(than: $0) }) ?? true { record.stored = stored }
         records[id] = record
-        guard let known = book[id], known.term.node != me else { return steps }
-        return steps + [.send(message(known, .report(standing(id))), to: known.term.node)]
+        guard let known = jobTable[id], known.term.node != me else { return steps }
+        return steps + [.send(message(known, .report(replicaReport(id))), to: known.term.node)]
     }
 
-    /// The disk did not take a header: it is full, or broken.
+    /// Handles a failure to write a header, because the disk is full or broken.
     public mutating func persistFailed(_ header: JobHeader, reason: String, now: Instant) -> [JobAction] {
         if coordinators[header.id]?.header.term == header.term {
             coordinators[header.id]?.record.persistFailed(now: now)
             return []
         }
-        guard let known = book[header.id], known.term.node != me else {
+        guard let known = jobTable[header.id], known.term.node != me else {
             records[header.id]?.storing = nil
             return []
         }
-        // A coordinator that was a mere worker has no request to copy; a keeper has.
+        // A coordinator that took over as a plain worker lacks the request, so the next source is tried.
         if records[header.id]?.storing != nil, let source = records[header.id]?.sources.first {
             records[header.id]?.sources.removeFirst()
             return [.persist(known, contentFrom: source)]
@@ -200,36 +204,35 @@ extension NodeJobs {
         return [.send(message(known, .report(.notKept(reason: reason))), to: known.term.node)]
     }
 
-    /// The plan of a run is ready and on disk. Who stepped down meanwhile keeps what it knows of the
-    /// winner's plan.
+    /// The plan of a run is ready and on disk. A node that has stepped down meanwhile ignores it.
     public mutating func planned(
         _ id: JobID, run: RunID, _ plan: JobPlan, now: Instant
     ) -> [JobAction] {
         guard coordinators[id]?.awaits(plan, of: run) == true else { return [] }
         records[id, default: JobRecord()].adopt(plan)
         let known = records[id]?.done
-        let steps = work(worker.planKnown(plan, now: now), now)
+        let steps = applyWorkerActions(worker.planKnown(plan, now: now), now)
         return steps
             + coordinate(id, now) { $0.planned(plan, known: known, run: run, $1, now: now) }
     }
 
-    /// The request cannot be planned yet, and is tried again: everybody can see this sentence meanwhile.
+    /// Planning will be retried, and the header shows the reason meanwhile.
     public mutating func planWaits(_ id: JobID, run: RunID, reason: JobReason, now: Instant) -> [JobAction] {
         coordinate(id, now) { coordinator, _ in coordinator.planWaits(reason, run: run) }
     }
 
-    /// The request cannot be planned: the job fails with this sentence.
+    /// Planning failed with this error message.
     public mutating func planFailed(_ id: JobID, run: RunID, reason: String, now: Instant) -> [JobAction] {
         coordinate(id, now) { coordinator, _ in coordinator.planFailed(reason, run: run) }
     }
 
-    /// A plan's content arrived; `blobs` are results of it that the store already has, from whatever job.
+    /// Handles the arrival of a plan. `blobs` are its results that the store already has, from any job.
     public mutating func planKnown(
         _ id: JobID, _ plan: JobPlan, blobs: [TaskResult] = [], now: Instant
     ) -> [JobAction] {
-        let actions = learn(plan, id, now)
-        guard book[id]?.reign.plan == plan.digest else { return actions }
-        for blob in blobs where plan.all.contains(blob.task) { hold(blob, id, plan.digest) }
+        let actions = adoptPlan(plan, id, now)
+        guard jobTable[id]?.termState.plan == plan.digest else { return actions }
+        for blob in blobs where plan.all.contains(blob.task) { recordBlob(blob, id, plan.digest) }
         if !blobs.isEmpty { records[id]?.changed(now: now) }
         let known = records[id]?.done
         return actions
@@ -238,21 +241,21 @@ extension NodeJobs {
             }
     }
 
-    /// A running task got on; any number that grows.
+    /// Records a task's progress, which is any increasing number.
     public mutating func progressed(_ id: JobID, _ task: TaskID, to progress: UInt32, now: Instant) {
         worker.progressed(task, of: id, to: progress, now: now)
     }
 
-    /// A task gave a blob, which is on our disk.
+    /// Handles a finished task, whose blob is on the local disk.
     public mutating func finished(_ id: JobID, plan: Digest, _ result: TaskResult, now: Instant)
         -> [JobAction]
     {
-        guard let header = book[id], result.task.index >= 0 else { return [] }
+        guard let header = jobTable[id], result.task.index >= 0 else { return [] }
         var actions: [JobAction] = []
-        let isCurrent = worker.shares[id]?.digest == plan
-        // A grant may have been faster than the header that names its plan.
-        if header.reign.plan == plan || isCurrent {
-            hold(result, id, plan)
+        let isCurrent = worker.claimedWork[id]?.digest == plan
+        // A grant may arrive before the header that names its plan.
+        if header.termState.plan == plan || isCurrent {
+            recordBlob(result, id, plan)
             if header.isLive { actions += pin(id, plan, true) }
         }
         let (took, steps) = isCurrent ? worker.finished(result, of: id, now: now) : (nil, [])
@@ -261,25 +264,25 @@ extension NodeJobs {
                 plan: plan, result, took: took, start: start,
                 holdSequence: records[id]?.holdings?.sequence ?? 0))
         if header.isLive {
-            actions += settle([.send(message(header, body), to: header.term.node)], now)
+            actions += deliverLocally([.send(message(header, body), to: header.term.node)], now)
         }
-        return actions + work(steps, now)
+        return actions + applyWorkerActions(steps, now)
     }
 
-    /// A task gave no blob.
+    /// Handles a task that failed on this node.
     public mutating func failed(
         _ id: JobID, plan: Digest, _ task: TaskID, _ kind: FailureKind, now: Instant
     ) -> [JobAction] {
-        guard let header = book[id], worker.shares[id]?.digest == plan else { return [] }
+        guard let header = jobTable[id], worker.claimedWork[id]?.digest == plan else { return [] }
         let report = message(header, .report(.failed(plan: plan, task, kind)))
         let steps = worker.failed(task, of: id, now: now)
-        return settle([.send(report, to: header.term.node)], now) + work(steps, now)
+        return deliverLocally([.send(report, to: header.term.node)], now) + applyWorkerActions(steps, now)
     }
 
-    /// A result found no room here: nobody's failure. Say it in the view too, so that nothing else is
-    /// claimed.
+    /// A result did not fit on the disk, which is not a failed attempt. The caller must also update the view,
+    /// so that no more tasks are claimed.
     public mutating func foundNoRoom(_ id: JobID, _ task: TaskID, now: Instant) -> [JobAction] {
-        work(worker.failed(task, of: id, now: now), now)
+        applyWorkerActions(worker.failed(task, of: id, now: now), now)
     }
 
     /// An attempt to copy a blob from `peer` ended.
@@ -287,9 +290,9 @@ extension NodeJobs {
         _ id: JobID, plan: Digest, _ result: TaskResult, from peer: NodeID, _ outcome: PullOutcome,
         now: Instant
     ) -> [JobAction] {
-        guard let header = book[id], header.reign.plan == plan else { return [] }
+        guard let header = jobTable[id], header.termState.plan == plan else { return [] }
         if outcome == .held {
-            hold(result, id, plan)
+            recordBlob(result, id, plan)
             if coordinators[id] == nil {
                 let body = JobMessage.Body.report(
                     .finished(
@@ -328,49 +331,51 @@ extension NodeJobs {
         }
     }
 
-    /// The shell has a clock or a history, and tells when a job ran.
+    /// Records the wall-clock dates of a job, which only the runtime knows.
     public mutating func dated(_ id: JobID, _ dates: JobDates, now: Instant) -> [JobAction] {
-        guard var header = book[id] else { return [] }
+        guard var header = jobTable[id] else { return [] }
         guard coordinators[id] == nil else {
             return coordinate(id, now) { coordinator, _ in
                 coordinator.record.change { $0.dates = .merged($0.dates, dates) }
             }
         }
         header.dates = dates
-        let actions = map(book.update(header, now: now), now)
-        guard !actions.isEmpty, let new = book[id], new.outputHolders.contains(me) else { return actions }
+        let actions = applyTableActions(jobTable.update(header, now: now), now)
+        guard !actions.isEmpty, let new = jobTable[id], new.outputReplicas.contains(me) else {
+            return actions
+        }
         return actions + [.persist(new, contentFrom: nil)]
     }
 
-    /// Our link is full, or not any more: nothing more is given away.
+    /// Records whether this node's link is saturated. While it is, no tasks are given away.
     public mutating func saturated(_ isSaturated: Bool) { worker.saturated(isSaturated) }
 
     // MARK: Helpers
 
-    /// A plan's content is here: for the record if the header names it, and for a share that waits for it
-    /// (its grant may have been faster than the header).
-    private mutating func learn(_ plan: JobPlan, _ id: JobID, _ now: Instant) -> [JobAction] {
+    /// Stores a plan in the record if the header names it, and passes it to claimed tasks that wait for it.
+    /// Their grant may have arrived before the header.
+    private mutating func adoptPlan(_ plan: JobPlan, _ id: JobID, _ now: Instant) -> [JobAction] {
         // Nobody needs the plan of a complete job, and plans are large.
-        if case .complete? = book[id]?.state.manifest { return [] }
-        let named = book[id]?.reign.plan ?? coordinators[id]?.header.reign.plan
-        if named == plan.digest || coordinators[id]?.header.reign.plan == plan.digest {
+        if case .complete? = jobTable[id]?.state.outcome { return [] }
+        let named = jobTable[id]?.termState.plan ?? coordinators[id]?.header.termState.plan
+        if named == plan.digest || coordinators[id]?.header.termState.plan == plan.digest {
             records[id, default: JobRecord()].adopt(plan)
         }
-        return work(worker.planKnown(plan, now: now), now)
+        return applyWorkerActions(worker.planKnown(plan, now: now), now)
     }
 
-    private mutating func hold(_ result: TaskResult, _ id: JobID, _ plan: Digest) {
+    private mutating func recordBlob(_ result: TaskResult, _ id: JobID, _ plan: Digest) {
         records[id, default: JobRecord()].hold(result, plan: plan)
     }
 
-    /// Our own blobs are told to the coordinator that we just became, like everyone's.
-    private mutating func reportOwn(_ id: JobID, _ now: Instant) {
-        guard let header = book[id], coordinators[id] != nil else { return }
+    /// Schedules a report of this node's blobs to itself as the new coordinator.
+    private mutating func reportLocalBlobs(_ id: JobID, _ now: Instant) {
+        guard let header = jobTable[id], coordinators[id] != nil else { return }
         records[id, default: JobRecord()].coordinatorChanged(header.term, now: now)
     }
 
-    /// A coordinator that has nothing left to do goes; the header stays.
-    private mutating func dismiss(_ id: JobID) {
+    /// Removes a coordinator that has nothing left to do. The job's header is kept.
+    private mutating func removeCoordinatorIfDone(_ id: JobID) {
         if coordinators[id]?.isOver == true { coordinators[id] = nil }
     }
 }

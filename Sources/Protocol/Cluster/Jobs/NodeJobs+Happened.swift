@@ -1,8 +1,8 @@
-// Each event of the shell goes to the method of its name.
+// This extension dispatches each `JobEvent` to the method of `NodeJobs` that handles it.
 
 extension NodeJobs {
-    /// Hands an event on.
-    mutating func happened(_ event: JobEvent, now: Instant) -> [JobAction] {
+    /// Handles an event and returns the resulting actions.
+    mutating func handle(_ event: JobEvent, now: Instant) -> [JobAction] {
         switch event {
         case .submit(let id, let title, let request, let owner):
             return submit(id, title: title, request: request, owner: owner, now: now)
@@ -10,8 +10,8 @@ extension NodeJobs {
             return request(kind, id, run: run, number: number, now: now)
         case .delete(let id, let forced, let number):
             return delete(id, forced: forced, number: number, now: now)
-        case .keepEnded(let span): book.keepEnded(for: span, now: now)
-        case .drain(let wish): return order(wish, now: now)
+        case .keepEnded(let span): jobTable.keepEnded(for: span, now: now)
+        case .drain(let drainOrder): return order(drainOrder, now: now)
         case .restore(let header, let plan, let done, let blobs, let hasOutputs, let age):
             return restore(
                 header, plan: plan, done: done, blobs: blobs, hasOutputs: hasOutputs, finishedFor: age,
@@ -27,7 +27,7 @@ extension NodeJobs {
         case .planKnown(let id, let plan, let blobs): return planKnown(id, plan, blobs: blobs, now: now)
         case .progressed(let id, let task, let progress): progressed(id, task, to: progress, now: now)
         case .taskWaits(let id, let task, let reason):
-            return work(worker.waits(task, of: id, for: reason, now: now), now)
+            return applyWorkerActions(worker.waits(task, of: id, for: reason, now: now), now)
         case .planNeedsMemory(let id, let run, let bytes, let reason):
             return coordinate(id, now) { $0.planNeedsMemory(bytes, reason: reason, run: run, $1, now: now) }
         case .childDied(let id, let run, let reason):
@@ -55,7 +55,7 @@ extension NodeJobs {
             return sheetPrepared(id, sheet, title: title, request: request, now: now)
         case .saturated(let isSaturated): saturated(isSaturated)
         case .linkMeasured(let link): measured = (link, now)
-        // The record is signed anew, and the view that follows from it brings the rest (`Node.stepJobs`).
+        // `Node.stepJobs` signs a new membership record, and the resulting `PeerView` updates the jobs.
         case .engineChanged: break
         }
         return []
