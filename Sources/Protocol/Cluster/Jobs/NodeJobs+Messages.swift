@@ -1,67 +1,73 @@
-// Messages from other nodes. Whoever speaks under a lower term is told the higher one and obeyed in nothing;
-// whoever speaks under a higher one makes us ask for the header (Invariants.md, S8).
+// This extension handles job messages from other nodes. A sender with an outdated coordinator term is sent
+// the current header, and its commands are ignored. A sender with a newer term is asked for its header
+// (Invariants.md, S8).
 
 extension NodeJobs {
-    /// A message from `peer`; `link` is what was measured of the way there, needed when it asks for work.
+    /// Handles a message. `link` is the measured speed to `peer`, which matters if it asks for work.
     public mutating func received(
         _ message: JobMessage, from peer: NodeID,
-        link: LinkMeasure = LinkMeasure(roundTrip: .zero, bytesPerSecond: 0),
-        now: Instant
+        link: LinkMeasure = LinkMeasure(roundTrip: .zero, bytesPerSecond: 0), now: Instant
     ) -> [JobAction] {
         if peer != me {
-            view.hears(peer, now: now)
+            view.noteMessage(from: peer, now: now)
             backoff.heard(peer, start: view[peer]?.start, now: now)
         }
         var actions: [JobAction] = []
         if let carried = message.body.header {
             guard carried.id == message.job else { return [.drop(peer, reason: "a header of another job")] }
-            let steps = book.received(AgedHeader(header: carried, finishedFor: .zero), from: peer, now: now)
-            if case .drop? = steps.first { return map(steps, now) }
-            actions += map(steps, now)
+            let steps = jobTable.received(
+                AgedHeader(header: carried, finishedFor: .zero), from: peer, now: now)
+            if case .drop? = steps.first { return applyTableActions(steps, now) }
+            actions += applyTableActions(steps, now)
         }
-        guard let header = book[message.job] else {
-            return actions + (peer == me ? [] : map(book.wants(message.job, of: peer, now: now), now))
+        guard let header = jobTable[message.job] else {
+            return actions
+                + (peer == me ? [] : applyTableActions(jobTable.wants(message.job, of: peer, now: now), now))
         }
         if header.isDeleted { return actions + refuse(message, header, from: peer, now: now) }
         if message.term < header.term {
-            if peer != me { actions.append(.send(self.message(header, .talk(.header(header))), to: peer)) }
-            if case .order = message.body, !fault.is.lowerTermObeyed { return actions }
+            if peer != me { actions.append(.send(self.message(header, .peer(.header(header))), to: peer)) }
+            if case .order = message.body, !fault.isInjected.lowerTermObeyed { return actions }
         } else if message.term > header.term, peer != me {
-            actions += map(book.wants(message.job, of: peer, now: now), now)
+            actions += applyTableActions(jobTable.wants(message.job, of: peer, now: now), now)
         }
         switch message.body {
-        case .report(let report): return actions + take(report, message, from: peer, now: now)
+        case .report(let report): return actions + handleReport(report, message, from: peer, now: now)
         case .order(let order):
-            return actions + settle(obey(order, message, header, from: peer, now: now), now)
-        case .talk(let talk):
-            return actions + settle(hear(talk, message, header, from: peer, link: link, now: now), now)
+            return actions + deliverLocally(obey(order, message, header, from: peer, now: now), now)
+        case .peer(let payload):
+            return actions
+                + deliverLocally(
+                    handlePayload(payload, message, header, from: peer, link: link, now: now), now)
         }
     }
 
-    /// A message of the header exchange.
+    /// Handles a message that synchronises job tables.
     public mutating func received(_ exchange: JobTableMessage, from peer: NodeID, now: Instant) -> [JobAction]
     {
-        map(book.received(exchange, from: peer, forgets: view[peer]?.keepsJobs == false, now: now), now)
+        applyTableActions(
+            jobTable.received(exchange, from: peer, forgets: view[peer]?.keepsJobs == false, now: now), now)
     }
 
-    /// A rumour about a header.
+    /// Handles a rumour about a changed header.
     public mutating func heard(_ rumour: JobRumour, from peer: NodeID, now: Instant) -> [JobAction] {
-        map(book.heard(rumour, from: peer, now: now), now)
+        applyTableActions(jobTable.heard(rumour, from: peer, now: now), now)
     }
 
-    /// The 10 s exchange with a random member.
-    public mutating func compareBooks(with peer: NodeID, now: Instant) -> [JobAction] {
-        map(book.compare(with: peer, forgets: view[peer]?.keepsJobs == false, now: now), now)
+    /// Starts the comparison of job tables, which happens every 10 s with a random member.
+    public mutating func compareJobTables(with peer: NodeID, now: Instant) -> [JobAction] {
+        applyTableActions(
+            jobTable.compare(with: peer, forgets: view[peer]?.keepsJobs == false, now: now), now)
     }
 
     // MARK: To the coordinator
 
-    private mutating func take(
+    private mutating func handleReport(
         _ report: JobMessage.Report, _ message: JobMessage, from peer: NodeID, now: Instant
     ) -> [JobAction] {
         let id = message.job
-        if case .heartbeat = report, let header = book[id], message.run < header.state.run {
-            return peer == me ? [] : [.send(self.message(header, .talk(.header(header))), to: peer)]
+        if case .heartbeat = report, let header = jobTable[id], message.run < header.state.run {
+            return peer == me ? [] : [.send(self.message(header, .peer(.header(header))), to: peer)]
         }
         return coordinate(id, now) { coordinator, view in
             switch report {
@@ -70,14 +76,14 @@ extension NodeJobs {
                     return [.drop(peer, reason: flaw)]
                 }
                 let isNewest =
-                    term == coordinator.header.term && revision == coordinator.header.reign.revision
+                    term == coordinator.header.term && revision == coordinator.header.termState.revision
                 return coordinator.kept(
                     by: peer, isNewest: isNewest, plan: plan, done: done, checksum: checksum, view, now: now)
             case .notKept: return coordinator.notKept(by: peer, view, now: now)
             case .knows(let plan, let tasks, let checksum):
                 return coordinator.knows(tasks, checksum: checksum, plan: plan, from: peer)
             case .heartbeat(let plan, let beat):
-                return coordinator.heard(beat, plan: plan, from: peer, view, now: now)
+                return coordinator.handleHeartbeat(beat, plan: plan, from: peer, view, now: now)
             case .finished(let plan, let result, let took, let start, let sequence):
                 return coordinator.finished(
                     result, took: took, plan: plan, from: peer, start: start, sequence: sequence, view,
@@ -100,14 +106,14 @@ extension NodeJobs {
         _ kind: UserRequest, _ number: UInt64, _ message: JobMessage, from peer: NodeID, now: Instant
     ) -> [JobAction] {
         let id = message.job
-        guard let header = book[id],
+        guard let header = jobTable[id],
             header.term.node == me || coordinators[id] != nil || peer == me && !header.isLive
         else { return [] }
         var actions: [JobAction] = []
         let known = answers.first { $0.job == id && $0.node == peer && $0.number == number }
         var answer = known?.answer
         let hasGaps = kind == .resume && lacksSheets(header)
-        // A run that has ended needs no new reign to say so, and a new reign makes a partial run look alive.
+        // A refusal needs no new term, and a new term would make a partial run look alive.
         if answer == nil, coordinators[id] == nil {
             answer = header.answer(to: kind, of: message.run)
             if answer == nil, kind == .resume {
@@ -116,17 +122,17 @@ extension NodeJobs {
         }
         if answer == nil {
             let isAtWork = (coordinators[id]?.header ?? header).isLive
-            // The machine of a job that ended is gone; another reign of the same node begins.
+            // An ended job has no coordinator any more, so this node begins a new term.
             if coordinators[id] == nil { actions += takeOver(header, now) }
-            // Nothing ends under a term that is not on disk; the request comes again each second.
+            // A run cannot end until the term is on disk. The sender repeats the request every second.
             if kind == .cancel, coordinators[id]?.isStored == false { return actions }
             actions += coordinate(id, now) { coordinator, view in
-                let (said, steps) =
+                let (outcome, steps) =
                     kind == .cancel
                     ? coordinator.cancel(message.run)
                     : coordinator.resume(
                         message.run, isAtWork: isAtWork, lacksSheets: hasGaps, view, now: now)
-                answer = said
+                answer = outcome
                 return steps
             }
         }
@@ -137,30 +143,32 @@ extension NodeJobs {
                 + [Answer(job: id, node: peer, number: number, answer: answer)]
         }
         return actions
-            + settle([.send(self.message(header, .talk(.answer(answer, number: number))), to: peer)], now)
+            + deliverLocally(
+                [.send(self.message(header, .peer(.answer(answer, number: number))), to: peer)], now)
     }
 
-    // MARK: To whoever knows the job
+    // MARK: Messages for a node in any role
 
-    private mutating func hear(
-        _ talk: JobMessage.Talk, _ message: JobMessage, _ header: JobHeader, from peer: NodeID,
+    private mutating func handlePayload(
+        _ payload: JobMessage.PeerMessage, _ message: JobMessage, _ header: JobHeader, from peer: NodeID,
         link: LinkMeasure, now: Instant
     ) -> [JobAction] {
         let id = message.job
-        switch talk {
-        case .header: return []  // the book has it: `received`
+        switch payload {
+        case .header: return []  // `received` has merged it
         case .probe(let origin): return probed(header, message, origin: origin, from: peer)
         case .coordinating(let origin):
             if origin == me {
-                watches[id]?.heard(message.term, now: now)
+                takeoverMonitors[id]?.heard(message.term, now: now)
                 return []
             }
             return isFromCoordinator(message, header, peer) ? [.send(message, to: origin)] : []
-        case .results(let plan, let results): return united(results, plan: plan, id, from: peer, now: now)
+        case .results(let plan, let results):
+            return mergeResults(results, plan: plan, id, from: peer, now: now)
         case .ask(let ask, asVictim: false):
             guard coordinators[id] != nil else {
-                let answer = JobMessage.Talk.nothing(request: ask.request, byVictim: false)
-                return [.send(self.message(header, .talk(answer)), to: peer)]
+                let answer = JobMessage.PeerMessage.nothing(request: ask.request, byVictim: false)
+                return [.send(self.message(header, .peer(answer)), to: peer)]
             }
             return coordinate(id, now) { $0.asked(ask, by: peer, $1, now: now) }
         case .ask(let ask, asVictim: true): return asked(ask, header, by: peer, link, now: now)
@@ -180,47 +188,58 @@ extension NodeJobs {
         }
     }
 
-    private mutating func united(
+    private mutating func mergeResults(
         _ results: [TaskResult], plan: Digest, _ id: JobID, from peer: NodeID, now: Instant
     ) -> [JobAction] {
         guard results.count <= JobMessage.resultLimit else {
             return [.drop(peer, reason: "\(results.count) results at once")]
         }
         if coordinators[id] != nil {
-            return coordinate(id, now) { $0.united(results, plan: plan, from: peer, $1, now: now) }
+            return coordinate(id, now) { $0.mergeResults(results, plan: plan, from: peer, $1, now: now) }
         }
         guard let known = records[id]?.plan, known.digest == plan, peer != me else { return [] }
-        let told = fault.is.digestLostInMerge ? Array(results.dropFirst()) : results
-        guard let (new, conflicts) = records[id]?.unite(told, of: known) else { return [] }
-        let loud = conflicts.compactMap { clash in
-            records[id]?.done?[clash.task].map { JobAction.conflict(id, clash.task, $0, clash.digest) }
+        let incoming = fault.isInjected.digestLostInMerge ? Array(results.dropFirst()) : results
+        guard let (new, conflicts) = records[id]?.unite(incoming, of: known) else { return [] }
+        let conflictActions = conflicts.compactMap { conflict in
+            records[id]?.done?[conflict.task].map {
+                JobAction.conflict(id, conflict.task, $0, conflict.digest)
+            }
         }
-        return loud + (new.isEmpty ? [] : [.persistResults(id, plan: plan, new)])
+        return conflictActions + (new.isEmpty ? [] : [.persistResults(id, plan: plan, new)])
     }
 
-    /// A thief asks us as a victim.
+    /// Whether a node has the Python environment that a job of this worker needs.
+    func canRun(_ job: JobID, on node: NodeID) -> Bool {
+        worker.claimedWork[job]?.plan?.canRun(on: view[node]) != false
+    }
+
+    /// Handles an idle node's request to steal tasks from this one.
     private mutating func asked(
         _ ask: AskForWork, _ header: JobHeader, by thief: NodeID, _ link: LinkMeasure, now: Instant
     ) -> [JobAction] {
+        guard canRun(header.id, on: thief) else {
+            return [.send(message(header, .peer(.nothing(request: ask.request, byVictim: true))), to: thief)]
+        }
         let (given, steps) = worker.asked(
             ask, of: header.id, by: thief, over: link, assemblesHere: gathersResults(of: header.id), now: now)
-        guard !given.isEmpty, let share = worker.shares[header.id] else {
-            return [.send(message(header, .talk(.nothing(request: ask.request, byVictim: true))), to: thief)]
+        guard !given.isEmpty, let share = worker.claimedWork[header.id] else {
+            return [.send(message(header, .peer(.nothing(request: ask.request, byVictim: true))), to: thief)]
         }
         let speed = worker.secondsPerCost(of: header.id)
         let grant = Grant(
             plan: share.digest, request: ask.request, tasks: given, isolated: share.isolated(of: given),
             secondsPerCost: speed)
-        return [.send(message(header, .order(.grant(grant))), to: thief)] + work(steps, now)
+        return [.send(message(header, .order(.grant(grant))), to: thief)] + applyWorkerActions(steps, now)
     }
 
-    /// Somebody cannot hear the coordinator: answer for ourselves, or ask it on their behalf.
+    /// Handles a probe from a node that cannot hear the coordinator. The coordinator answers, and any other
+    /// node relays the probe.
     private func probed(
         _ header: JobHeader, _ message: JobMessage, origin: NodeID, from peer: NodeID
     ) -> [JobAction] {
         if let coordinator = coordinators[header.id] {
             guard coordinator.isStored, coordinator.header.term >= message.term else { return [] }
-            return [.send(coordinator.record.message(.talk(.coordinating(origin: origin))), to: peer)]
+            return [.send(coordinator.record.message(.peer(.coordinating(origin: origin))), to: peer)]
         }
         guard origin == peer, message.term >= header.term else { return [] }
         return [.send(message, to: message.term.node)]

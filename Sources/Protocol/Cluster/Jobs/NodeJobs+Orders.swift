@@ -1,11 +1,11 @@
-// What a coordinator has other nodes do: its keepers, workers, thieves and successors. `received` has seen
-// that the term is not below the highest that this node knows (Invariants.md, S8).
+// This extension carries out the commands of a job's coordinator, such as storing a replica or running tasks.
+// `received` has already rejected commands with an outdated term (Invariants.md, S8).
 
 extension NodeJobs {
     /// Whether `peer` is the coordinator under the highest term that we know now.
     func isFromCoordinator(_ message: JobMessage, _ header: JobHeader, _ peer: NodeID) -> Bool {
-        let obeyed = fault.is.lowerTermObeyed ? message.term : max(message.term, header.term)
-        return peer == obeyed.node
+        let highestTerm = fault.isInjected.lowerTermObeyed ? message.term : max(message.term, header.term)
+        return peer == highestTerm.node
     }
 
     /// Carries out an order.
@@ -18,18 +18,21 @@ extension NodeJobs {
         switch order {
         case .keep(let new): return keep(new, from: peer, now: now)
         case .beat:
-            watches[id]?.heard(message.term, now: now)
-            let report = view.own.onlyRenders ? .notKept(reason: "a guest") : standing(id)
+            takeoverMonitors[id]?.heard(message.term, now: now)
+            let report = view.localPeer.isRenderOnlyGuest ? .notKept(reason: "a guest") : replicaReport(id)
             return [.send(self.message(header, .report(report)), to: peer)]
         case .handOver(let new):
-            // A node that knows no guests would ask for ever; the job is passed on from here.
-            let isAble = view[peer]?.knowsGuests == false ? view.own.hasRoom : view.own.takesRoles
-            let isFree = new.term == header.term && coordinators[id] == nil && isAble
-            return peer != me && isFree ? takeOver(header, contentFrom: peer, now) : []
-        case .wantResults(let plan, let tasks): return tell(tasks, of: plan, header, to: peer)
+            // An older release would keep asking a guest (compute-only) node, so the guest accepts and passes
+            // the job on.
+            let canCoordinate =
+                view[peer]?.knowsGuests == false
+                ? view.localPeer.hasRoom : view.localPeer.canCoordinateAndStore
+            let canTakeOver = new.term == header.term && coordinators[id] == nil && canCoordinate
+            return peer != me && canTakeOver ? takeOver(header, contentFrom: peer, now) : []
+        case .wantResults(let plan, let tasks): return sendResults(tasks, of: plan, header, to: peer)
         case .reply(let reply):
             if reply.wantsHoldings { records[id]?.changed(now: now) }
-            return work(worker.replied(reply, of: id, now: now), now)
+            return applyWorkerActions(worker.replied(reply, of: id, now: now), now)
         case .victim(let victim, let request):
             guard victim != me else {
                 thief.refused(request, byVictim: true, now: now)
@@ -45,36 +48,36 @@ extension NodeJobs {
             lostBlob(id, plan: plan, task, now: now)
             return [.discard(id, plan: plan, task)]
         case .keepOutputs(let name):
-            let isNamed = name == header.state.manifest.outputs ?? header.request
-            return peer != me && (isFromCoordinator || isNamed)
-                ? keepFiles(name, header, from: peer, now: now) : []
+            let matchesHeader = name == header.state.outcome.outputs ?? header.request
+            return peer != me && (isFromCoordinator || matchesHeader)
+                ? storeReplica(name, header, from: peer, now: now) : []
         case .takeSheet(let job, let sheet, let plan):
             let origin = SheetOrigin(whole: id, number: sheet.number, key: sheet.key, run: message.run)
             return take(origin, as: job, plan: plan, from: peer)
         }
     }
 
-    /// Takes the record of a job from its coordinator.
+    /// Stores a replica of a job's record for its coordinator.
     mutating func keep(_ new: JobHeader, from peer: NodeID, now: Instant) -> [JobAction] {
-        guard let header = book[new.id], peer != me else { return [] }
-        guard view.own.takesRoles else {
-            let reason = view.own.hasRoom ? "a guest" : "no room"
+        guard let header = jobTable[new.id], peer != me else { return [] }
+        guard view.localPeer.canCoordinateAndStore else {
+            let reason = view.localPeer.hasRoom ? "a guest" : "no room"
             return [.send(message(header, .report(.notKept(reason: reason))), to: peer)]
         }
-        let wanted = JobRecord.Stored(term: new.term, revision: new.reign.revision)
+        let wanted = JobRecord.Stored(term: new.term, revision: new.termState.revision)
         if let stored = records[new.id]?.stored, stored == wanted || stored.isNewer(than: wanted) {
-            return [.send(message(header, .report(standing(new.id))), to: peer)]
+            return [.send(message(header, .report(replicaReport(new.id))), to: peer)]
         }
         if records[new.id]?.storing == wanted { return [] }
         var record = records[new.id] ?? JobRecord()
         record.storing = wanted
-        record.sources = new.reign.keepers.filter { [me] in $0 != me && $0 != peer }
+        record.sources = new.termState.recordReplicas.filter { [me] in $0 != me && $0 != peer }
         records[new.id] = record
         return [.persist(header, contentFrom: peer)]
     }
 
-    /// What a keeper answers to a sign of life of its coordinator.
-    func standing(_ id: JobID) -> JobMessage.Report {
+    /// Returns a record replica's answer to the coordinator's heartbeat.
+    func replicaReport(_ id: JobID) -> JobMessage.Report {
         guard let record = records[id], let stored = record.stored else {
             return .notKept(reason: "no record here")
         }
@@ -84,8 +87,8 @@ extension NodeJobs {
             checksum: record.done?.checksum(of: done) ?? 0)
     }
 
-    /// The coordinator asks for digests, or confirms that it knows ours.
-    private mutating func tell(
+    /// Handles the coordinator's request for result digests, or its confirmation that it knows ours.
+    private mutating func sendResults(
         _ tasks: TaskSet, of plan: Digest, _ header: JobHeader, to peer: NodeID
     ) -> [JobAction] {
         guard let record = records[header.id], record.plan?.digest == plan || record.holdings?.plan == plan
@@ -97,20 +100,20 @@ extension NodeJobs {
             return []
         }
         var results = record.done?.plan == plan ? record.done?.results(of: tasks) ?? [] : []
-        let told = TaskSet(results.map(\.task))
+        let loggedTasks = TaskSet(results.map(\.task))
         if let holdings = record.holdings, holdings.plan == plan {
-            results += holdings.results(of: tasks.subtracting(told), limit: .max)
+            results += holdings.results(of: tasks.subtracting(loggedTasks), limit: .max)
         }
         return stride(from: 0, to: results.count, by: JobMessage.resultLimit).map { at in
             let part = Array(results[at..<min(at + JobMessage.resultLimit, results.count)])
-            return .send(message(header, .talk(.results(plan: plan, part))), to: peer)
+            return .send(message(header, .peer(.results(plan: plan, part))), to: peer)
         }
     }
 
     private mutating func granted(
         _ grant: Grant, _ message: JobMessage, from peer: NodeID, now: Instant
     ) -> [JobAction] {
-        guard let header = book[message.job], header.isLive, message.run == header.state.run else {
+        guard let header = jobTable[message.job], header.isLive, message.run == header.state.run else {
             return []
         }
         guard grant.tasks.upper <= JobPlan.maxTasks else {
@@ -127,7 +130,7 @@ extension NodeJobs {
         if let plan, grant.tasks.upper > plan.count {
             return [.drop(peer, reason: "grants task \(grant.tasks.upper - 1) of \(plan.count)")]
         }
-        return work(
+        return applyWorkerActions(
             worker.granted(
                 grant, of: header.id, owner: header.owner, run: message.run, plan: plan,
                 held: held, now: now),
@@ -143,8 +146,8 @@ extension JobRecord.Stored {
 }
 
 extension JobMessage.Order {
-    /// Victims grant,  holders copy the outputs of ended jobs, and any node may lack
-    /// results.
+    /// Whether nodes other than the coordinator may send the order: victims grant tasks, replica nodes
+    /// replicate the outputs of ended jobs, and any node may lack results.
     fileprivate var mayComeFromOthers: Bool {
         switch self {
         case .grant, .wantResults, .keepOutputs: true

@@ -1,19 +1,22 @@
-// What a home node does: it assembles a partition, and enters the files into the book (Jobs.md, Partitions).
+// A partition is a group of a job's output files that one node, its home node, assembles. This extension does
+// that node's part, and enters the finished files into the job table (Jobs.md, Partitions).
 
 extension NodeJobs {
     /// The coordinator wants a partition assembled here. It repeats the order until it sees the files in the
-    /// book.
-    mutating func assemble(_ order: PartitionOrder, of whole: JobHeader, now: Instant) -> [JobAction] {
-        guard whole.isLive, whole.reign.plan == order.plan else { return [] }
-        let own = book.partitions(of: whole.id).first {
+    /// job table.
+    mutating func assemble(_ order: PartitionOrder, of parent: JobHeader, now: Instant) -> [JobAction] {
+        guard parent.isLive, parent.termState.plan == order.plan else { return [] }
+        let child = jobTable.partitions(of: parent.id).first {
             $0.sheet?.key == order.key && records[$0.id]?.outputs != nil
         }
-        if let own { return announce(partition: own) + nameOurselves(own, now) }
-        let origin = SheetOrigin(whole: whole.id, number: order.number, key: order.key, run: whole.state.run)
-        guard assemblies[origin] == nil else { return [report(order, nil, whole)] }
-        guard view.own.takesRoles, view.own.fingerprint == whole.reign.fingerprint else {
+        if let child { return announce(partition: child) + listAsReplicaNode(child, now) }
+        let origin = SheetOrigin(
+            whole: parent.id, number: order.number, key: order.key, run: parent.state.run)
+        guard assemblies[origin] == nil else { return [report(order, nil, parent)] }
+        guard view.localPeer.canCoordinateAndStore, view.localPeer.fingerprint == parent.termState.fingerprint
+        else {
             return [
-                report(order, PartitionFailure(reason: "node \(me) accepts no partition of this job"), whole)
+                report(order, PartitionFailure(reason: "node \(me) accepts no partition of this job"), parent)
             ]
         }
         assemblies[origin] = order
@@ -24,34 +27,37 @@ extension NodeJobs {
     public mutating func partitionAssembled(_ origin: SheetOrigin, outputs: Digest, now: Instant)
         -> [JobAction]
     {
-        guard let order = assemblies.removeValue(forKey: origin), let whole = book[origin.whole] else {
+        guard let order = assemblies.removeValue(forKey: origin), let parent = jobTable[origin.whole] else {
             return []
         }
         let id = origin.partitionID(outputs: outputs)
-        if let known = book[id], known.isDeleted { return [.erase(known)] }
+        if let known = jobTable[id], known.isDeleted { return [.erase(known)] }
         // Nobody coordinates a partition, so its header has a term that no node uses.
-        var reign = Reign(term: Term(counter: 0, node: whole.term.node, start: 0))
-        (reign.phase, reign.plan, reign.fingerprint) = (.ended, order.plan, view.own.fingerprint)
+        var termState = TermState(term: Term(counter: 0, node: parent.term.node, start: 0))
+        (termState.phase, termState.plan, termState.fingerprint) = (
+            .ended, order.plan, view.localPeer.fingerprint
+        )
         var header = JobHeader(
-            id: id, title: "partition \(order.number) of job \(whole.id)", request: whole.request,
-            reign: reign,
-            state: RunState(run: .first, manifest: .complete(outputs: outputs), author: reign.term),
+            id: id, title: "partition \(order.number) of job \(parent.id)", request: parent.request,
+            termState: termState,
+            state: RunState(run: .first, outcome: .complete(outputs: outputs), author: termState.term),
             sheet: origin)
-        header.owner = whole.owner
+        header.owner = parent.owner
         records[id, default: JobRecord()].outputs = outputs
-        if let replica = order.replica { outputCopies.prefer(replica, for: id) }
-        let actions = book[id] == nil ? map(book.update(header, now: now), now) : []
-        guard let known = book[id], !known.isDeleted else { return actions }
-        return actions + announce(partition: known) + nameOurselves(known, now)
+        if let replica = order.replica { outputReplicator.prefer(replica, for: id) }
+        let actions = jobTable[id] == nil ? applyTableActions(jobTable.update(header, now: now), now) : []
+        guard let known = jobTable[id], !known.isDeleted else { return actions }
+        return actions + announce(partition: known) + listAsReplicaNode(known, now)
     }
 
     /// A partition could not be assembled, or its job has ended.
     public mutating func partitionFailed(_ origin: SheetOrigin, _ failure: PartitionFailure, now: Instant)
         -> [JobAction]
     {
-        guard let order = assemblies.removeValue(forKey: origin), let whole = book[origin.whole], whole.isLive
+        guard let order = assemblies.removeValue(forKey: origin), let parent = jobTable[origin.whole],
+            parent.isLive
         else { return [] }
-        return settle([report(order, failure, whole)], now)
+        return deliverLocally([report(order, failure, parent)], now)
     }
 
     /// Returns whether this node copies all results of a job to itself.
@@ -61,27 +67,30 @@ extension NodeJobs {
     /// steals no tasks of that mosaic then, because their results would have to cross the network.
     public func isBusyAtHome(with header: JobHeader) -> Bool {
         var busy = assemblies.keys.count { $0.whole == header.id }
-        if let whole = header.sheet?.whole, header.term.node != me {
-            for own in coordinators.values.map(\.header) where own.sheet?.whole == whole && own.isLive {
-                if [.accepted, .planning].contains(own.reign.phase), own.term.counter == 1 { return true }
-                if own.reign.phase == .assembling { busy += 1 }
+        if let parent = header.sheet?.whole, header.term.node != me {
+            for child in coordinators.values.map(\.header) where child.sheet?.whole == parent && child.isLive
+            {
+                if [.accepted, .planning].contains(child.termState.phase), child.term.counter == 1 {
+                    return true
+                }
+                if child.termState.phase == .assembling { busy += 1 }
             }
         }
         return busy > 0 && busy >= worker.idleSlots
     }
 
-    private func report(_ order: PartitionOrder, _ failure: PartitionFailure?, _ whole: JobHeader)
+    private func report(_ order: PartitionOrder, _ failure: PartitionFailure?, _ parent: JobHeader)
         -> JobAction
     {
-        .send(message(whole, .report(.partition(key: order.key, failure))), to: whole.term.node)
+        .send(message(parent, .report(.partition(key: order.key, failure))), to: parent.term.node)
     }
 
     /// Sends the header of a partition to the coordinator that waits for it, ahead of the gossip.
     func announce(partition header: JobHeader) -> [JobAction] {
-        guard let origin = header.sheet, origin.isPartition, let whole = book[origin.whole], whole.isLive,
-            whole.term.node != me
+        guard let origin = header.sheet, origin.isPartition, let parent = jobTable[origin.whole],
+            parent.isLive, parent.term.node != me
         else { return [] }
-        return [.send(message(header, .talk(.header(header))), to: whole.term.node)]
+        return [.send(message(header, .peer(.header(header))), to: parent.term.node)]
     }
 
 }

@@ -1,6 +1,6 @@
-// A partition is a group of a job's files that one node assembles from task results. Its tasks belong to the
-// job. The finished files get a header of their own, which names the job as a sheet's header does, so they
-// are replicated, drained, repaired and deleted like the outputs of any job (Jobs.md, Partitions).
+// A partition is a group of a job's output files that one node assembles from the job's task results. The
+// finished files get a header of their own, which names the parent job, so they are replicated, drained,
+// repaired and deleted like the outputs of any job (Jobs.md, Partitions).
 
 /// One partition of a plan.
 public struct PlannedPartition: Equatable, Sendable {
@@ -19,11 +19,10 @@ public struct PartitionOrder: Equatable, Sendable {
     public let number: Int
     /// The number of partitions of the plan.
     public let count: Int
-    /// The tasks that were given up.
     public let missing: TaskSet
     /// The nodes that hold the other results.
     public let sources: [NodeID: TaskSet]
-    /// The node that shall hold the files as well.
+    /// The node that is to store a replica of the files.
     public let replica: NodeID?
     /// Whether a child process has to write the files.
     public var isIsolated = false
@@ -44,9 +43,9 @@ public struct PartitionOrder: Equatable, Sendable {
 /// Explains why a node could not assemble a partition.
 public struct PartitionFailure: Equatable, Sendable {
     public var reason: String
-    /// The results that their holders no longer have, or found damaged.
+    /// The results that their nodes no longer have, or found damaged.
     public var lost: TaskSet
-    /// The results whose holders could not be reached.
+    /// The results whose nodes could not be reached.
     public var unreachable: TaskSet
     /// The child process died, so no other node should try.
     public var isFatal = false
@@ -57,8 +56,8 @@ public struct PartitionFailure: Equatable, Sendable {
 }
 
 extension SheetOrigin {
-    /// The last word of a partition's key. The mark is in the key because release 0.5.0 drops unknown fields
-    /// when it passes a header on.
+    /// The last word of a partition's key, "partitio" in ASCII. The mark is in the key because release 0.5.0
+    /// drops unknown fields when it passes a header on.
     private static let partitionMark: UInt64 = 0x7061_7274_6974_696F
 
     /// The words of the key identify the plan, the missing tasks, and the number and count of the partition.
@@ -85,12 +84,13 @@ extension JobTable {
 
     /// Returns whether the files of one of a complete job's partitions may be on no live node.
     func lacksPartitions(of whole: JobHeader, _ view: PeerView) -> Bool {
+        // Word 1 of a key is zero if no task is missing, and word 2 ends with the number of partitions.
         let all = partitions(of: whole.id).filter {
-            $0.reign.plan == whole.reign.plan && $0.sheet?.key?.words.1 == 0
+            $0.termState.plan == whole.termState.plan && $0.sheet?.key?.words.1 == 0
         }
         guard let key = all.first?.sheet?.key else { return false }
-        let served = Set(all.filter { $0.isServed(in: view) }.map(\.state.manifest))
-        return all.contains { !served.contains($0.state.manifest) }
+        let served = Set(all.filter { $0.isServed(in: view) }.map(\.state.outcome))
+        return all.contains { !served.contains($0.state.outcome) }
             || Set(all.map(\.sheet?.number)).count < key.words.2 & 0xFFFF
     }
 }
