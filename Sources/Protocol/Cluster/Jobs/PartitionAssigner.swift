@@ -1,8 +1,7 @@
-// The book says which partitions are finished, so a new coordinator or a resumed run continues with them. The
-// dealer only remembers whom it has asked (Jobs.md, Partitions).
-
-/// Gives each partition to a home node as soon as its tasks are done, at the coordinator of the job.
-struct PartitionDealer: Sendable {
+/// Assigns each partition (a group of output files) to a home node, which assembles it once its tasks are
+/// done. The coordinator tracks only pending assignments here. Finished partitions are in the job table, so a
+/// new coordinator or a resumed run reuses them (Jobs.md, Partitions).
+struct PartitionAssigner: Sendable {
     /// An order is repeated this often, and the home node confirms each time that it is at work.
     static let repeatEvery = Span.seconds(2)
     /// A home node that has not confirmed for this long is replaced.
@@ -34,9 +33,9 @@ struct PartitionDealer: Sendable {
     private(set) var assembledTasks = TaskSet()
 
     /// Returns nil if the job is assembled in one piece.
-    init?(_ plan: JobPlan, of whole: JobHeader, _ book: JobTable, _ view: PeerView) {
+    init?(_ plan: JobPlan, of whole: JobHeader, _ jobTable: JobTable, _ view: PeerView) {
         let homes = view.assemblers(with: plan.fingerprint, AssemblyNeed(memory: plan.assemblyMemory))
-        let hasBegun = book.partitions(of: whole.id).contains { $0.reign.plan == plan.digest }
+        let hasBegun = jobTable.partitions(of: whole.id).contains { $0.termState.plan == plan.digest }
         guard !plan.partitions.isEmpty, hasBegun || view.allowsPartitions && homes.count > 1 else {
             return nil
         }
@@ -84,7 +83,7 @@ struct PartitionDealer: Sendable {
     }
 
     /// Returns the orders to send now, and counts the home nodes that have died.
-    mutating func deal(
+    mutating func assignReadyPartitions(
         _ results: PlanResults, givenUp: TaskSet, deaths: inout PhaseDeaths, _ view: PeerView, now: Instant
     ) -> [(
         order: PartitionOrder, home: NodeID
@@ -96,7 +95,7 @@ struct PartitionDealer: Sendable {
             let missing = partition.tasks.intersection(givenUp)
             for old in states[index].assignments {
                 let isAlive =
-                    view.mayAnswer(old.home) && now - old.heard < Self.silence
+                    view.isAliveOrSuspect(old.home) && now - old.heard < Self.silence
                     && view[old.home]?.start == old.start
                 if !isAlive, !view.hasStopped(old.home), dead.insert(old.home).inserted {
                     deaths.add(in: .assembling)
@@ -109,14 +108,14 @@ struct PartitionDealer: Sendable {
             if states[index].assignments.isEmpty, states[index].retryAt <= now,
                 partition.tasks.subtracting(available).isEmpty
             {
-                assign(index, missing: missing, results.holders, view, now)
+                assign(index, missing: missing, results.blobLocations, view, now)
             }
-            for (place, own) in states[index].assignments.enumerated()
-            where own.sent.map({ now - $0 >= Self.repeatEvery }) ?? true {
+            for (place, assignment) in states[index].assignments.enumerated()
+            where assignment.sent.map({ now - $0 >= Self.repeatEvery }) ?? true {
                 states[index].assignments[place].sent = now
-                var order = own.order
+                var order = assignment.order
                 order.isIsolated = deaths.isolatesPartitions
-                orders.append((order, own.home))
+                orders.append((order, assignment.home))
             }
         }
         return orders
@@ -129,7 +128,7 @@ struct PartitionDealer: Sendable {
         case giveUp
     }
 
-    /// A home node is still at work, or has failed.
+    /// Handles a home node's report that it is still assembling, or has failed.
     mutating func reported(_ key: Digest, _ failure: PartitionFailure?, by node: NodeID, now: Instant)
         -> Outcome
     {
@@ -151,18 +150,18 @@ struct PartitionDealer: Sendable {
             } else if states[index].backOff?.failedAgain(now: now) == false {
                 return .giveUp
             }
-            states[index].retryAt = states[index].backOff?.until ?? now + Work.reviewEvery
+            states[index].retryAt = states[index].backOff?.until ?? now + ActiveRun.reviewEvery
             return .retry(order)
         }
         return .nothing
     }
 
-    /// Our own stall is not the silence of a home node.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
         for index in states.indices {
             states[index].backOff?.stalled(length)
-            for (place, own) in states[index].assignments.enumerated() {
-                states[index].assignments[place].heard = own.heard + length
+            for (place, assignment) in states[index].assignments.enumerated() {
+                states[index].assignments[place].heard = assignment.heard + length
             }
         }
     }
@@ -173,21 +172,23 @@ struct PartitionDealer: Sendable {
 
     /// Chooses the node with the fewest bytes to move: the partitions that it is assembling, the results that
     /// it would have to fetch, and the inputs that it still has to send. If there are two nodes for each
-    /// partition, both holders assemble it at the same time.
+    /// partition, both replica nodes assemble it at the same time.
     private mutating func assign(
-        _ index: Int, missing: TaskSet, _ holders: Holders, _ view: PeerView, _ now: Instant
+        _ index: Int, missing: TaskSet, _ locations: BlobLocations, _ view: PeerView, _ now: Instant
     ) {
         let partition = plan.partitions[index]
         let tasks = partition.tasks.subtracting(missing)
         var (sources, busy) = ([NodeID: TaskSet](), [NodeID: Int]())
         for peer in view.peers {
-            let held = holders.held(by: peer.id).intersection(tasks)
+            let held = locations.held(by: peer.id).intersection(tasks)
             if !held.isEmpty { sources[peer.id] = held }
         }
         for (state, other) in zip(states, plan.partitions) {
-            for own in state.assignments { busy[own.home, default: 0] += other.bytes }
+            for assignment in state.assignments { busy[assignment.home, default: 0] += other.bytes }
         }
-        let (open, workers) = (plan.all.subtracting(holders.held), view.peers.filter { view.isAlive($0.id) })
+        let (open, workers) = (
+            plan.all.subtracting(locations.held), view.peers.filter { view.isAlive($0.id) }
+        )
         let serving = workers.reduce(into: [NodeID: Int]()) {
             $0.merge(
                 WorkCost(of: open, on: $1.id, in: plan).sent.mapValues { $0 / workers.count },
@@ -203,17 +204,17 @@ struct PartitionDealer: Sendable {
         let need = AssemblyNeed(memory: plan.assemblyMemory, diskBytes: partition.bytes)
         let homes = view.assemblers(with: plan.fingerprint, need).sorted { rank($0) < rank($1) }.map(\.id)
         guard let home = homes.first else {
-            states[index].retryAt = now + Work.reviewEvery
+            states[index].retryAt = now + ActiveRun.reviewEvery
             return
         }
-        // One of two or three nodes has a good part of a whole mosaic, so it fetches less than a replica
-        // would be.
-        let holdsMuch = (2...3).contains(homes.count) && partition.tasks == plan.all
-        let twin = homes.count >= 2 * states.count || holdsMuch ? homes[1] : nil
+        // With two or three nodes, each already has many of a whole mosaic's results, so a second assembly
+        // transfers less than a replica would.
+        let hasManyResults = (2...3).contains(homes.count) && partition.tasks == plan.all
+        let secondHome = homes.count >= 2 * states.count || hasManyResults ? homes[1] : nil
         let others = view.replicaNodes(besides: [home], bytes: partition.bytes).map(\.id).filter(view.isAlive)
-        let replica = twin ?? others.min { (placed[$0] ?? 0, $0) < (placed[$1] ?? 0, $1) }
+        let replica = secondHome ?? others.min { (placed[$0] ?? 0, $0) < (placed[$1] ?? 0, $1) }
         if let replica { placed[replica, default: 0] += partition.bytes }
-        for case (let node?, let partner) in [(home, replica), (twin, home)] {
+        for case (let node?, let partner) in [(home, replica), (secondHome, home)] {
             let order = PartitionOrder(
                 plan: plan.digest, number: index + 1, count: states.count, missing: missing, sources: sources,
                 replica: partner)

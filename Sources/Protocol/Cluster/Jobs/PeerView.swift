@@ -1,70 +1,73 @@
-// What jobs and stealing may know of membership: a small value, copied in, sorted, never asked back.
+// `PeerView` is the sorted snapshot of cluster membership on which jobs and work stealing base their
+// decisions.
 
 /// One node as this node sees it at a moment.
 public struct Peer: Hashable, Sendable {
-    /// Which node.
     public var id: NodeID
-    /// Its start id: what a restarted node said before says nothing any more.
+    /// The id of the node's process (`StartID`). A restart invalidates the node's earlier reports.
     public var start: UInt64
-    /// What membership thinks of it.
-    public var standing: Standing
-    /// Its engine fingerprint; nil while unknown.
+    /// Whether the node is alive, suspect or dead, or has left.
+    public var status: MemberStatus
+    /// The fingerprint of the node's rendering engine, or nil while unknown.
     public var fingerprint: Digest?
-    /// How many tasks it runs at a time.
+    /// The fingerprint of its Python environment, or nil if it runs no functions.
+    public var python: UInt64?
+    /// The number of tasks that the node runs at a time.
     public var slots: Int
-    /// False: it takes no new role and claims nothing.
+    /// Whether the node accepts new roles and tasks: it has disk space and is not draining.
     public var hasRoom: Bool
-    /// Bytes that a task may need there; a costlier one is not offered to it.
+    /// The maximum memory for a task, in bytes. Larger tasks are not offered to the node.
     public var memory: Int
-    /// It leaves for good: what it holds does not count as a copy.
+    /// Whether the node is being decommissioned, so that its replicas do not count.
     public var isDraining = false
-    /// It runs release 0.3.0 or an earlier one (`EngineState.isLegacy`).
+    /// Whether the node runs release 0.3.0 or earlier (`EngineState.isLegacy`).
     public var isLegacy = false
-    /// It may vanish at any time (`EngineState.isGuest`).
+    /// Whether the node is a guest, which computes but may vanish at any time (`EngineState.isGuest`).
     public var isGuest = false
-    /// False: it takes guests for ordinary nodes, so they cannot leave their roles to it.
+    /// This is false if the node treats guests as regular nodes, so that they cannot leave their roles to it.
     public var knowsGuests = true
-    /// False: it forgets old jobs (`EngineState.keepsJobs`).
+    /// This is false if the node forgets old jobs (`EngineState.keepsJobs`).
     public var keepsJobs = true
     /// See `EngineState.supportsPartitions`.
     public var supportsPartitions = true
     /// See `EngineState.freeBytes`.
     public var freeBytes = Int.max
-    /// It is dead, and announced that itself.
+    /// Whether the node is dead after announcing its shutdown.
     var hasShutDown = false
-    /// It is a guest, and the view has a node that is none.
-    public internal(set) var onlyRenders = false
+    /// Whether the node is a guest while a regular node is present.
+    public internal(set) var isRenderOnlyGuest = false
 
-    /// Whether it may be made a coordinator, a keeper or a holder.
-    public var takesRoles: Bool { hasRoom && !onlyRenders }
+    /// Whether the node may coordinate jobs and store replicas.
+    public var canCoordinateAndStore: Bool { hasRoom && !isRenderOnlyGuest }
 
-    /// Whether it may keep the record of a job that is pinned to this engine; nil: to none yet.
-    func canKeep(for engine: Digest?) -> Bool { takesRoles && (engine == nil || fingerprint == engine) }
+    /// Returns whether the node may store the record of a job pinned to `engine` (nil if not pinned).
+    func canStoreRecord(for engine: Digest?) -> Bool {
+        canCoordinateAndStore && (engine == nil || fingerprint == engine)
+    }
 
-    /// Whether what it holds is to be copied to other nodes.
-    var isTransient: Bool { isDraining || onlyRenders }
+    /// Whether the node may soon be gone, so that its data has to be copied to other nodes.
+    var isTransient: Bool { isDraining || isRenderOnlyGuest }
 
-    /// A node as membership describes it.
     public init(
-        id: NodeID, start: UInt64, standing: Standing = .alive, fingerprint: Digest? = nil, slots: Int = 1,
+        id: NodeID, start: UInt64, status: MemberStatus = .alive, fingerprint: Digest? = nil, slots: Int = 1,
         hasRoom: Bool = true, memory: Int = .max
     ) {
         self.id = id
         self.start = start
-        self.standing = standing
+        self.status = status
         self.fingerprint = fingerprint
         self.slots = slots
         self.hasRoom = hasRoom
         self.memory = memory
     }
 
-    init(id: NodeID, start: StartID, standing: Standing, engine: EngineState?) {
+    init(id: NodeID, start: StartID, status: MemberStatus, engine: EngineState?) {
         self.init(
-            id: id, start: start.bits, standing: standing, fingerprint: engine?.fingerprint,
+            id: id, start: start.bits, status: status, fingerprint: engine?.fingerprint,
             slots: engine?.slots ?? 1, hasRoom: engine?.takesWork ?? true, memory: engine?.memory ?? .max)
         (isDraining, isLegacy) = (engine?.isDraining ?? false, engine?.isLegacy ?? false)
         (isGuest, knowsGuests) = (engine?.isGuest ?? false, engine?.knowsGuests ?? true)
-        keepsJobs = engine?.keepsJobs ?? true
+        (keepsJobs, python) = (engine?.keepsJobs ?? true, engine?.python)
         (supportsPartitions, freeBytes) = (engine?.supportsPartitions ?? true, engine?.freeBytes ?? .max)
     }
 }
@@ -75,38 +78,40 @@ public struct PeerView: Equatable, Sendable {
     public let me: NodeID
     /// Everyone, sorted by id.
     public let peers: [Peer]
-    /// When each was last heard, with whatever message about jobs.
-    private var heard: [NodeID: Instant] = [:]
+    /// The time of each node's last message about any job.
+    private var lastMessageTimes: [NodeID: Instant] = [:]
 
     /// Sorts the peers; `me` must be one of them.
     public init(me: NodeID, peers: [Peer]) {
         self.me = me
         var sorted = peers.sorted { $0.id < $1.id }
-        let hasHost = sorted.contains { !$0.isGuest && $0.knowsGuests && $0.standing.isPresent }
-        for at in sorted.indices { sorted[at].onlyRenders = hasHost && sorted[at].isGuest }
+        let hasRegularNode = sorted.contains { !$0.isGuest && $0.knowsGuests && $0.status.isPresent }
+        for at in sorted.indices { sorted[at].isRenderOnlyGuest = hasRegularNode && sorted[at].isGuest }
         self.peers = sorted
         precondition(
             peers.contains { $0.id == me }, "node \(me) is missing in its own view of \(peers.count) peers")
     }
 
-    /// `id` sent something: its process lives, and what it says about each single job may come later.
-    mutating func hears(_ id: NodeID, now: Instant) { heard[id] = now }
+    /// Records a message from `id`, which shows that its process is alive.
+    mutating func noteMessage(from id: NodeID, now: Instant) { lastMessageTimes[id] = now }
 
-    /// This view with what `older` heard of the same starts.
-    func hearing(_ older: PeerView) -> PeerView {
+    /// Returns this view with the last-heard times of `older`, except for restarted nodes.
+    func keepingMessageTimes(of older: PeerView) -> PeerView {
         var view = self
-        view.heard = older.heard.filter { id, _ in self[id].map { $0.start == older[id]?.start } ?? false }
+        view.lastMessageTimes = older.lastMessageTimes.filter { id, _ in
+            self[id].map { $0.start == older[id]?.start } ?? false
+        }
         return view
     }
 
-    /// The last sign of life of `id` that counts for a job of which it last spoke at `spoke`: other messages
-    /// of a node that is slow speak for it, but not for ever.
-    func lastSign(of id: NodeID, speaking spoke: Instant) -> Instant {
-        max(spoke, min(heard[id] ?? spoke, spoke + Self.mute))
+    /// Returns the last sign of life of `id` for a job that it last named at `lastMention`. Messages about
+    /// other jobs count too, but only for a limited time.
+    func lastSign(of id: NodeID, speaking lastMention: Instant) -> Instant {
+        max(lastMention, min(lastMessageTimes[id] ?? lastMention, lastMention + Self.maxJobSilence))
     }
 
-    /// How long a node may say nothing about a job that it has a part in, while it says other things.
-    static let mute = Span.seconds(9)
+    /// How long messages about other jobs count as signs of life for a job.
+    static let maxJobSilence = Span.seconds(9)
 
     /// The entry of `id`, if it is known.
     public subscript(id: NodeID) -> Peer? {
@@ -119,34 +124,34 @@ public struct PeerView: Equatable, Sendable {
     }
 
     /// This node's own entry.
-    public var own: Peer {
-        guard let own = self[me] else { preconditionFailure("node \(me) is missing in its own view") }
-        return own
+    public var localPeer: Peer {
+        guard let peer = self[me] else { preconditionFailure("node \(me) is missing in its own view") }
+        return peer
     }
 
-    /// True for ourselves and for those that we see alive, not even suspect.
-    public func isAlive(_ id: NodeID) -> Bool { id == me || self[id]?.standing == .alive }
+    /// Returns whether `id` is this node, or is alive and not suspect.
+    public func isAlive(_ id: NodeID) -> Bool { id == me || self[id]?.status == .alive }
 
-    /// True until membership is sure of the end: a suspect may still answer.
-    public func mayAnswer(_ id: NodeID) -> Bool {
-        guard let standing = self[id]?.standing else { return false }
-        return id == me || standing == .alive || standing == .suspect
+    /// Returns whether a node is alive or suspect, since a suspect may still answer.
+    public func isAliveOrSuspect(_ id: NodeID) -> Bool {
+        guard let status = self[id]?.status else { return false }
+        return id == me || status == .alive || status == .suspect
     }
 
-    /// The same start of the node may still answer: what it held, it holds.
+    /// Returns whether the same process of a node is still alive or suspect, so that its reports are valid.
     public func isSameStart(_ id: NodeID, _ start: UInt64) -> Bool {
-        mayAnswer(id) && self[id]?.start == start
+        isAliveOrSuspect(id) && self[id]?.start == start
     }
 
     /// Returns whether a node has said that it stops. A node that has restarted since counts as having
     /// crashed.
-    func hasStopped(_ id: NodeID) -> Bool { self[id].map { $0.hasShutDown || $0.standing == .left } ?? false }
+    func hasStopped(_ id: NodeID) -> Bool { self[id].map { $0.hasShutDown || $0.status == .left } ?? false }
 
-    /// Whether a copy there counts: the node may answer, and is no guest beside other nodes.
-    func isReliable(_ id: NodeID) -> Bool { mayAnswer(id) && self[id]?.onlyRenders == false }
+    /// Returns whether a replica on a node counts: it is alive or suspect, and does not only render.
+    func isReliable(_ id: NodeID) -> Bool { isAliveOrSuspect(id) && self[id]?.isRenderOnlyGuest == false }
 
-    /// Others that are alive, sorted.
-    public var others: [Peer] { peers.filter { $0.id != me && $0.standing == .alive } }
+    /// The other live nodes, sorted.
+    public var others: [Peer] { peers.filter { $0.id != me && $0.status == .alive } }
 
     /// Others that are alive, in the order of the rendezvous hash of `job`: the same order on every node.
     public func ranked(for job: JobID) -> [Peer] {
@@ -156,25 +161,25 @@ public struct PeerView: Equatable, Sendable {
         return others.sorted { (score($0), $0.id.short) < (score($1), $1.id.short) }
     }
 
-    /// The live nodes on which jobs can count: guests, and those that leave, only when there are no others.
-    private var lasting: [Peer] {
-        let alive = peers.filter { isAlive($0.id) && !$0.onlyRenders }
-        // A guest whose other nodes are all suspect waits for them.
+    /// The live nodes that jobs can rely on. Guests and draining nodes count only if there are no others.
+    private var lastingPeers: [Peer] {
+        let alive = peers.filter { isAlive($0.id) && !$0.isRenderOnlyGuest }
+        // If all regular nodes are suspect, a guest waits for them.
         let live = alive.isEmpty ? peers.filter { isReliable($0.id) } : alive
         return live.allSatisfy(\.isDraining) ? live : live.filter { !$0.isDraining }
     }
 
-    /// Whether one of these has the engine.
+    /// Returns whether a node that is expected to stay has the engine.
     func offers(_ engine: Digest) -> Bool {
         peers.contains { isAlive($0.id) && !$0.isTransient && $0.fingerprint == engine }
-            || lasting.contains { $0.fingerprint == engine }
+            || lastingPeers.contains { $0.fingerprint == engine }
     }
 
-    /// The fingerprint with the most slots among them; equal ones, the lower digest. Nil: none is known.
+    /// The fingerprint with the most slots on lasting nodes, if any. The lower digest wins a tie.
     public var commonestFingerprint: Digest? {
         var slots: [Digest: Int] = [:]
-        for peer in lasting {
-            if let print = peer.fingerprint { slots[print, default: 0] += max(1, peer.slots) }
+        for peer in lastingPeers {
+            if let fingerprint = peer.fingerprint { slots[fingerprint, default: 0] += max(1, peer.slots) }
         }
         return slots.min { ($1.value, $0.key) < ($0.value, $1.key) }?.key
     }

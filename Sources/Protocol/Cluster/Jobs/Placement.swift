@@ -3,7 +3,7 @@
 
 /// The resources that a node needs to assemble some files.
 public struct AssemblyNeed: Hashable, Sendable {
-    /// Is compared with `Peer.memory`.
+    /// The bytes of memory, which are compared with `Peer.memory`.
     public var memory: Int
     public var diskBytes: Int
 
@@ -16,29 +16,32 @@ extension PeerView {
     /// Returns the live nodes that can assemble with an engine. Sizes are upper estimates, so if no node has
     /// the disk space, those with the most get the work. If no node has the memory, any of them reports that.
     func assemblers(with engine: Digest?, _ need: AssemblyNeed) -> [Peer] {
-        let able = peers.filter { isAlive($0.id) && $0.takesRoles && $0.fingerprint == engine }
-        let large = able.filter { need.memory <= $0.memory }
-        guard let most = large.map(\.freeBytes).max() else { return able }
-        return large.filter { $0.freeBytes >= (most >= need.diskBytes ? need.diskBytes : most / 2) }
+        let eligible = peers.filter { isAlive($0.id) && $0.canCoordinateAndStore && $0.fingerprint == engine }
+        let withMemory = eligible.filter { need.memory <= $0.memory }
+        guard let mostFreeBytes = withMemory.map(\.freeBytes).max() else { return eligible }
+        return withMemory.filter {
+            $0.freeBytes >= (mostFreeBytes >= need.diskBytes ? need.diskBytes : mostFreeBytes / 2)
+        }
     }
 
     /// Whether the files of a job may be spread over several nodes. Absent members count, since they may
     /// return.
-    public var allowsPartitions: Bool { peers.allSatisfy { $0.supportsPartitions || $0.standing == .left } }
+    public var allowsPartitions: Bool { peers.allSatisfy { $0.supportsPartitions || $0.status == .left } }
 
     /// Returns the nodes that could store a replica of so many bytes. Suspects are included: a job waits
     /// until it is known whether they are alive.
-    func replicaNodes(besides holders: [NodeID], bytes: Int) -> [Peer] {
+    func replicaNodes(besides existing: [NodeID], bytes: Int) -> [Peer] {
         peers.filter {
-            mayAnswer($0.id) && $0.takesRoles && $0.freeBytes >= bytes && !holders.contains($0.id)
+            isAliveOrSuspect($0.id) && $0.canCoordinateAndStore && $0.freeBytes >= bytes
+                && !existing.contains($0.id)
         }
     }
 
     /// Returns whether the files of a finished job are on two regular nodes, or on all that could store them.
     func isReplicated(_ header: JobHeader, bytes: Int) -> Bool {
-        let regular = header.outputHolders.filter { mayAnswer($0) && self[$0]?.isTransient == false }
-        guard regular.count(where: isAlive) < OutputCopies.wanted else { return true }
+        let regular = header.outputReplicas.filter { isAliveOrSuspect($0) && self[$0]?.isTransient == false }
+        guard regular.count(where: isAlive) < OutputReplicator.replicationFactor else { return true }
         return regular.allSatisfy(isAlive)
-            && replicaNodes(besides: header.outputHolders, bytes: bytes).isEmpty
+            && replicaNodes(besides: header.outputReplicas, bytes: bytes).isEmpty
     }
 }

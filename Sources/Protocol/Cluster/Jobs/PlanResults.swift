@@ -1,105 +1,103 @@
-// The results of a plan at the coordinator. A digest is a fact; where its blob is, is soft. The coordinator
-// copies the blobs that it will assemble itself. Blobs have no replicas: a lost one is computed again
-// (Jobs.md, Results). A new run that keeps the plan keeps the results, too.
-
-/// What is known of one plan's results, who holds the blobs, and which of them are on their way.
+/// Tracks a plan's results at the coordinator: their digests, the locations of their blobs, and the fetching
+/// of blobs for assembly. Blobs have no replicas, so a lost one is computed again. A new run with the same
+/// plan keeps the results (Jobs.md, Results).
 struct PlanResults: Sendable {
     static let pullTime = Span.seconds(30)
     static let pullLimit = 16
 
     let plan: JobPlan
-    /// Task → digest.
+    /// The digest of each finished task.
     private(set) var done: DoneLog
-    /// Who holds what.
-    private(set) var holders: Holders
-    /// Who made the results, as far as this coordinator was told.
-    private(set) var makers: [TaskID: Maker] = [:]
-    /// Nodes that told all that they hold.
+    /// The nodes that store each blob.
+    private(set) var blobLocations: BlobLocations
+    /// The node that computed each result, as far as it was reported.
+    private(set) var executions: [TaskID: TaskExecution] = [:]
+    /// The nodes that have sent a full list of their blobs.
     private var reported: Set<NodeID> = []
     /// Blobs that are on their way here.
     private(set) var pulling: [TaskID: Instant] = [:]
     /// Results that are held elsewhere, not here, and not on their way.
-    private var absent = TaskSet()
+    private var tasksToPull = TaskSet()
     /// Whether blobs stay where they were made, because the job is assembled in partitions. Blobs on guests
     /// and draining nodes are copied nevertheless.
     var staysInPlace = false
 
-    /// The results of `plan`, of which `log` is known if it is of this plan: facts stay facts.
+    /// Starts with the results in `log`, if it belongs to `plan`.
     init(of plan: JobPlan, known log: DoneLog?) {
         self.plan = plan
         done =
             log.flatMap { $0.plan == plan.digest ? $0 : nil }
             ?? DoneLog(plan: plan.digest, count: plan.count)
-        holders = Holders(count: plan.count)
+        blobLocations = BlobLocations(count: plan.count)
     }
 
     /// Known results without a blob anywhere.
-    var lost: TaskSet { done.done.subtracting(holders.held) }
+    var lost: TaskSet { done.done.subtracting(blobLocations.held) }
 
     /// Tasks whose blobs some node has.
-    var available: TaskSet { holders.held.intersection(done.done) }
+    var available: TaskSet { blobLocations.held.intersection(done.done) }
 
     /// Tasks whose blobs this node has.
-    func here(_ me: NodeID) -> TaskSet { holders.held(by: me).intersection(done.done) }
+    func here(_ me: NodeID) -> TaskSet { blobLocations.held(by: me).intersection(done.done) }
 
-    /// Whether all of `nodes` told what they hold, and which results these are.
+    /// Returns whether all of `nodes` have listed their blobs, and the digests of all listed blobs are known.
     func hasHeard(_ nodes: [NodeID]) -> Bool {
-        nodes.allSatisfy(reported.contains) && holders.held.subtracting(done.done).isEmpty
+        nodes.allSatisfy(reported.contains) && blobLocations.held.subtracting(done.done).isEmpty
     }
 
-    // MARK: Facts
+    // MARK: Digests
 
-    /// One result, from a worker or from a log.
+    /// Adds a result from a worker or from a log.
     mutating func add(_ result: TaskResult) -> DoneLog.Outcome { done.add(result) }
 
-    /// Facts from another log.
+    /// Merges results from another log.
     mutating func unite(_ results: [TaskResult]) -> (new: [TaskResult], conflicts: [TaskResult]) {
         done.unite(results)
     }
 
-    /// The first that says to have made a result has made it.
+    /// Records which node computed a task. The first report wins.
     mutating func made(_ task: TaskID, by node: NodeID, took: Span) {
-        if makers[task] == nil { makers[task] = Maker(node: node, took: took) }
+        if executions[task] == nil { executions[task] = TaskExecution(node: node, took: took) }
     }
 
-    /// A node knows digests: those that we lack are asked for, and all of them when one seems to differ. An
-    /// empty question is the receipt.
+    /// Requests the digests that we lack, or all if the checksums differ. An empty request is an
+    /// acknowledgement.
     func question(about known: TaskSet, checksum: UInt64?) -> JobMessage.Body {
         let missing = known.subtracting(done.done)
         let differs = missing.isEmpty && checksum.map { $0 != done.checksum(of: known) } ?? false
         return .order(.wantResults(plan: done.plan, differs ? known : missing))
     }
 
-    /// What to ask a keeper that logged these results; nil when we know them all.
-    func question(toKeeperOf logged: TaskSet, checksum: UInt64) -> JobMessage.Body? {
+    /// Returns the request for the results that a record replica has logged, or nil if all are known here.
+    func question(toReplicaWith logged: TaskSet, checksum: UInt64) -> JobMessage.Body? {
         let sum = logged == done.done ? checksum : nil
         let isSame = sum == nil || sum == done.checksum(of: logged)
         return logged.subtracting(done.done).isEmpty && isSame ? nil : question(about: logged, checksum: sum)
     }
 
-    // MARK: Holders
+    // MARK: Blob locations
 
-    /// One more blob at `node`. `sequence` numbers the change of its blobs; nil: it named the result only.
+    /// Records a blob on `node`. `sequence` is nil if the node reported the result without a sequence number.
     mutating func hold(_ task: TaskID, at node: NodeID, start: UInt64, sequence: UInt64?) {
-        let last = holders.sequence(of: node, start: start) ?? 0
-        holders.add(task, at: node, start: start, sequence: sequence ?? last)
+        let last = blobLocations.sequence(of: node, start: start) ?? 0
+        blobLocations.add(task, at: node, start: start, sequence: sequence ?? last)
     }
 
-    /// All that `node` holds.
+    /// Records the full list of the blobs on `node`.
     mutating func report(of node: NodeID, start: UInt64, sequence: UInt64, held: TaskSet) {
         reported.insert(node)
-        holders.replace(node, start: start, sequence: sequence, held: held)
+        blobLocations.replace(node, start: start, sequence: sequence, held: held)
     }
 
-    /// A blob is gone there, or did not match its digest.
-    mutating func drop(_ task: TaskID, at node: NodeID) { holders.drop(task, at: node) }
+    /// Forgets a blob that `node` has lost, or that did not match its digest.
+    mutating func drop(_ task: TaskID, at node: NodeID) { blobLocations.drop(task, at: node) }
 
-    /// Nodes that are gone hold nothing that we know of.
-    mutating func forgetTheGone(_ view: PeerView) { holders.forgetTheGone(view) }
+    /// Forgets the blobs of nodes that have died or restarted.
+    mutating func forgetDeadNodes(_ view: PeerView) { blobLocations.forgetDeadNodes(view) }
 
     /// The answer to a heartbeat. It asks for a full report when a change of the node's blobs was missed.
     func reply(to beat: Heartbeat, of node: NodeID, over: TaskSet, elsewhere: TaskSet) -> HeartbeatReply {
-        let known = holders.sequence(of: node, start: beat.start)
+        let known = blobLocations.sequence(of: node, start: beat.start)
         return HeartbeatReply(
             sequence: beat.sequence, over: over, elsewhere: elsewhere,
             wantsHoldings: known != beat.holdSequence && (known != nil || beat.holdSequence > 0))
@@ -108,39 +106,41 @@ struct PlanResults: Sendable {
     // MARK: Copies of blobs
 
     /// Copies the blobs that are needed here.
-    mutating func copy(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
+    mutating func copy(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) -> [JobAction] {
         pulling = pulling.filter { now - $0.value < Self.pullTime }
-        absent = available.subtracting(holders.held(by: record.me))
+        tasksToPull = available.subtracting(blobLocations.held(by: record.me))
             .subtracting(TaskSet(pulling.keys))
         for peer in view.peers where staysInPlace && !peer.isTransient {
-            absent.subtract(holders.held(by: peer.id))
+            tasksToPull.subtract(blobLocations.held(by: peer.id))
         }
         return pullNext(record, now: now)
     }
 
-    /// Copies one result where it is needed.
-    mutating func copy(_ task: TaskID, _ record: KeptRecord, _ view: PeerView, now: Instant) -> [JobAction] {
-        let isPlaced = holders.holders(of: task).contains {
+    /// Fetches a task's blob to this node, unless it is here or may stay where it is.
+    mutating func copy(_ task: TaskID, _ record: ReplicatedRecord, _ view: PeerView, now: Instant)
+        -> [JobAction]
+    {
+        let isPlaced = blobLocations.nodesWithBlob(of: task).contains {
             $0 == record.me || staysInPlace && view[$0]?.isTransient == false
         }
         guard !isPlaced, pulling[task] == nil else { return [] }
-        absent.insert(task)
+        tasksToPull.insert(task)
         return pullNext(record, now: now)
     }
 
     /// An attempt to copy a blob to us ended.
     mutating func pulled(_ task: TaskID) { pulling[task] = nil }
 
-    /// Nobody waits for the blobs that are on their way.
-    mutating func forgetCopies() { pulling = [:] }
+    /// Stops waiting for the blobs that are being fetched.
+    mutating func forgetPulls() { pulling = [:] }
 
-    /// Copies what is absent here, a few blobs at a time.
-    mutating func pullNext(_ record: KeptRecord, now: Instant) -> [JobAction] {
+    /// Fetches the missing blobs, a few at a time.
+    mutating func pullNext(_ record: ReplicatedRecord, now: Instant) -> [JobAction] {
         var actions: [JobAction] = []
-        let most = record.fault.is.pullsUnbounded ? .max : Self.pullLimit
-        while pulling.count < most, let task = absent.first {
-            absent.remove(task)
-            let from = holders.holders(of: task)
+        let limit = record.fault.isInjected.pullsUnbounded ? .max : Self.pullLimit
+        while pulling.count < limit, let task = tasksToPull.first {
+            tasksToPull.remove(task)
+            let from = blobLocations.nodesWithBlob(of: task)
             guard let digest = done[task], !from.isEmpty else { continue }
             pulling[task] = now
             let result = TaskResult(task: task, digest: digest)
@@ -149,6 +149,6 @@ struct PlanResults: Sendable {
         return actions
     }
 
-    /// Our own stall is no delay of a copy.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) { pulling = pulling.mapValues { $0 + length } }
 }

@@ -1,17 +1,15 @@
-// How the blobs become outputs that nobody can spoil: laid out under temporary names, and only then named in
-// the manifest. A late writer of an old term writes files that no manifest names (Jobs.md, Outputs). The
-// manifest waits for a replica on a second node.
-
-/// Takes one run from its last blob to its manifest, at the coordinator.
+/// Takes a run from its last task result to published outputs, at the coordinator. The outputs are written
+/// under temporary names, replicated to a second node, and only then named in the manifest. A former
+/// coordinator that writes late therefore cannot corrupt them (Jobs.md, Outputs).
 public struct Publication: Equatable, Sendable {
-    /// What the coordinator has to do.
+    /// An action for the coordinator to perform.
     public enum Action: Equatable, Sendable {
-        /// Lay the blobs into temporary outputs; digest, fsync, rename.
+        /// Write the result blobs into temporary output files, then hash, fsync and rename these.
         case assemble
         /// Ask this node to copy the outputs.
         case replicate(Digest, to: NodeID)
         /// The outputs are on these nodes. This is repeated until the coordinator has ended the run.
-        case publish(outputs: Digest, holders: [NodeID])
+        case publish(outputs: Digest, replicas: [NodeID])
         /// The outputs cannot be made; the reason is the last error.
         case giveUp(reason: String)
     }
@@ -19,11 +17,11 @@ public struct Publication: Equatable, Sendable {
     enum State: Equatable, Sendable {
         /// Blobs are still missing.
         case idle
-        /// The shell lays them out.
+        /// The runtime is writing the outputs.
         case assembling
-        /// The shell still lays them out, but a blob is missing now: whatever comes of it does not count.
+        /// The runtime is still writing, but a blob was lost, so the outputs will be ignored.
         case abandoned
-        /// It failed; again after a pause.
+        /// Assembly failed, and is retried after a pause.
         case resting(BackOff, reason: String)
         /// The outputs are here, and are copied to a second node.
         case made(Replication)
@@ -34,7 +32,7 @@ public struct Publication: Equatable, Sendable {
     private(set) var state = State.idle
     private var wait: BackOff?
 
-    /// When `advance` has something to do.
+    /// The time at which `advance` must next be called.
     public var nextDeadline: Instant? {
         switch state {
         case .resting(let wait, _): wait.until
@@ -54,7 +52,7 @@ public struct Publication: Equatable, Sendable {
     /// Whether the outputs already take up space on the disk.
     var isWritingOrWritten: Bool { if case .resting = state { false } else { isAtWork } }
 
-    /// Every blob that the run can have is here.
+    /// Starts the assembly. Call it once all available blobs of the run are on this node.
     mutating func begin() -> [Action] {
         guard state == .idle else { return [] }
         state = .assembling
@@ -70,7 +68,7 @@ public struct Publication: Equatable, Sendable {
         }
     }
 
-    /// The sheets or partitions changed that the outputs describe, so even finished outputs do not count.
+    /// Discards even finished outputs, because the sheets or partitions that they describe have changed.
     mutating func discard() {
         if case .made = state { state = .idle } else { interrupt() }
     }
@@ -88,14 +86,14 @@ public struct Publication: Equatable, Sendable {
         state = .made(replication)
     }
 
-    /// Our own stall is no delay of the replica.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
         guard case .made(var replication) = state else { return }
         replication.stalled(length)
         state = .made(replication)
     }
 
-    /// The shell could not assemble: a full disk, a blob that vanished.
+    /// Handles a failed assembly, caused for example by a full disk or a missing blob.
     mutating func failed(reason: String, now: Instant) -> [Action] {
         if state == .abandoned { state = .idle }
         guard state == .assembling else { return [] }
@@ -114,21 +112,21 @@ public struct Publication: Equatable, Sendable {
         return []
     }
 
-    /// Publishes what is safe, and tries again after a failure.
-    mutating func advance(_ record: KeptRecord, _ view: PeerView, now: Instant) -> [Action] {
+    /// Publishes the outputs once they are replicated, and retries after a failure.
+    mutating func advance(_ record: ReplicatedRecord, _ view: PeerView, now: Instant) -> [Action] {
         switch state {
         case .resting(let wait, _) where wait.until <= now:
             state = .assembling
             return [.assemble]
         case .made(var replication):
             let step =
-                record.hasObjectStore || record.fault.is.completeWithoutReplica
-                ? .done(holders: [view.me]) : replication.advance(record.header, view, now: now)
+                record.hasObjectStore || record.fault.isInjected.completeWithoutReplica
+                ? .done(replicas: [view.me]) : replication.advance(record.header, view, now: now)
             state = .made(replication)
             switch step {
             case .wait: return []
             case .ask(let node): return [.replicate(replication.outputs, to: node)]
-            case .done(let holders): return [.publish(outputs: replication.outputs, holders: holders)]
+            case .done(let replicas): return [.publish(outputs: replication.outputs, replicas: replicas)]
             case .failed:
                 // Our own files may be damaged, so they are written again.
                 state = .assembling

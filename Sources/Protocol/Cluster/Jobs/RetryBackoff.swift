@@ -1,5 +1,5 @@
-/// When something is said again to a node that has not answered: later each time, because a node that is slow
-/// has to read all of it (Jobs.md, Overload).
+/// Schedules the resending of an unanswered message with exponential backoff, so that repeats do not overload
+/// a slow node further (Jobs.md, Overload).
 struct RetryBackoff: Equatable, Sendable {
     static let first = Span.seconds(1)
     static let last = Span.seconds(16)
@@ -7,21 +7,21 @@ struct RetryBackoff: Equatable, Sendable {
     private(set) var due: Instant
     private var wait = Self.first
 
-    /// Due at once, or at `due`.
+    /// Schedules the first send at once, or at `due`.
     init(at due: Instant = Instant(nanoseconds: .min)) { self.due = due }
 
-    /// It was said at `now`.
+    /// Schedules the retry of a message that was sent at `now`.
     init(after now: Instant) { due = now + Self.first }
 
-    /// True when it is to be said again now.
-    mutating func isDue(_ now: Instant) -> Bool {
+    /// Returns whether to send now, and if so schedules the next retry.
+    mutating func fireIfDue(_ now: Instant) -> Bool {
         guard due <= now else { return false }
         due = now + wait
         wait = min(Self.last, wait * 2)
         return true
     }
 
-    /// Our own stall extends the wait.
+    /// Extends the deadlines by the time for which this process was paused.
     func stalled(_ length: Span) -> RetryBackoff {
         var later = self
         later.due = due + length
