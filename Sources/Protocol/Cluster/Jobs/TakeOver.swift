@@ -1,33 +1,33 @@
-// What happens when a coordinator falls silent. Its keepers watch it, and they alone; they do not wait until
-// membership calls it dead, because a wrong take-over costs only bookkeeping. Everyone else acts as a last
-// resort, when coordinator and keepers are all dead (Jobs.md, Taking over).
-
-/// Watches the coordinator of one job, at any node that does not coordinate it.
+/// Monitors a job's coordinator and decides when this node takes over. The nodes with a replica of the job's
+/// record act on a timeout, without waiting for membership, because a wrong takeover is cheap. Other nodes
+/// act only if the coordinator and those nodes are all dead (Jobs.md, Taking over).
 public struct TakeOver: Equatable, Sendable {
     static let silence = Span.seconds(3)
+    /// Each further candidate waits this much longer, so that only one takes over.
     static let rankDelay = Span.milliseconds(300)
+    /// How long an answer to a probe can still cancel the takeover.
     static let vetoTime = Span.milliseconds(300)
     static let longestDelay = Span.seconds(30)
     static let retry = Span.seconds(3)
-    /// A node that has just started knows nobody yet: who was never seen may well be there.
+    /// An extra wait for unknown nodes, which may be alive although a newly started node has not met them.
     static let unseenDelay = Span.seconds(3)
 
-    /// What the node has to do.
+    /// An action for the node to perform.
     public enum Action: Equatable, Sendable {
         /// Ask this node to probe the coordinator for us; the coordinator itself is asked directly.
         case probe(through: NodeID)
-        /// Become the coordinator: the term's counter + 1.
+        /// Become the coordinator, in the next term.
         case takeOver
     }
 
     enum State: Equatable, Sendable {
         /// The coordinator's last sign of life was at this moment.
         case watching(since: Instant)
-        /// It is silent; another keeper of a lower rank goes first.
+        /// The coordinator is silent, and replica nodes that are listed earlier get the first chance.
         case waiting(until: Instant)
-        /// Others are probing it for us; one answer vetoes.
+        /// Other nodes are probing the coordinator for us. Any answer cancels the takeover.
         case probing(until: Instant)
-        /// Coordinator and keepers are dead in our view.
+        /// Coordinator and record replicas are dead in our view.
         case lastResort(until: Instant)
     }
 
@@ -35,29 +35,29 @@ public struct TakeOver: Equatable, Sendable {
     private var linkRefused = false
     private(set) var term: Term
     /// When the coordinator last spoke about this job.
-    private var spoke: Instant
+    private var lastMention: Instant
 
-    /// Watches from `now`. A coordinator that restarts watches for its own successor and is `impatient`: 1 s.
-    init(term: Term, impatient: Bool = false, now: Instant) {
+    /// Starts monitoring. A coordinator that has restarted waits only 1 s for a successor.
+    init(term: Term, hasRestarted: Bool = false, now: Instant) {
         self.term = term
-        spoke = impatient ? now - .seconds(2) : now
-        state = .watching(since: spoke)
+        lastMention = hasRestarted ? now - .seconds(2) : now
+        state = .watching(since: lastMention)
     }
 
-    /// When `advance` has something to do; only keepers and the last resort have deadlines.
-    func nextDeadline(isKeeper: Bool, after silence: Span = Self.silence) -> Instant? {
+    /// Returns when `advance` must next be called. Only a record replica times out on silence.
+    func nextDeadline(isRecordReplica: Bool, after silence: Span = Self.silence) -> Instant? {
         switch state {
-        case .watching(let since): isKeeper ? since + silence : nil
+        case .watching(let since): isRecordReplica ? since + silence : nil
         case .waiting(let until), .probing(let until), .lastResort(let until): until
         }
     }
 
-    /// The coordinator of `term` was heard, or vetoed through another node.
+    /// Records a sign of life from the coordinator of `term`, received directly or through a relay.
     mutating func heard(_ term: Term, now: Instant) {
         guard term >= self.term else { return }
         self.term = term
         linkRefused = false
-        spoke = now
+        lastMention = now
         state = .watching(since: now)
     }
 
@@ -67,21 +67,20 @@ public struct TakeOver: Equatable, Sendable {
         return advance(header, view, now: now)
     }
 
-    /// Moves on with time, or after the view or the header changed. `silence`: how long the coordinator may
-    /// be silent.
+    /// Handles deadlines and changes of the view or the header. `silence` is the coordinator's timeout.
     mutating func advance(
         _ header: JobHeader, _ view: PeerView, silence: Span = Self.silence, now: Instant
     ) -> [Action] {
         if header.term > term { heard(header.term, now: now) }
         let coordinator = header.term.node
         let isRestarted = coordinator == view.me
-        let rank = isRestarted ? 0 : header.reign.keepers.firstIndex(of: view.me)
+        let rank = isRestarted ? 0 : header.termState.recordReplicas.firstIndex(of: view.me)
         guard let rank else { return advanceAsLastResort(header, view, now: now) }
         if case .watching(let since) = state {
             guard linkRefused || now - since >= silence else { return [] }
             // Other messages of the same process show that it lives.
             let isSameProcess = view[coordinator]?.start == header.term.start
-            let sign = isSameProcess ? view.lastSign(of: coordinator, speaking: spoke) : since
+            let sign = isSameProcess ? view.lastSign(of: coordinator, speaking: lastMention) : since
             if !linkRefused, now - sign < silence {
                 state = .watching(since: sign)
                 return []
@@ -95,50 +94,52 @@ public struct TakeOver: Equatable, Sendable {
             return probes(header, view)
         }
         guard case .probing(let until) = state, until <= now else { return [] }
-        return take(now)
+        return beginTakeover(now)
     }
 
     private mutating func advanceAsLastResort(
         _ header: JobHeader, _ view: PeerView, now: Instant
     ) -> [Action] {
-        let bearers = [header.term.node] + header.reign.keepers
-        guard !view.own.onlyRenders, bearers.allSatisfy({ !view.mayAnswer($0) }) else {
+        let responsibleNodes = [header.term.node] + header.termState.recordReplicas
+        guard !view.localPeer.isRenderOnlyGuest, responsibleNodes.allSatisfy({ !view.isAliveOrSuspect($0) })
+        else {
             state = .watching(since: now)
             return []
         }
         guard case .lastResort(let until) = state else {
             let rank = view.rank(for: header.id)
-            let isUnseen = bearers.contains { view[$0] == nil }
+            let isUnseen = responsibleNodes.contains { view[$0] == nil }
             let delay =
                 min(Self.rankDelay * rank, Self.longestDelay) + (isUnseen ? Self.unseenDelay : .zero)
             state = .lastResort(until: now + delay)
-            return delay == .zero ? take(now) : []
+            return delay == .zero ? beginTakeover(now) : []
         }
-        return until <= now ? take(now) : []
+        return until <= now ? beginTakeover(now) : []
     }
 
     /// If the node does not become coordinator after all, it tries again in a while.
-    private mutating func take(_ now: Instant) -> [Action] {
+    private mutating func beginTakeover(_ now: Instant) -> [Action] {
         linkRefused = false
-        spoke = now + Self.retry - Self.silence
-        state = .watching(since: spoke)
+        // The last sign of life is dated so that the silence timeout ends after `retry`.
+        lastMention = now + Self.retry - Self.silence
+        state = .watching(since: lastMention)
         return [.takeOver]
     }
 
-    /// The coordinator itself, the other keeper, and two more nodes.
+    /// Probes the coordinator directly, through the other record replica, and through two more nodes.
     private func probes(_ header: JobHeader, _ view: PeerView) -> [Action] {
         let coordinator = header.term.node
-        let keepers = header.reign.keepers.filter { $0 != view.me && view.isAlive($0) }
+        let replicas = header.termState.recordReplicas.filter { $0 != view.me && view.isAlive($0) }
         let relays = view.ranked(for: header.id).map(\.id).filter {
-            $0 != coordinator && !keepers.contains($0)
+            $0 != coordinator && !replicas.contains($0)
         }
         let direct = coordinator == view.me ? [] : [coordinator]
-        return (direct + keepers + relays.prefix(2)).map { .probe(through: $0) }
+        return (direct + replicas + relays.prefix(2)).map { .probe(through: $0) }
     }
 
-    /// Our own stall is not the coordinator's silence.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
-        spoke = spoke + length
+        lastMention = lastMention + length
         switch state {
         case .watching(let since): state = .watching(since: since + length)
         case .waiting(let until): state = .waiting(until: until + length)
@@ -149,10 +150,10 @@ public struct TakeOver: Equatable, Sendable {
 }
 
 extension PeerView {
-    /// Our own place in the order of the rendezvous hash among all that may take a job over.
+    /// Returns this node's rank in rendezvous hash order among the nodes that may take a job over.
     func rank(for job: JobID) -> Int {
         func score(_ id: NodeID) -> UInt64 { scrambled(job.high ^ scrambled(job.low ^ scrambled(id.short))) }
         let mine = (score(me), me.short)
-        return others.filter { !$0.onlyRenders && (score($0.id), $0.id.short) < mine }.count
+        return others.filter { !$0.isRenderOnlyGuest && (score($0.id), $0.id.short) < mine }.count
     }
 }

@@ -1,44 +1,43 @@
-// Starved nodes are silent like dead ones. Whoever took a job from a coordinator that lives has judged too
-// early, and does so again with the next job, unless it learns from it (Jobs.md, Taking over).
-
-/// How long a node waits for silent coordinators.
+/// Adapts the timeout after which a node takes over from a silent coordinator. Overloaded nodes look dead, so
+/// each mistaken takeover doubles the timeout, to avoid repeating it with the next job (Jobs.md, Taking
+/// over).
 struct TakeoverBackoff: Sendable {
-    /// After so many mistakes it grows no more: 3 s become 24.
-    static let most = 3
-    /// A mistake is forgiven after this time without another.
-    static let memory = Span.seconds(60)
+    /// The maximum number of doublings, which turn 3 s into 24 s.
+    static let maxDoublings = 3
+    /// One doubling is undone after this time without a mistake.
+    static let decayInterval = Span.seconds(60)
 
-    /// Take-overs of the last minute: from which start of a node, and when.
-    private var taken: [NodeID: (start: UInt64, at: Instant)] = [:]
+    /// The recent takeovers, with the former coordinator's process id and the time.
+    private var recentTakeovers: [NodeID: (start: UInt64, at: Instant)] = [:]
     private(set) var mistakes = 0
     private var since = Instant.zero
 
-    /// This node's local health score (`LocalHealth`): one that is slow itself hears others late.
+    /// This node's `LocalHealth` score. A slow node receives messages late, so it waits longer.
     var healthScore = 0
 
-    /// How long a coordinator may be silent.
+    /// How long a coordinator may be silent. Every three points of `healthScore` add one base timeout, unless
+    /// the doublings for mistakes give more.
     var silence: Span { TakeOver.silence * max(1 << mistakes, 1 + healthScore / 3) }
 
-    /// This node takes a job from `node`.
+    /// Records a takeover from `node`.
     mutating func takes(from node: NodeID, start: UInt64, now: Instant) {
-        taken[node] = (start, now)
+        recentTakeovers[node] = (start, now)
     }
 
-    /// `node` speaks, in a process of this start. If a job was taken from it, that was a mistake; all that
-    /// were taken at about the same time are one.
+    /// Records a message from `node`. Recent takeovers from the same process count as one mistake.
     mutating func heard(_ node: NodeID, start: UInt64?, now: Instant) {
-        guard !taken.isEmpty, let last = taken[node] else { return }
-        taken[node] = nil
-        guard last.start == start, now - last.at <= Self.memory else { return }
-        mistakes = min(Self.most, mistakes + 1)
+        guard !recentTakeovers.isEmpty, let last = recentTakeovers[node] else { return }
+        recentTakeovers[node] = nil
+        guard last.start == start, now - last.at <= Self.decayInterval else { return }
+        mistakes = min(Self.maxDoublings, mistakes + 1)
         since = now
     }
 
-    /// Time without mistakes makes up for one after the other.
+    /// Undoes one doubling for each period without mistakes.
     mutating func decay(_ now: Instant) {
-        while mistakes > 0, now - since >= Self.memory {
+        while mistakes > 0, now - since >= Self.decayInterval {
             mistakes -= 1
-            since = since + Self.memory
+            since = since + Self.decayInterval
         }
     }
 }

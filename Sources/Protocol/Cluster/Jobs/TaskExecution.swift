@@ -1,10 +1,8 @@
-/// Who made a task's result.
-public struct Maker: Hashable, Sendable {
-    /// The node.
+/// Records which node computed a task, and how long that took.
+public struct TaskExecution: Hashable, Sendable {
+    /// The node that computed the task.
     public let node: NodeID
-    /// How long it worked on it.
     public let took: Span
 
-    /// `node` made it and `took` so long.
     public init(node: NodeID, took: Span) { (self.node, self.took) = (node, took) }
 }

@@ -1,34 +1,31 @@
-// Who coordinates a job. Terms are compared whole: a counter alone would let two nodes that took over at the
-// same moment both believe that they won.
-
-/// One reign of one coordinator over one job: on its disk before it is used (Jobs.md, Terms).
+/// A period in which one node coordinates a job, as in Raft. It is written to disk before use. All fields are
+/// compared, since with the counter alone two simultaneous takeovers would both win (Jobs.md, Terms).
 public struct Term: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// One more than the highest that the coordinator knew when it took over.
     public let counter: UInt64
     /// The coordinator.
     public let node: NodeID
-    /// The coordinator's start id: a restart of the same node is another reign.
+    /// The id of the coordinator's process (`StartID`), so a restart begins another term.
     public let start: UInt64
 
-    /// The reign number `counter` of this start of `node`.
     public init(counter: UInt64, node: NodeID, start: UInt64) {
         self.counter = counter
         self.node = node
         self.start = start
     }
 
-    /// Counters beyond this are made up: they would leave no room for the next term.
+    /// Higher counters are rejected as invalid, so that the next term cannot overflow.
     static let counterLimit: UInt64 = 1 << 48
 
-    /// Whether a receiver should believe it (S11).
+    /// Whether the counter is within its limit (Invariants.md, S11).
     public var isPlausible: Bool { counter <= Self.counterLimit }
 
-    /// The term that this start of `node` takes after `self`.
+    /// Returns the next term, for the given node and process.
     public func next(for node: NodeID, start: UInt64) -> Term {
         Term(counter: counter &+ 1, node: node, start: start)
     }
 
-    /// Counter, then node, then start.
+    /// Compares by counter, then node, then process.
     public static func < (a: Term, b: Term) -> Bool {
         (a.counter, a.node.short, a.start) < (b.counter, b.node.short, b.start)
     }
@@ -37,18 +34,18 @@ public struct Term: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var description: String { "\(counter)/\(node)/\(String(start, radix: 16))" }
 }
 
-/// How a run stands (Jobs.md). Kinds: complete > partial (more done) > cancelled > running.
-public enum Manifest: Hashable, Sendable {
-    /// Work goes on.
+/// The outcome of a run (Jobs.md). In a merge, complete > partial (by tasks done) > cancelled > running.
+public enum RunOutcome: Hashable, Sendable {
+    /// Work continues.
     case running
     /// A user stopped it.
     case cancelled
-    /// It ended with holes: `done` tasks. Without `outputs` nothing could be published: the job failed.
+    /// The run ended with only `done` tasks. Without `outputs`, the job failed.
     case partial(done: Int, outputs: Digest?)
     /// Every task is in the outputs.
     case complete(outputs: Digest)
 
-    /// Compared first: the kind, and among partials how much was done.
+    /// The sort key of an outcome: its kind, then for partial outcomes the number of finished tasks.
     var rank: (kind: Int, done: Int) {
         switch self {
         case .running: (0, 0)
@@ -58,7 +55,7 @@ public enum Manifest: Hashable, Sendable {
         }
     }
 
-    /// What the outputs are named by, if there are any.
+    /// The digest of the outputs, if there are any.
     public var outputs: Digest? {
         switch self {
         case .running, .cancelled: nil
@@ -68,31 +65,32 @@ public enum Manifest: Hashable, Sendable {
     }
 }
 
-/// The state of a job: its run and that run's manifest. This order alone decides it (Invariants.md, S7).
+/// The state of a job: its run and that run's outcome. This order alone decides it (Invariants.md, S7).
 public struct RunState: Hashable, Comparable, Sendable {
-    /// Later runs win.
+    /// The run, which is compared first.
     public let run: RunID
-    /// Then the higher manifest.
-    public let manifest: Manifest
-    /// Then the higher term of its author.
+    /// The run's outcome, which is compared second.
+    public let outcome: RunOutcome
+    /// The term that set the outcome, which is compared third.
     public let author: Term
 
-    /// The manifest that `author` gave to `run`.
-    public init(run: RunID, manifest: Manifest, author: Term) {
+    /// Creates the state that the coordinator of the term `author` gave to `run`.
+    public init(run: RunID, outcome: RunOutcome, author: Term) {
         self.run = run
-        self.manifest = manifest
+        self.outcome = outcome
         self.author = author
     }
 
-    /// Run, kind, done, author; equal so far, the outputs' digest, so that the order is total.
+    /// Compares by run, kind of outcome, finished tasks and author. The outputs' digest breaks ties, so that
+    /// the order is total.
     public static func < (a: RunState, b: RunState) -> Bool {
-        let (x, y) = (a.manifest.rank, b.manifest.rank)
+        let (x, y) = (a.outcome.rank, b.outcome.rank)
         if (a.run.number, x.kind, x.done) != (b.run.number, y.kind, y.done) {
             return (a.run.number, x.kind, x.done) < (b.run.number, y.kind, y.done)
         }
         if a.author != b.author { return a.author < b.author }
-        guard let right = b.manifest.outputs else { return false }
-        guard let left = a.manifest.outputs else { return true }
+        guard let right = b.outcome.outputs else { return false }
+        guard let left = a.outcome.outputs else { return true }
         return left < right
     }
 }

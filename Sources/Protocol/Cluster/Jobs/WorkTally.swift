@@ -1,24 +1,20 @@
-// Counts of what a node did about work, for metrics, reports and the simulator's figures. Nothing is decided
-// by them.
-
-/// What one start of a node counted.
+/// Counts how a node obtained work since its process started. Only metrics, reports and the simulator use it.
 public struct WorkTally: Equatable, Sendable {
-    /// Grants that answered its questions.
+    /// The number of requests for work that were granted.
     public internal(set) var grants = 0
-    /// Of these, given by a victim: steals.
+    /// The number of grants that came from another worker and not from the coordinator.
     public internal(set) var steals = 0
-    /// From running dry to the last grant.
+    /// The idle time before the last grant.
     public internal(set) var lastWait = Span.zero
     /// Whether the last grant was a steal.
     public internal(set) var wasSteal = false
-    /// The upper bounds of the groups of waits; a last group has none.
+    /// The upper bounds of the histogram buckets for idle times. A final bucket is unbounded.
     public static let waitBounds: [Span] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000].map(Span.milliseconds)
-    /// How many waits fell into each group.
+    /// The number of waits in each bucket.
     public private(set) var waits = [Int](repeating: 0, count: waitBounds.count + 1)
-    /// All waits together.
+    /// The sum of all waits.
     public private(set) var waited = Span.zero
 
-    /// Nothing yet.
     public init() {}
 
     mutating func granted(after wait: Span, byVictim: Bool) {

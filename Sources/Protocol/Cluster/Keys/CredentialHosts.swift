@@ -19,7 +19,8 @@ public struct CredentialHosts: Equatable, Sendable {
             && changes.allSatisfy { $0.utf8.count <= Self.maxBytes && $1 < 1 << 30 }
     }
 
-    /// Is zero without hosts, so that such a key table has the digest that release 0.5.0 computes.
+    /// A hash that is zero without hosts, so that such a key table has the digest that release 0.5.0
+    /// computes.
     var digest: UInt64 {
         changes.reduce(0) { sum, entry in
             sum
@@ -39,6 +40,7 @@ public struct CredentialHosts: Equatable, Sendable {
     mutating func add(_ hosts: [String]) {
         for host in hosts
         where host.utf8.count <= Self.maxBytes && (changes[host] != nil || changes.count < Self.maxCount) {
+            // Setting the lowest bit raises an even count by one, and leaves a listed host as it is.
             changes[host, default: 0] |= 1
         }
     }
@@ -52,7 +54,7 @@ public struct CredentialHosts: Equatable, Sendable {
 extension Node {
     /// Returns whether a job was submitted with the nodes' own token, or by a person who is an admin now.
     public func isOfAdmin(_ job: JobID) -> Bool {
-        guard let header = jobs?.book[job], !header.isDeleted, header.sheet == nil else { return false }
+        guard let header = jobs?.jobTable[job], !header.isDeleted, header.sheet == nil else { return false }
         let tokens = membership.keys.table.tokens.filter { $0.name == header.owner && !$0.isRevoked }
         return header.owner.isEmpty || !tokens.isEmpty && tokens.allSatisfy { $0.role == .admin }
     }

@@ -1,6 +1,6 @@
-// Rotation without a stop: a key is installed everywhere, used once every live node holds it, and the old one
-// retired by hand. Who holds what is read from the members' own signed records, so no round of questions is
-// needed.
+// `KeyRing` rotates the cluster's shared key without downtime. A new key is installed everywhere and used
+// once every live node has it; an operator then retires the old one. Members list their keys in their signed
+// records, so they need not be polled.
 
 /// Why a request about keys was not carried out; the text is for the user.
 public enum KeyRefusal: Error, Equatable, Sendable, CustomStringConvertible {
@@ -24,14 +24,14 @@ public enum KeyRefusal: Error, Equatable, Sendable, CustomStringConvertible {
         case .narrowed(let key):
             "a banned node knows key \(key), so it cannot be used again; install a new one"
         case .known(let key):
-            "key \(key) is already in the cluster, so the node to ban may know it; create a new one"
+            "key \(key) is already in the cluster, so the node being banned may know it; create a new key"
         case .inUse(let key): "key \(key) is active; switch to another one first"
         case .tooMany:
             "the limit of \(KeyTable.maxKeys) keys or \(KeyTable.maxDenied) banned nodes is reached"
         case .notHeldBy(let key, let nodes):
             "key \(key) is missing on \(nodes.map(\.description).joined(separator: ", ")); wait "
                 + "for these nodes, or force the change"
-        case .tokenExists(let name): "\(name) has a token; revoke it first, or choose another name"
+        case .tokenExists(let name): "\(name) already has a token; revoke it first, or choose another name"
         case .unknownToken(let name): "no token has the name \(name.prefix(64)); see arbutus token list"
         case .tooManyTokens: "the limit of \(NamedToken.maxCount) tokens is reached, revoked ones included"
         case .unknownHost(let host): "no job has named \(host.prefix(300)); see arbutus credential-hosts"
@@ -45,7 +45,7 @@ public enum KeyRequest: Equatable, Sendable {
     case install(KeyID, secret: [UInt8])
     case use(KeyID)
     case retire(KeyID, forced: Bool)
-    /// Shuts `node` out: the new key is used at once, and without it.
+    /// Bans `node`. The new key is used at once, and that node does not get it.
     case deny(NodeID, newKey: KeyID, secret: [UInt8])
     case issue(NamedToken)
     /// Revokes the tokens of a name.
@@ -54,18 +54,18 @@ public enum KeyRequest: Equatable, Sendable {
     case removeHost(String)
 }
 
-/// This node's keys: decides requests and unites tables.
+/// This node's cluster keys. It decides requests about keys and merges other nodes' tables.
 public struct KeyRing: Equatable, Sendable {
     /// What the ring needs to know of a member.
-    public struct Holder: Equatable, Sendable {
+    public struct MemberKeys: Equatable, Sendable {
         public let id: NodeID
-        public let standing: Standing
-        /// From its newest signed record.
+        public let status: MemberStatus
+        /// The keys in the member's newest signed record.
         public let keys: [KeyID]
 
-        public init(id: NodeID, standing: Standing, keys: [KeyID]) {
+        public init(id: NodeID, status: MemberStatus, keys: [KeyID]) {
             self.id = id
-            self.standing = standing
+            self.status = status
             self.keys = keys
         }
     }
@@ -80,8 +80,8 @@ public struct KeyRing: Equatable, Sendable {
         self.fault = fault
     }
 
-    /// Carries out a request, or says why not. `members` are all others, dead ones too.
-    public mutating func decide(_ request: KeyRequest, members: [Holder]) throws(KeyRefusal) {
+    /// Carries out a request, or throws a refusal. `members` are all other nodes, including dead ones.
+    public mutating func decide(_ request: KeyRequest, members: [MemberKeys]) throws(KeyRefusal) {
         switch request {
         case .install(let key, let secret): try install(key, secret)
         case .use(let key): try use(key, members)
@@ -94,7 +94,7 @@ public struct KeyRing: Equatable, Sendable {
         }
     }
 
-    /// Another node's table; true if ours changed. Implausible ones are ignored.
+    /// Merges another node's table unless it is invalid, and returns whether ours changed.
     public mutating func unite(_ other: KeyTable) -> Bool { other.isPlausible && table.unite(other) }
 
     private mutating func install(_ key: KeyID, _ secret: [UInt8]) throws(KeyRefusal) {
@@ -104,40 +104,40 @@ public struct KeyRing: Equatable, Sendable {
         }
         guard table.keys.count < KeyTable.maxKeys else { throw .tooMany }
         table.keys.append(ClusterKey(id: key, secret: secret, stage: .installed))
-        table.tidy()
+        table.normalize()
     }
 
     /// Suspects count as live: a node in doubt must not be locked out by a rotation.
-    private mutating func use(_ key: KeyID, _ members: [Holder]) throws(KeyRefusal) {
+    private mutating func use(_ key: KeyID, _ members: [MemberKeys]) throws(KeyRefusal) {
         guard let known = table[key] else { throw .unknown(key) }
         if known.stage == .retired { throw .alreadyRetired(key) }
         if known.stage == .narrowed { throw .narrowed(key) }
-        let lacking = members.filter { $0.standing.isPresent && !$0.keys.contains(key) }
-        guard lacking.isEmpty || fault.is.keyUsedTooEarly else {
+        let lacking = members.filter { $0.status.isPresent && !$0.keys.contains(key) }
+        guard lacking.isEmpty || fault.isInjected.keyUsedTooEarly else {
             throw .notHeldBy(key, lacking.map(\.id).sorted())
         }
         table.use = KeyTable.Use(key: key, round: table.use.round + 1, author: me)
     }
 
-    /// Refused while a member that has not left, dead ones included, lacks the key in use: it could not come
-    /// back.
-    private mutating func retire(_ key: KeyID, _ forced: Bool, _ members: [Holder]) throws(KeyRefusal) {
+    /// Retires a key. This is refused while a member that has not left, even a dead one, lacks the key in
+    /// use, because that member could not rejoin.
+    private mutating func retire(_ key: KeyID, _ forced: Bool, _ members: [MemberKeys]) throws(KeyRefusal) {
         guard let at = table.keys.firstIndex(where: { $0.id == key }) else { throw .unknown(key) }
         if table.keyInUse == key { throw .inUse(key) }
-        let lacking = members.filter { $0.standing != .left && !$0.keys.contains(table.keyInUse) }
+        let lacking = members.filter { $0.status != .left && !$0.keys.contains(table.keyInUse) }
             .filter { !table.isDenied($0.id) }
-        guard forced || lacking.isEmpty || fault.is.keyRetiredTooEarly else {
+        guard forced || lacking.isEmpty || fault.isInjected.keyRetiredTooEarly else {
             throw .notHeldBy(table.keyInUse, lacking.map(\.id).sorted())
         }
         table.keys[at].stage = .retired
-        table.tidy()
+        table.normalize()
     }
 
     private mutating func deny(_ node: NodeID, _ key: KeyID, _ secret: [UInt8]) throws(KeyRefusal) {
         guard node != me else { throw .ourselves }
         guard table.denied.count < KeyTable.maxDenied else { throw .tooMany }
         if let known = table[key] {
-            // The same once more changes nothing; otherwise who is denied may know the key.
+            // A repeated request changes nothing. Otherwise the banned node may know the key.
             if table.isDenied(node), table.use.key == key { return }
             throw known.stage == .retired ? .alreadyRetired(key) : .known(key)
         }
@@ -147,6 +147,6 @@ public struct KeyRing: Equatable, Sendable {
             table.keys[at].stage = max(table.keys[at].stage, .narrowed)
         }
         table.use = KeyTable.Use(key: key, round: table.use.round + 1, author: me)
-        table.tidy()
+        table.normalize()
     }
 }

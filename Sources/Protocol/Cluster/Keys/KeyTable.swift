@@ -1,6 +1,6 @@
-// The cluster's keys as every node knows them. The table only grows in its order, so two tables are united
-// without asking who is right: secrets are added, a key once retired stays retired, a node once denied stays
-// denied, and of two decisions about the key in use the later one wins (LinksAndKeys.md, Keys).
+// `KeyTable` holds the cluster's shared keys on every node. Tables merge without conflicts, like a CRDT: keys
+// are added, retirements and bans are permanent, and the later choice of the active key wins
+// (LinksAndKeys.md, Keys).
 
 /// The name of a cluster key, sent in clear before a handshake.
 public struct KeyID: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -15,37 +15,36 @@ public struct KeyID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var description: String { String(bits, radix: 16) }
 }
 
-/// One key and how far it has come. Stages only rise.
+/// A shared key and its stage in the rotation, which only advances.
 public struct ClusterKey: Equatable, Sendable {
-    /// How far a rotation has come with the key; each stage includes those before it.
+    /// The stages of a key, in order.
     public enum Stage: UInt8, Comparable, Sendable {
-        /// Opens datagrams and admits nodes.
+        /// The key decrypts datagrams and admits nodes.
         case installed
-        /// Since a node was denied: opens no datagram, and admits only who was a member before and is not
-        /// denied.
+        /// A banned node knows the key, so it decrypts no datagrams and admits only existing members that are
+        /// not banned.
         case narrowed
-        /// Opens nothing; the secret is gone, the name stays so that the key cannot come back.
+        /// The secret is erased. The id is kept so that the key cannot come back.
         case retired
 
         public static func < (a: Stage, b: Stage) -> Bool { a.rawValue < b.rawValue }
     }
 
     public let id: KeyID
-    /// Opaque to the core; empty once retired.
+    /// The key material, which this module does not interpret. It is empty once retired.
     public internal(set) var secret: [UInt8]
     public internal(set) var stage: Stage
 
-    /// A key as it was stored or received.
     public init(id: KeyID, secret: [UInt8], stage: Stage) {
         (self.id, self.secret, self.stage) = (id, secret, stage)
     }
 }
 
-/// Every key, the one in use, who is denied, and the named tokens.
+/// The cluster keys, the choice of the key in use, the banned nodes and the API tokens.
 public struct KeyTable: Equatable, Sendable {
-    /// Keys kept, retired names included; more are refused.
+    /// The maximum number of keys, including retired ones.
     public static let maxKeys = 16
-    /// Nodes denied; more are refused.
+    /// The maximum number of banned nodes.
     public static let maxDenied = 1024
 
     /// A decision about the key in use. The higher (round, author) wins.
@@ -54,7 +53,6 @@ public struct KeyTable: Equatable, Sendable {
         public let round: UInt32
         public let author: NodeID
 
-        /// A decision as it was stored or received.
         public init(key: KeyID, round: UInt32, author: NodeID) {
             (self.key, self.round, self.author) = (key, round, author)
         }
@@ -62,12 +60,12 @@ public struct KeyTable: Equatable, Sendable {
         func beats(_ other: Use) -> Bool { (round, author, key) > (other.round, other.author, other.key) }
     }
 
-    /// Ascending by id.
+    /// The keys, sorted by id.
     public internal(set) var keys: [ClusterKey]
     public internal(set) var use: Use
-    /// Ascending.
+    /// The banned nodes, sorted.
     public internal(set) var denied: [NodeID] = []
-    /// Ascending by hash.
+    /// The API tokens, sorted by hash.
     public internal(set) var tokens: [NamedToken] = []
     /// The servers that get the HTTP credentials of nodes.
     public var hosts = CredentialHosts()
@@ -78,7 +76,7 @@ public struct KeyTable: Equatable, Sendable {
         use = Use(key: key, round: 0, author: NodeID(short: 0))
     }
 
-    /// A table as it was stored or received, in any order; nil if no node can have such a one.
+    /// Creates a table from stored or received values in any order. Returns nil if they are invalid.
     public init?(
         keys: [ClusterKey], use: Use, denied: [NodeID], tokens: [NamedToken] = [],
         hosts: CredentialHosts = CredentialHosts()
@@ -91,27 +89,27 @@ public struct KeyTable: Equatable, Sendable {
         guard isPlausible, Set(keys.map(\.id)).count == keys.count, Set(denied).count == denied.count else {
             return nil
         }
-        tidy()
+        normalize()
     }
 
     /// The key of that id; nil when the table lacks it.
     public subscript(id: KeyID) -> ClusterKey? { keys.first { $0.id == id } }
 
-    /// The key to seal with: the one decided upon. A decision that crossed another node's to narrow or retire
-    /// that key would open nothing anywhere; then it is the highest that is installed, the same on nodes with
-    /// equal tables.
+    /// The key to encrypt with. If another node concurrently retired the chosen key or restricted it by a
+    /// ban, no node would accept it, so the highest installed key is used. Nodes with equal tables agree on
+    /// it.
     public var keyInUse: KeyID {
         guard let used = self[use.key], used.stage > .installed else { return use.key }
         return keys.last { $0.stage == .installed }?.id ?? use.key
     }
 
-    /// Ids of the keys whose secret we hold, ascending: what our alive record says.
+    /// The ids of the keys that are not retired, ascending, as this node's alive record lists them.
     public var held: [KeyID] { keys.filter { $0.stage < .retired }.map(\.id) }
 
     /// Whether a node was denied (LinksAndKeys.md, Denying a node).
     public func isDenied(_ node: NodeID) -> Bool { denied.contains(node) }
 
-    /// Equal on two nodes exactly when (up to collisions of 64 bits) their tables are equal.
+    /// A 64-bit hash of the table, by which two nodes compare their tables.
     public var digest: UInt64 {
         var state = SeededGenerator.scramble(UInt64(use.key.bits) << 32 | UInt64(use.round))
         state = SeededGenerator.scramble(state ^ use.author.short)
@@ -120,7 +118,9 @@ public struct KeyTable: Equatable, Sendable {
         }
         for node in denied { state = SeededGenerator.scramble(state &+ node.short) }
         for token in tokens {
-            state = SeededGenerator.scramble(state ^ token.hash.words.0) &+ (token.isRevoked ? 1 : 0)
+            state =
+                SeededGenerator.scramble(state ^ token.hash.words.0) &+ (token.isRevoked ? 1 : 0)
+                &+ (token.runsFunctions ? 2 : 0)
         }
         return state &+ hosts.digest
     }
@@ -132,14 +132,15 @@ public struct KeyTable: Equatable, Sendable {
             + hosts.changes.keys.reduce(0) { $0 + 10 + $1.utf8.count }
     }
 
-    /// Whether a receiver should look at it at all (Invariants.md, S11).
+    /// Whether the table is within the limits that a receiver accepts (Invariants.md, S11).
     public var isPlausible: Bool {
         keys.count <= KeyTable.maxKeys && denied.count <= KeyTable.maxDenied && use.round < 1 << 30
             && keys.allSatisfy { $0.secret.count <= 64 } && tokens.allSatisfy { NamedToken.isName($0.name) }
             && hosts.isPlausible
     }
 
-    /// Unites two tables; true if ours changed. Keys beyond the bound are left out, the highest names first.
+    /// Merges another table, and returns whether this one changed. Keys beyond `maxKeys` are left out, the
+    /// highest ids first.
     public mutating func unite(_ other: KeyTable) -> Bool {
         let before = self
         for key in other.keys {
@@ -156,12 +157,12 @@ public struct KeyTable: Equatable, Sendable {
         }
         unite(tokens: other.tokens)
         hosts.unite(other.hosts)
-        tidy()
+        normalize()
         return self != before
     }
 
     /// Restores the order and forgets the secrets of retired keys.
-    mutating func tidy() {
+    mutating func normalize() {
         keys.sort { $0.id < $1.id }
         denied.sort()
         for at in keys.indices where keys[at].stage == .retired { keys[at].secret = [] }

@@ -8,23 +8,27 @@ public struct NamedToken: Equatable, Sendable {
         public static func < (a: Role, b: Role) -> Bool { a.rawValue < b.rawValue }
     }
 
-    /// Tokens that can be made, revoked ones included.
+    /// The maximum number of tokens that can be issued, including revoked ones.
     public static let maxCount = 2000
-    /// Nodes that could not reach each other may have made more.
+    /// The limit after merging, since both sides of a network partition may have issued tokens.
     public static let maxKnown = 2 * maxCount
 
-    /// It tells tokens apart, and opens nothing.
+    /// The token's hash, which identifies it but cannot be used to authenticate.
     public let hash: Digest
     public let name: String
     public let role: Role
+    /// Whether it may submit jobs that run Python functions. No role includes this permission.
+    public internal(set) var runsFunctions: Bool
     /// A revoked token stays in the table, so that no node can bring it back.
     public internal(set) var isRevoked: Bool
 
-    public init(hash: Digest, name: String, role: Role, isRevoked: Bool = false) {
+    public init(hash: Digest, name: String, role: Role, isRevoked: Bool = false, runsFunctions: Bool = false)
+    {
+        self.runsFunctions = runsFunctions
         (self.hash, self.name, self.role, self.isRevoked) = (hash, name, role, isRevoked)
     }
 
-    /// Up to 64 letters, digits and `._@-` of ASCII, with a letter or digit first.
+    /// A valid name has up to 64 ASCII letters, digits and `._@-`, with a letter or digit first.
     public static func isName(_ text: String) -> Bool {
         (1...64).contains(text.utf8.count) && text.first?.isPunctuation == false
             && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._@-".contains($0)) }
@@ -34,7 +38,12 @@ public struct NamedToken: Equatable, Sendable {
 extension KeyTable {
     mutating func unite(tokens others: [NamedToken]) {
         guard !others.isEmpty else { return }
-        let all = Dictionary((tokens + others).map { ($0.hash, $0) }) { $1.isRevoked ? $1 : $0 }
+        let all = Dictionary((tokens + others).map { ($0.hash, $0) }) { known, other in
+            // Older releases pass a token on without its permission for functions.
+            var token = other.isRevoked ? other : known
+            token.runsFunctions = known.runsFunctions || other.runsFunctions
+            return token
+        }
         tokens = Array(all.values.sorted { $0.hash.words < $1.hash.words }.prefix(NamedToken.maxKnown))
     }
 

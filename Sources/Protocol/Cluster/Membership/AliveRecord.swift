@@ -1,5 +1,5 @@
-// What a node says of itself. Only its own key can sign it; everybody else relays it as it is. That is why no
-// exchange of tables can bring a dead node back: the others cannot make the record that would do it.
+// An alive record is a node's signed announcement of itself, which other nodes relay unchanged. Since only
+// the node can sign a newer one, no exchange of membership tables can revive a dead node.
 
 /// Where a node can be reached: the string of its configuration, resolved by the receiver ("vm1:7480").
 public struct Address: Hashable, Sendable, CustomStringConvertible {
@@ -15,7 +15,7 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
     public var description: String { text }
 }
 
-/// The fields of an alive record before its subject signs them.
+/// The fields of an alive record before the node signs them.
 public struct AliveClaim: Hashable, Sendable {
     public let id: NodeID
     public let start: StartID
@@ -24,9 +24,9 @@ public struct AliveClaim: Hashable, Sendable {
     public let address: Address
     /// The cluster keys that the node holds, ascending (LinksAndKeys.md, Keys).
     public let keys: [KeyID]
-    /// What it offers to jobs.
+    /// The node's rendering engine and capacity.
     public let engine: EngineState?
-    /// What its operator calls it, for people; empty from a node of an older version.
+    /// The node's display name, which older releases leave empty.
     public let name: String
 
     public init(
@@ -43,10 +43,10 @@ public struct AliveClaim: Hashable, Sendable {
     }
 }
 
-/// A claim with its subject's signature. The shell verifies it before the core sees it
+/// A claim with its subject's signature. The runtime verifies it before the core sees it
 /// (Members.md, Identity).
 ///
-/// The content stands once in memory however many tables hold it; a copy is one reference.
+/// The content is shared by reference among all tables that hold the record.
 public struct AliveRecord: Equatable, Sendable {
     private final class Content: Sendable {
         let claim: AliveClaim
@@ -63,29 +63,29 @@ public struct AliveRecord: Equatable, Sendable {
     /// - Parameter sealed: the signed bytes as they arrived, relayed as they are; opaque to the core.
     public init(claim: AliveClaim, sealed: [UInt8]) { content = Content(claim: claim, sealed: sealed) }
 
-    /// What the subject says of itself.
+    /// The node's statement about itself.
     public var claim: AliveClaim { content.claim }
     /// The signed bytes, as they are relayed.
     public var sealed: [UInt8] { content.sealed }
     public var id: NodeID { content.claim.id }
-    /// The subject's start.
+    /// The id of the node's process.
     public var start: StartID { content.claim.start }
     /// Epoch and incarnation.
     public var version: Version { content.claim.version }
-    /// Where the subject listens.
+    /// The address at which the node listens.
     public var address: Address { content.claim.address }
-    /// The keys that the subject holds.
+    /// The cluster keys that the node holds.
     public var keys: [KeyID] { content.claim.keys }
 
-    /// Whether the subject is a guest (Members.md, Guests).
+    /// Whether the node is a guest (Members.md, Guests).
     public var isGuest: Bool { content.claim.engine?.isGuest == true }
 
-    /// A record beats another by its version; between two starts with one version the higher start id wins.
+    /// Returns whether this record supersedes another. The higher version wins, then the higher start id.
     public func beats(_ version: Version, _ start: StartID) -> Bool {
         self.version == version ? self.start > start : self.version > version
     }
 
-    /// Whether a receiver should keep it: absurd counters and sizes are dropped (Invariants.md, S11).
+    /// Whether the counters and sizes are within the limits that a receiver accepts (Invariants.md, S11).
     public var isPlausible: Bool {
         version.isPlausible && claim.keys.count <= KeyTable.maxKeys && claim.address.text.utf8.count <= 255
     }

@@ -1,15 +1,13 @@
-// Somebody else speaks with our key. Either our past does (the disk was rolled back, the restart was quick),
-// and we have to rise above it; or a copy of this machine runs, and one of the two has to go. An echo tells
-// which: the past does not answer.
-
-/// Deals with records of our own key that another start signed (Members.md).
-public struct OtherStart: Equatable, Sendable {
-    /// What the node does about the other start.
+/// Handles records that another process signed with this node's key (Members.md). If that was a predecessor,
+/// as after a disk rollback or quick restart, this node raises its epoch (restart counter). If it is a
+/// running clone, one of the two exits. An echo request tells which, since only a clone answers.
+public struct CloneDetector: Equatable, Sendable {
+    /// An action for the node to perform.
     public enum Action: Equatable, Sendable {
         case echo(Address, UInt64)
-        /// Go on with an epoch above this one.
+        /// Continue with an epoch above this one.
         case adopt(above: UInt32)
-        /// Another machine runs with this node's key, and stays.
+        /// Exit, because a clone with this node's key stays.
         case giveWay
     }
 
@@ -19,7 +17,7 @@ public struct OtherStart: Equatable, Sendable {
         case asking(Address?, version: Version?, nonce: UInt64, until: Instant, nextEcho: Instant)
     }
 
-    /// The questions of the other start that we answered, by their numbers.
+    /// The nonces of the other process's echo requests that we have answered.
     struct Asker: Equatable, Sendable {
         let start: StartID
         var nonces: [UInt64]
@@ -30,7 +28,7 @@ public struct OtherStart: Equatable, Sendable {
     private let timeout: Span
     private let fault: DeliberateFault?
     private static let echoInterval = Span.milliseconds(500)
-    /// Who asks so often has not heard our answers.
+    /// A clone that sends this many requests is not receiving our answers.
     private static let maxQuestions = 3
 
     public init(_ configuration: Configuration) {
@@ -44,28 +42,27 @@ public struct OtherStart: Equatable, Sendable {
         return .never
     }
 
-    /// A record or claim of our key that is not ours came in, or an echo from another start.
+    /// Handles a record or rumour of another process with this node's key, or an echo from such a process.
     public mutating func seen(
         _ version: Version?, at address: Address?, nonce: UInt64, now: Instant
     ) -> [Action] {
-        if fault.is.rollbackNotNoticed { return [] }
+        if fault.isInjected.rollbackNotNoticed { return [] }
         switch state {
         case .asking(let known, let higher, let nonce, let until, let next):
             let highest = [version, higher].compactMap(\.self).max()
             state = .asking(known ?? address, version: highest, nonce: nonce, until: until, nextEcho: next)
             return []
         case .idle:
-            let next = address == nil ? Instant.never : now + OtherStart.echoInterval
+            let next = address == nil ? Instant.never : now + CloneDetector.echoInterval
             state = .asking(address, version: version, nonce: nonce, until: now + timeout, nextEcho: next)
             return address.map { [.echo($0, nonce)] } ?? []
         }
     }
 
-    /// An echo of another start came, and is answered. One that goes on asking cannot hear us (it has retired
-    /// the key under which we speak, or the way is cut) and so will never learn that it should go: then we
-    /// go.
+    /// Records an echo request from a clone. A clone that keeps asking cannot hear us, because it retired our
+    /// key or the route is cut. It would never learn that it should exit, so this node exits.
     public mutating func asked(_ nonce: UInt64, by other: StartID) -> [Action] {
-        guard !fault.is.clonesBothStay, asker?.nonces.contains(nonce) != true else { return [] }
+        guard !fault.isInjected.clonesBothStay, asker?.nonces.contains(nonce) != true else { return [] }
         if asker?.start == other {
             asker?.nonces.append(nonce)
         } else {
@@ -74,17 +71,17 @@ public struct OtherStart: Equatable, Sendable {
         return asker.map { $0.nonces.count >= Self.maxQuestions ? [.giveWay] : [] } ?? []
     }
 
-    /// A clone answered. The one that has run for a shorter time goes, so that a copy never stops its
-    /// original; the other rises above both.
+    /// Handles a clone's answer. The process with less uptime exits, so that a clone never stops its
+    /// original, and the other raises its epoch.
     ///
-    /// Both may use values of different moments: since these only grow, the two cannot both go.
+    /// The two may compare uptimes of different moments, but since uptimes only grow, they cannot both exit.
     public mutating func answered(
         _ nonce: UInt64, by other: (seniority: UInt32, start: StartID),
         us: (seniority: UInt32, start: StartID)
     ) -> [Action] {
         guard case .asking(_, let version, nonce, _, _) = state, other.start != us.start else { return [] }
         state = .idle
-        if (us.seniority, us.start) < (other.seniority, other.start), !fault.is.clonesBothStay {
+        if (us.seniority, us.start) < (other.seniority, other.start), !fault.isInjected.clonesBothStay {
             return [.giveWay]
         }
         return version.map { [.adopt(above: $0.epoch)] } ?? []
@@ -101,7 +98,7 @@ public struct OtherStart: Equatable, Sendable {
         }
         guard now >= next, let address else { return [] }
         state = .asking(
-            address, version: version, nonce: nonce, until: until, nextEcho: now + OtherStart.echoInterval)
+            address, version: version, nonce: nonce, until: until, nextEcho: now + CloneDetector.echoInterval)
         return [.echo(address, nonce)]
     }
 }

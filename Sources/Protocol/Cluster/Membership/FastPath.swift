@@ -1,18 +1,17 @@
-// A killed process leaves a trace that a silent host does not: its kernel ends its links and refuses new
-// ones. Seen from two places that is nearly proof, and the ordinary five seconds of doubt shrink to one.
-
-/// Follows links that ended without a goodbye (Members.md, Fast path).
+/// Detects killed processes quickly. Unlike a silent host, their kernel resets connections and refuses new
+/// ones. If a second node (a witness) is refused too, the suspicion timeout drops from five seconds to one
+/// (Members.md, Fast path).
 public struct FastPath: Equatable, Sendable {
-    /// What the shell does next.
+    /// What the runtime does next.
     public enum Action: Equatable, Sendable {
         case redial(NodeID)
         case askWitnesses(NodeID, UInt64)
-        /// Refused here, and by a witness if there is one.
+        /// Suspect the peer, which refused this node and a witness, if there is one.
         case suspect(NodeID)
     }
 
-    /// A trail goes redialling → waiting for witnesses → gone.
-    enum Trail: Equatable, Sendable {
+    /// The check of one broken link: first a redial, then a request to witnesses.
+    enum LinkCheck: Equatable, Sendable {
         case redialling(NodeID)
         case asking(NodeID, UInt64, until: Instant)
 
@@ -23,45 +22,45 @@ public struct FastPath: Equatable, Sendable {
         }
     }
 
-    private(set) var trails: [Trail] = []
+    private(set) var linkChecks: [LinkCheck] = []
     private let timeout: Span
-    /// When `timer` has something to do.
+    /// The time at which `timer` must next be called.
     public private(set) var nextDeadline = Instant.never
 
     public init(_ configuration: Configuration) { timeout = configuration.witnessSpan }
 
-    /// A link that once stood broke. A refusal without such a link proves nothing and never comes here.
+    /// Handles a broken link. Refusals without an earlier link prove nothing, and are not checked.
     public mutating func linkBroke(_ peer: NodeID) -> [Action] {
-        guard !trails.contains(where: { $0.subject == peer }) else { return [] }
-        trails.append(.redialling(peer))
+        guard !linkChecks.contains(where: { $0.subject == peer }) else { return [] }
+        linkChecks.append(.redialling(peer))
         return [.redial(peer)]
     }
 
-    /// The redial was refused; `alone` when there is no other member to ask.
+    /// Handles a refused redial. `alone` means that no other member can act as a witness.
     public mutating func refused(_ peer: NodeID, alone: Bool, nonce: UInt64, at now: Instant) -> [Action] {
-        guard let at = trails.firstIndex(of: .redialling(peer)) else { return [] }
+        guard let at = linkChecks.firstIndex(of: .redialling(peer)) else { return [] }
         if alone {
-            trails.remove(at: at)
+            linkChecks.remove(at: at)
             return [.suspect(peer)]
         }
-        trails[at] = .asking(peer, nonce, until: now + timeout)
+        linkChecks[at] = .asking(peer, nonce, until: now + timeout)
         refreshDeadline()
         return [.askWitnesses(peer, nonce)]
     }
 
     /// Whether a link to this peer broke and is being looked into.
-    public func isFollowing(_ peer: NodeID) -> Bool { trails.contains { $0.subject == peer } }
+    public func isFollowing(_ peer: NodeID) -> Bool { linkChecks.contains { $0.subject == peer } }
 
-    /// The redial ran into its time limit: that is silence, for the ordinary probes to judge.
+    /// Ends the check after the redial timed out. The ordinary probes judge silent hosts.
     public mutating func timedOut(_ peer: NodeID) { drop(peer) }
 
-    /// Any authenticated frame ends the trail.
-    public mutating func heard(_ peer: NodeID) { if !trails.isEmpty { drop(peer) } }
+    /// Ends the check, because an authenticated frame arrived.
+    public mutating func heard(_ peer: NodeID) { if !linkChecks.isEmpty { drop(peer) } }
 
     /// A relay answers whether its own dial was refused too.
     public mutating func witnessed(_ nonce: UInt64, refused: Bool) -> [Action] {
-        for trail in trails {
-            if case .asking(let peer, nonce, _) = trail {
+        for check in linkChecks {
+            if case .asking(let peer, nonce, _) = check {
                 drop(peer)
                 return refused ? [.suspect(peer)] : []
             }
@@ -69,10 +68,10 @@ public struct FastPath: Equatable, Sendable {
         return []
     }
 
-    /// Witnesses that stay silent settle nothing.
+    /// Drops the checks whose witnesses did not answer in time.
     public mutating func timer(_ now: Instant) {
         guard now >= nextDeadline else { return }
-        trails.removeAll {
+        linkChecks.removeAll {
             if case .asking(_, _, let until) = $0 { return until <= now }
             return false
         }
@@ -80,12 +79,12 @@ public struct FastPath: Equatable, Sendable {
     }
 
     private mutating func drop(_ peer: NodeID) {
-        trails.removeAll { $0.subject == peer }
+        linkChecks.removeAll { $0.subject == peer }
         refreshDeadline()
     }
 
     private mutating func refreshDeadline() {
         nextDeadline = .never
-        for case .asking(_, _, let until) in trails { nextDeadline = min(nextDeadline, until) }
+        for case .asking(_, _, let until) in linkChecks { nextDeadline = min(nextDeadline, until) }
     }
 }

@@ -1,5 +1,5 @@
-/// How much this node trusts its own judgement: 0 is healthy, and every probe time is scaled by one more than
-/// the score.
+/// Lifeguard's local health score, which estimates whether this node itself is slow. Zero is healthy, and
+/// probe timeouts are multiplied by the score plus one.
 ///
 /// Lifeguard section IV-A: a node whose probes fail while its relays stay silent too is more likely slow
 /// itself than surrounded by dead members.
@@ -9,7 +9,7 @@ public struct LocalHealth: Equatable, Sendable {
 
     public init(worst: Int) { self.worst = worst }
 
-    /// What every probe time is multiplied by.
+    /// The factor by which all probe timeouts are multiplied.
     public var scale: Int { score + 1 }
 
     /// A probe was answered.
@@ -22,6 +22,6 @@ public struct LocalHealth: Equatable, Sendable {
     /// Others suspected us.
     public mutating func refuted() { score = min(worst, score + 1) }
 
-    /// A step came late.
+    /// Records that this process was paused or overloaded.
     public mutating func stalled() { score = min(worst, score + 1) }
 }

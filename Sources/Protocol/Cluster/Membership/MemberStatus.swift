@@ -1,12 +1,11 @@
-// How two statements about one member are ordered: first by the life they speak of, then by what they say of
-// it.
+// These types order conflicting statements about a member: first by version, then by status.
 
-/// Which life of a node a statement speaks of: (epoch, incarnation), compared in that order
-/// (Members.md, Identity).
+/// The version of a node's membership record: epoch and incarnation, compared in that order (Members.md,
+/// Identity).
 public struct Version: Hashable, Comparable, Sendable, CustomStringConvertible {
-    /// Starts of the node, on its disk before its first packet.
+    /// Counts the node's starts. It is written to disk before the first packet is sent.
     public let epoch: UInt32
-    /// Refutations inside the epoch.
+    /// Counts the record's updates within the epoch, such as refutations of suspicions.
     public let incarnation: UInt32
 
     /// A statement above this bound is absurd and dropped, so that a hostile peer cannot make the counters
@@ -30,11 +29,11 @@ public struct Version: Hashable, Comparable, Sendable, CustomStringConvertible {
     public var description: String { "\(epoch).\(incarnation)" }
 }
 
-/// What is believed of a member, in the order in which one belief overrides another at equal `Version`
-/// (Members.md, Identity; SWIM section 4.2, with `left` above `dead`).
-public enum Standing: UInt8, Comparable, Sendable, CaseIterable {
+/// A member's status. At equal `Version`, a later case overrides an earlier one (Members.md, Identity; SWIM
+/// section 4.2, with `left` above `dead`).
+public enum MemberStatus: UInt8, Comparable, Sendable, CaseIterable {
     case alive
-    /// A soft doubt: no new work goes to it, copies of its work are allowed.
+    /// The member may have failed. It gets no new work, and its tasks may be duplicated.
     case suspect
     case dead
     /// Decommissioned by its operator: never redialled.
@@ -43,5 +42,5 @@ public enum Standing: UInt8, Comparable, Sendable, CaseIterable {
     /// Alive or suspect: it is probed, gossiped to, and counted as part of the cluster.
     public var isPresent: Bool { self <= .suspect }
 
-    public static func < (a: Standing, b: Standing) -> Bool { a.rawValue < b.rawValue }
+    public static func < (a: MemberStatus, b: MemberStatus) -> Bool { a.rawValue < b.rawValue }
 }

@@ -1,54 +1,54 @@
-// Where others reach us. Settings are copied from one machine to the next, and then two nodes tell the same
-// address: what is sent to one arrives at the other, and each holds the other dead and alive by turns.
+// This extension detects and resolves duplicate advertised addresses, as arise from copied settings. Without
+// it, messages for one node reach the other, and both flap between dead and alive.
 
-/// An address that a node was told to advertise, and another one, too.
+/// An address that both this node and another are configured to advertise.
 public struct MistakenAddress: Equatable, Sendable {
     public let address: Address
-    /// The other one.
+    /// The other node.
     public let other: NodeID
-    /// Whether the other one answers there; else neither does.
+    /// Whether the other node answers at the address. Otherwise neither does.
     public let isAnswered: Bool
-    /// What we tell instead, as a peer saw us; nil while none has said it.
+    /// The address that this node advertises instead, once a peer has observed one.
     public internal(set) var instead: Address?
 }
 
 extension Membership {
-    /// Seconds for which this process has run, which decides between it and a copy of it.
-    var seniority: UInt32 { UInt32(max(0, min(Double(Version.highest), (now - begun).seconds))) }
+    /// The uptime of this process in seconds, which decides whether it or a clone has to exit.
+    var uptimeSeconds: UInt32 { UInt32(max(0, min(Double(Version.highest), (now - begun).seconds))) }
 
-    /// Members that are told to be at the same address as another one or as ourselves, by that address.
+    /// The addresses that several nodes advertise, with those nodes.
     public var sharedAddresses: [Address: [NodeID]] {
         var nodes: [Address: [NodeID]] = [:]
         if let record { nodes[record.address] = [me] }
-        for slot in table.ring where table.rows[Int(slot)].standing.isPresent {
+        for slot in table.ring where table.rows[Int(slot)].status.isPresent {
             let row = table.rows[Int(slot)]
             nodes[row.record.address, default: []].append(row.id)
         }
         return nodes.filter { !$0.key.text.isEmpty && $0.value.count > 1 }
     }
 
-    /// An alive member tells our own address: whoever answers there has it.
-    mutating func lookAtTwin(_ slot: Int) {
+    /// Dials a member that advertises our address, to find out which node answers there.
+    mutating func checkDuplicateAddress(_ slot: Int) {
         guard table.rows[slot].record.address == address, !address.text.isEmpty else { return }
         dial(slot)
     }
 
-    /// A dial led to a peer, or to nobody. If it went to our own address, we need another one.
+    /// Handles the outcome of dialling a peer. If the target was our own address, we need another one.
     mutating func dialled(_ target: Address, of peer: NodeID, isAnswered: Bool) {
-        guard target == address, !address.text.isEmpty, mistake == nil else { return }
-        mistake = MistakenAddress(address: address, other: peer, isAnswered: isAnswered)
+        guard target == address, !address.text.isEmpty, addressConflict == nil else { return }
+        addressConflict = MistakenAddress(address: address, other: peer, isAnswered: isAnswered)
         adoptAddress(seenAt)
     }
 
-    /// An unset address, or one that is another node's, becomes the one that a peer observed.
+    /// Adopts the address that a peer observed, if ours is unset or belongs to another node.
     mutating func adoptAddress(_ seen: Address?) {
         seenAt = seen ?? seenAt
-        let isWanted = address.text.isEmpty || mistake.map { $0.instead == nil } ?? false
+        let isWanted = address.text.isEmpty || addressConflict.map { $0.instead == nil } ?? false
         guard let seen, isWanted, seen != address, !seen.text.isEmpty, seen.text.utf8.count <= 255 else {
             return
         }
         address = seen
-        mistake?.instead = seen
+        addressConflict?.instead = seen
         raiseIncarnation(above: version.incarnation)
     }
 }

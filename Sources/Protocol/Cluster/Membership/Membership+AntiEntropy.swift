@@ -1,24 +1,24 @@
-// Gossip reaches nearly everybody; anti-entropy reaches the rest. Two nodes compare sixteen bytes, and only
-// when those differ the 256 bucket digests, and only in the buckets that differ the rows (Demers et al., PODC
-// 1987, section 1.3).
+// Anti-entropy repairs the membership changes that gossip missed. Two nodes compare a 16-byte digest of their
+// tables, then 256 bucket digests, and exchange only the rows of differing buckets (Demers et al., PODC 1987,
+// section 1.3).
 
 extension Membership {
     /// The digest over the table and ourselves.
     var root: MemberTable.Root {
-        let share = ownShare
-        let low = share == 0 ? 0 : SeededGenerator.scramble(share ^ 0xA5A5_A5A5_A5A5_A5A5)
-        return MemberTable.Root(high: table.root.high ^ share, low: table.root.low ^ low)
+        let contribution = localDigest
+        let low = contribution == 0 ? 0 : SeededGenerator.scramble(contribution ^ 0xA5A5_A5A5_A5A5_A5A5)
+        return MemberTable.Root(high: table.root.high ^ contribution, low: table.root.low ^ low)
     }
 
-    private var ownShare: UInt64 {
+    private var localDigest: UInt64 {
         guard let record, phase == .running else { return 0 }
         return MemberTable.digest(
-            of: Member(record: record, standing: .alive, version: record.version, now: now))
+            of: Member(record: record, status: .alive, version: record.version, now: now))
     }
 
     private var digests: [UInt64] {
         var all = table.buckets
-        all[MemberTable.bucket(me)] ^= ownShare
+        all[MemberTable.bucket(me)] ^= localDigest
         return all
     }
 
@@ -29,7 +29,7 @@ extension Membership {
             + generator.span(
                 from: configuration.antiEntropyInterval * 0.75, to: configuration.antiEntropyInterval * 1.25)
         closeIdleLinks()
-        guard !configuration.fault.is.noAntiEntropy else { return }
+        guard !configuration.fault.isInjected.noAntiEntropy else { return }
         for slot in table.choose(1, excluding: nil, &generator) {
             send(.digest(root, keys: keys.table.digest), [], to: slot)
         }
@@ -43,9 +43,9 @@ extension Membership {
         }
     }
 
-    /// A member's digests. A difference is settled over a link.
+    /// Compares a member's digests with ours, and resolves any difference over a link.
     mutating func compared(_ theirs: MemberTable.Root, _ keyDigest: UInt64, by peer: NodeID) {
-        guard let slot = table.slot(of: peer), !configuration.fault.is.noAntiEntropy else { return }
+        guard let slot = table.slot(of: peer), !configuration.fault.isInjected.noAntiEntropy else { return }
         let tablesDiffer = theirs != root
         let keysDiffer = keyDigest != keys.table.digest
         guard tablesDiffer || keysDiffer else { return }
@@ -55,7 +55,7 @@ extension Membership {
     }
 
     mutating func sendBuckets(_ slot: Int) {
-        guard !configuration.fault.is.noAntiEntropy || table.present < 2 else { return }
+        guard !configuration.fault.isInjected.noAntiEntropy || table.present < 2 else { return }
         outbox.append(.sendFrame(.buckets(digests), to: table.rows[slot].id))
     }
 
@@ -66,36 +66,36 @@ extension Membership {
         let ours = digests
         let differing = (0..<256).filter { ours[$0] != theirs[$0] }.map(UInt8.init)
         guard !differing.isEmpty else { return }
-        // A newcomer differs nearly everywhere; it also needs the dead, of which no digest speaks.
+        // A newcomer differs nearly everywhere. It also needs the dead members, which digests omit.
         let isNewcomer = differing.count * 2 > ours.count { $0 != 0 }
         let wanted = isNewcomer ? (0...255).map(UInt8.init) : differing
         sendEntries(of: wanted, to: peer, asking: true) { _ in true }
     }
 
-    /// No digest speaks of the dead, and whoever just started knows none: it would retire a key that one of
-    /// them still needs. In a large table a newcomer differs nearly everywhere and gets them with the rest.
+    /// Sends the dead members, which digests omit. A new node might otherwise retire a key that one of them
+    /// needs. In a large table, it gets them with the other rows.
     mutating func sendDead(to peer: NodeID) {
-        guard table.count <= 64, !configuration.fault.is.noAntiEntropy else { return }
-        sendEntries(of: (0...255).map(UInt8.init), to: peer, asking: false) { !$0.standing.isPresent }
+        guard table.count <= 64, !configuration.fault.isInjected.noAntiEntropy else { return }
+        sendEntries(of: (0...255).map(UInt8.init), to: peer, asking: false) { !$0.status.isPresent }
     }
 
-    /// Takes over another table's rows, and answers with ours where they say more.
+    /// Merges another table's rows, and answers with ours where they are newer.
     mutating func merge(_ entries: [TableEntry], _ wanted: [UInt8], _ slot: Int) {
         let peer = table.rows[slot].id
-        var doubts = configuration.doubtsPerMerge
+        var probesLeft = configuration.probesPerMerge
         var theirs: [NodeID: TableEntry] = [:]
-        isTakingOver = entries.count > configuration.gossipedMerge
-        defer { isTakingOver = false }
+        isMergingLargeTable = entries.count > configuration.gossipedMerge
+        defer { isMergingLargeTable = false }
         let offset = entries.isEmpty ? 0 : generator.below(entries.count)
         for position in entries.indices {
             let entry = entries[(position + offset) % entries.count]
             theirs[entry.record.id] = entry
-            if merge(entry, from: peer, mayDoubt: doubts > 0) { doubts -= 1 }
+            if merge(entry, from: peer, mayDoubt: probesLeft > 0) { probesLeft -= 1 }
         }
         guard !wanted.isEmpty else { return }
         sendEntries(of: wanted, to: peer, asking: false) { row in
             guard let same = theirs[row.id] else { return true }
-            return (row.version, row.standing, row.start) > (same.version, same.standing, same.record.start)
+            return (row.version, row.status, row.start) > (same.version, same.status, same.record.start)
         }
     }
 
@@ -107,19 +107,19 @@ extension Membership {
         for bucket in wanted { asked[Int(bucket)] = true }
         var (rows, buckets, size) = ([TableEntry](), [UInt8](), 0)
         var current = -1
-        for slot in rowsWithOurs() {
-            let bucket = MemberTable.bucket(slot.id)
-            guard asked[bucket], slot.id != peer || !slot.standing.isPresent else { continue }
+        for row in rowsWithOurs() {
+            let bucket = MemberTable.bucket(row.id)
+            guard asked[bucket], row.id != peer || !row.status.isPresent else { continue }
             if bucket != current, size > configuration.chunkLimit {
                 outbox.append(.sendFrame(.entries(rows, wanted: []), to: peer))
                 (rows, size) = ([], 0)
             }
             current = bucket
-            if isNews(slot) {
+            if isNews(row) {
                 rows.append(
                     TableEntry(
-                        record: slot.record, version: slot.version, standing: slot.standing,
-                        hasShutDown: slot.hasShutDown))
+                        record: row.record, version: row.version, status: row.status,
+                        hasShutDown: row.hasShutDown))
                 size += rows[rows.count - 1].encodedSize
             }
         }
@@ -131,8 +131,8 @@ extension Membership {
     private func rowsWithOurs() -> [Member] {
         var rows = table.ring.map { table.rows[Int($0)] }
         guard let record, phase == .running else { return rows }
-        let own = Member(record: record, standing: .alive, version: record.version, now: now)
-        rows.insert(own, at: rows.firstIndex { $0.id > me } ?? rows.count)
+        let localRow = Member(record: record, status: .alive, version: record.version, now: now)
+        rows.insert(localRow, at: rows.firstIndex { $0.id > me } ?? rows.count)
         return rows
     }
 }

@@ -1,11 +1,11 @@
-// What people are told about the cluster as a whole. The protocol decides nothing by it, but
-// forgets sooner who was replaced.
+// This extension diagnoses network partitions and replaced nodes for display. The protocol also uses it to
+// forget replaced nodes sooner.
 
-/// The network between nodes may be cut: a large part of the cluster is silent, down to its machines.
+/// Evidence of a network partition: the hosts of a large part of the cluster do not answer.
 public struct SuspectedPartition: Equatable, Sendable {
-    /// Nodes that do not answer, nor do their machines.
+    /// The number of nodes whose hosts do not answer.
     public let silent: Int
-    /// Nodes that should be there, ourselves among them.
+    /// The number of nodes that should be present, including this one.
     public let expected: Int
 
     public init(silent: Int, expected: Int) {
@@ -20,28 +20,28 @@ extension Membership {
     public var replaced: Set<NodeID> {
         guard table.count(.dead) > 0 else { return [] }
         let taken = addressesInUse
-        let twins = table.rows.lazy.filter {
-            $0.standing == .dead && !$0.record.address.text.isEmpty && taken.contains($0.record.address)
+        let replacedRows = table.rows.lazy.filter {
+            $0.status == .dead && !$0.record.address.text.isEmpty && taken.contains($0.record.address)
         }
-        return Set(twins.map(\.id))
+        return Set(replacedRows.map(\.id))
     }
 
     /// Where live nodes listen, ourselves among them.
     var addressesInUse: Set<Address> {
-        let others = table.rows.lazy.filter { $0.standing == .alive }.map(\.record.address)
+        let others = table.rows.lazy.filter { $0.status == .alive }.map(\.record.address)
         return Set(others).union([record?.address].compactMap(\.self))
     }
 
     /// Whether half of the cluster fell silent within the last five minutes.
     ///
-    /// A machine that refuses connections can be reached, so its node was killed; a node that said that it
-    /// shuts down is not missed, nor is a guest.
+    /// A host that refuses connections is reachable, so it does not count. Nor do nodes that announced their
+    /// shutdown, or guests (temporary compute nodes).
     public var suspectedPartition: SuspectedPartition? {
         let replaced = replaced
         let expected = table.rows.filter {
-            $0.standing != .left && !$0.hasShutDown && !$0.record.isGuest && !replaced.contains($0.id)
+            $0.status != .left && !$0.hasShutDown && !$0.record.isGuest && !replaced.contains($0.id)
         }
-        let silent = expected.filter { $0.standing != .alive && $0.dialFailure == .timedOut }
+        let silent = expected.filter { $0.status != .alive && $0.dialFailure == .timedOut }
         guard expected.count >= 2, silent.count * 2 > expected.count,
             silent.contains(where: { now - $0.since < .seconds(300) })
         else { return nil }

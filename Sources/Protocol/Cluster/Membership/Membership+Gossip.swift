@@ -1,10 +1,9 @@
-// Gossip: what changed is told to a few members several times a second, most urgent first, each rumour only
-// as often as it takes to reach everybody (SWIM section 4.1). What a member should hear about itself goes
-// first in every packet to it, so that it can object while there is time (Lifeguard's buddy system, section
-// IV-C).
+// This extension gossips membership changes (rumours) to a few members several times a second, most urgent
+// first, for a limited number of rounds (SWIM section 4.1). A rumour about the recipient leads every packet,
+// so that it can be refuted in time (Lifeguard's buddy system, section IV-C).
 
 extension Membership {
-    /// Rounds for which a new rumour is told: 4 ⌈log₁₀(N + 1)⌉.
+    /// The number of rounds in which a new rumour is sent: 4 ⌈log₁₀(N + 1)⌉.
     var gossipRounds: Int {
         var rounds = configuration.gossipFactor
         var reach = 10
@@ -15,19 +14,19 @@ extension Membership {
         return rounds
     }
 
-    /// An arrival that others tell us again has spread: one round less. (Feedback, as in Demers et al.
-    /// section 1.4; it ends a storm of joins four times sooner. Suspicions and deaths are told in full.)
+    /// Drops one round of an alive rumour that a peer repeats. This feedback (Demers et al., section 1.4)
+    /// ends a storm of joins four times sooner. Suspicions and deaths keep all their rounds.
     mutating func heardAgain(_ slot: Int) {
-        if table.rows[slot].rounds > 0, table.rows[slot].standing == .alive {
-            table.note(slot) { $0.rounds -= 1 }
+        if table.rows[slot].rounds > 0, table.rows[slot].status == .alive {
+            table.updateUnhashed(slot) { $0.rounds -= 1 }
         }
     }
 
     /// Queues the rumour about a row; an earlier one about it becomes void.
-    mutating func tell(_ slot: Int) {
-        let number = queue.add(table.rows[slot].id, table.rows[slot].standing)
+    mutating func queueRumour(_ slot: Int) {
+        let number = queue.add(table.rows[slot].id, table.rows[slot].status)
         let rounds = gossipRounds
-        table.note(slot) {
+        table.updateUnhashed(slot) {
             $0.rumour = number
             $0.rounds = rounds
         }
@@ -38,7 +37,7 @@ extension Membership {
         scheduleGossip()
     }
 
-    /// The first rumour goes out at once, a few milliseconds for its companions; the next after the interval.
+    /// Schedules the next round. The first waits only a few milliseconds, to batch rumours.
     mutating func scheduleGossip() {
         guard nextGossip == .never, phase == .running else { return }
         nextGossip = max(now + .milliseconds(5), lastGossip + configuration.gossipInterval)
@@ -63,8 +62,9 @@ extension Membership {
 
     /// The round's rumours, packed into as few datagrams as they need, up to the bound.
     private mutating func makeBatches() -> [[Rumour]] {
-        let room = configuration.datagramLimit - Datagram.overhead - Datagram.Message.gossip.encodedSize
-        let limit = configuration.fault.is.datagramOverfull ? .max : room
+        let bytesForRumours =
+            configuration.datagramLimit - Datagram.overhead - Datagram.Message.gossip.encodedSize
+        let limit = configuration.fault.isInjected.datagramOverfull ? .max : bytesForRumours
         var batches: [[Rumour]] = [[]]
         var size = 0
         if ownRounds > 0, let record {
@@ -72,7 +72,7 @@ extension Membership {
             batches[0].append(.alive(record))
             size = batches[0][0].encodedSize
         }
-        var told: [(RumourQueue.Entry, Int)] = []
+        var sent: [(RumourQueue.Entry, Int)] = []
         while let (entry, line) = queue.next() {
             guard let slot = table.slot(of: entry.subject), table.rows[slot].rumour == entry.number,
                 table.rows[slot].rounds > 0
@@ -81,7 +81,7 @@ extension Membership {
             let more = rumour.encodedSize
             if size + more > limit {
                 if batches.count == configuration.datagramsPerTarget {
-                    queue.putBack(entry, line: line, told: false)
+                    queue.putBack(entry, line: line, wasSent: false)
                     break
                 }
                 batches.append([])
@@ -89,25 +89,26 @@ extension Membership {
             }
             batches[batches.count - 1].append(rumour)
             size += more
-            table.note(slot) { $0.rounds -= 1 }
-            if table.rows[slot].rounds > 0 { told.append((entry, line)) }
+            table.updateUnhashed(slot) { $0.rounds -= 1 }
+            if table.rows[slot].rounds > 0 { sent.append((entry, line)) }
         }
-        for (entry, line) in told { queue.putBack(entry, line: line, told: true) }
+        for (entry, line) in sent { queue.putBack(entry, line: line, wasSent: true) }
         return batches.filter { !$0.isEmpty }
     }
 
-    /// What we believe of a member, as a rumour.
+    /// Returns our current view of a member as a rumour.
     func rumour(about slot: Int) -> Rumour {
         let row = table.rows[slot]
-        switch row.standing {
+        switch row.status {
         case .alive: return .alive(row.record)
         case .dead: return .dead(row.id, row.version, hasShutDown: row.hasShutDown)
         case .left: return .left(row.id, row.version)
         case .suspect:
-            guard let doubt = suspicions[row.id] else {
+            guard let suspicion = suspicions[row.id] else {
                 preconditionFailure("node \(me) suspects \(row.id) at \(row.version) without a suspicion")
             }
-            return .suspect(row.id, row.version, by: doubt.by, age: now - doubt.since, refused: doubt.refused)
+            return .suspect(
+                row.id, row.version, by: suspicion.by, age: now - suspicion.since, refused: suspicion.refused)
         }
     }
 
@@ -125,48 +126,49 @@ extension Membership {
             return
         }
         let packed = packed(
-            rumours, for: slot, firstOfAll: row.standing == .alive ? nil : rumour(about: slot))
+            rumours, for: slot, firstOfAll: row.status == .alive ? nil : rumour(about: slot))
         outbox.append(.sendDatagram(datagram(message, to: row.id, packed), to: row.record.address))
     }
 
     mutating func send(_ message: Datagram.Message, _ rumours: [Rumour], overLinkTo slot: Int) {
         let row = table.rows[slot]
         let now = now
-        table.note(slot) { $0.linkUsed = now }
+        table.updateUnhashed(slot) { $0.linkUsed = now }
         let packed = packed(
-            rumours, for: slot, firstOfAll: row.standing == .alive ? nil : rumour(about: slot))
+            rumours, for: slot, firstOfAll: row.status == .alive ? nil : rumour(about: slot))
         outbox.append(.sendFrame(.packet(message, packed), to: row.id))
     }
 
-    /// Answers a datagram at the address it came from. A sender that is not the start we know is shown the
-    /// record that we hold: it is another start's, and it may not know.
+    /// Replies to a datagram's source address. If our record of the sender is from another process with its
+    /// key, the record is included, since the sender may not know of it.
     mutating func reply(_ message: Datagram.Message, to asked: Datagram, at address: Address) {
         var first: [Rumour] = []
         if let slot = table.slot(of: asked.sender) {
             let row = table.rows[slot]
-            if row.standing != .alive {
+            if row.status != .alive {
                 first = [rumour(about: slot)]
             } else if row.start != asked.start {
                 first = [.alive(row.record)]
             }
-            // The link may be another start's.
+            // The link may lead to another process with the same key.
             if row.prefersLink, row.link.isUp, row.start == asked.start {
                 send(message, first, overLinkTo: slot)
                 return
             }
-        } else if let grave = tombstone(of: asked.sender) {
-            first = [grave]
+        } else if let lastRumour = tombstone(of: asked.sender) {
+            first = [lastRumour]
         }
         outbox.append(.sendDatagram(datagram(message, to: asked.sender, first), to: address))
     }
 
-    /// Puts what the receiver should hear about itself first, leaves its own alive record out, and keeps to
-    /// the limit.
+    /// Orders the rumours for a receiver: the one about itself goes first, its own alive record is left out,
+    /// and the datagram stays within its size limit.
     private func packed(_ rumours: [Rumour], for slot: Int, firstOfAll first: Rumour?) -> [Rumour] {
         let id = table.rows[slot].id
-        let echoes = rumours.contains { $0.subject == id } && !configuration.fault.is.rumourToItsSubject
-        guard echoes || first != nil else { return rumours }
-        var kept = echoes ? rumours.filter { $0.subject != id || $0.standing != .alive } : rumours
+        let mentionsReceiver =
+            rumours.contains { $0.subject == id } && !configuration.fault.isInjected.rumourToItsSubject
+        guard mentionsReceiver || first != nil else { return rumours }
+        var kept = mentionsReceiver ? rumours.filter { $0.subject != id || $0.status != .alive } : rumours
         guard let first else { return kept }
         kept.removeAll { $0 == first }
         let fixed = Datagram.overhead + Datagram.Message.maxBesideRumours
