@@ -1,9 +1,7 @@
-// The jobs of a node: its events go in, what they want done comes out. Messages about jobs travel on links; a
-// link that is missing is dialled, and the message waits for it a little.
-
-/// The part of a node that carries `NodeJobs` on membership's links and gossip.
-struct JobsPort: Sendable {
-    /// Created with the first event about a job: a node without jobs pays nothing for them.
+/// Connects a node's job state machines (`NodeJobs`) to the links and gossip of the membership layer.
+/// Messages to a peer without a link are queued briefly while the peer is dialled.
+struct JobLayer: Sendable {
+    /// The job state is created with the first job event, so a node without jobs pays nothing for it.
     var jobs: NodeJobs?
     var generator: SeededGenerator
     var rumours = JobGossip()
@@ -11,182 +9,182 @@ struct JobsPort: Sendable {
     var nextComparison = Instant.never
     /// Frames that wait for a link.
     var waiting: [NodeID: [Frame]] = [:]
-    /// The membership changes that `jobs` has seen.
+    /// The number of membership changes that `jobs` has seen.
     var seenChanges = -1
 
-    /// Frames that wait for one link, at most; the oldest go first.
+    /// The maximum number of queued frames per peer; the oldest are dropped first.
     static let maxWaiting = 256
     static let compareEvery = Span.seconds(10)
-    /// The same while rumours were too many to be told.
+    /// The shorter interval between job table comparisons after the gossip queue has overflowed.
     static let compareSoon = Span.seconds(1)
 
     init(generator: SeededGenerator) { self.generator = generator }
 
-    /// When the jobs have something to do; kept, because finding it out looks at every job.
+    /// The next deadline of the jobs. It is cached, because computing it visits every job.
     private(set) var due = Instant.never
 
     var nextDeadline: Instant { min(due, min(nextGossip, nextComparison)) }
 
-    /// Since when something has happened that the jobs have not been looked at for.
-    private var stirred: Instant?
+    /// The time of the first event since the jobs last advanced.
+    private var firstPendingEvent: Instant?
 
-    /// The jobs changed.
-    mutating func refreshDue() { due = min(jobs?.nextDeadline ?? .never, stirred ?? .never) }
+    /// Recomputes the cached deadline.
+    mutating func refreshDue() { due = min(jobs?.nextDeadline ?? .never, firstPendingEvent ?? .never) }
 
-    /// Something happened: what follows from it is found out with the next timer, once for all that waited.
-    mutating func stir(_ now: Instant) {
-        stirred = stirred ?? now
+    /// Makes the timer due, so that the jobs advance once for a whole batch of events.
+    mutating func scheduleAdvance(_ now: Instant) {
+        firstPendingEvent = firstPendingEvent ?? now
         due = min(due, now)
     }
 
-    /// The jobs are looked at now.
-    mutating func settled() {
-        stirred = nil
+    /// Records that the jobs have advanced.
+    mutating func didAdvance() {
+        firstPendingEvent = nil
         refreshDue()
     }
 }
 
 extension Node {
     /// The jobs of this node; nil while it knows none.
-    public var jobs: NodeJobs? { port.jobs }
+    public var jobs: NodeJobs? { jobLayer.jobs }
 
-    /// Feeds an event, what membership noted, and time to the jobs, and carries out what they want.
+    /// Passes an event, membership's notifications and the time to the jobs, and performs their actions.
     mutating func stepJobs(_ event: JobEvent?, isTimer: Bool, at now: Instant) {
         let notes = membership.notes
         membership.notes = []
-        if port.jobs == nil {
-            let concerns = event != nil || notes.contains { $0.isAboutJobs }
-            guard concerns else { return }
+        if jobLayer.jobs == nil {
+            let isAboutJobs = event != nil || notes.contains { $0.isAboutJobs }
+            guard isAboutJobs else { return }
             let engine = membership.engine
-            port.jobs = NodeJobs(
+            jobLayer.jobs = NodeJobs(
                 view: membership.view, slots: engine?.slots ?? 1, memory: engine?.memory ?? .max,
                 fault: membership.configuration.fault)
-            port.seenChanges = membership.changes
-            port.nextComparison = now + JobsPort.compareEvery
+            jobLayer.seenChanges = membership.changes
+            jobLayer.nextComparison = now + JobLayer.compareEvery
         }
         var actions: [JobAction] = []
-        if case .engineChanged(let engine)? = event { offer(engine) }
-        let viewChanged = port.seenChanges != membership.changes
+        if case .engineChanged(let engine)? = event { publishEngine(engine) }
+        let viewChanged = jobLayer.seenChanges != membership.changes
         if viewChanged {
-            port.seenChanges = membership.changes
-            actions += port.jobs?.viewChanged(membership.view, now: now) ?? []
+            jobLayer.seenChanges = membership.changes
+            actions += jobLayer.jobs?.viewChanged(membership.view, now: now) ?? []
         }
-        for note in notes { actions += take(note, now) }
-        if let event { actions += take(event, now) }
+        for note in notes { actions += dispatch(note, now) }
+        if let event { actions += dispatch(event, now) }
         if case .drain? = event, let engine = membership.engine, engine.isDraining != isDraining {
-            offer(engine)
-            port.seenChanges = membership.changes
-            actions += port.jobs?.viewChanged(membership.view, now: now) ?? []
+            publishEngine(engine)
+            jobLayer.seenChanges = membership.changes
+            actions += jobLayer.jobs?.viewChanged(membership.view, now: now) ?? []
         }
         if event != nil || viewChanged || !actions.isEmpty || notes.contains(where: \.isWork) {
-            port.stir(now)
+            jobLayer.scheduleAdvance(now)
         }
-        // All that waited was heard before the timer: only now is anybody judged for silence, and a node that
-        // is behind looks at its jobs once for many messages.
-        if isTimer, port.due <= now {
-            port.jobs?.backoff.healthScore = membership.health.score
-            actions += port.jobs?.advance(now: now, using: &port.generator) ?? []
-            port.settled()
+        // Timeouts are checked only on the timer, after all queued input. A node that is behind thus advances
+        // its jobs once for many messages.
+        if isTimer, jobLayer.due <= now {
+            jobLayer.jobs?.backoff.healthScore = membership.health.score
+            actions += jobLayer.jobs?.advance(now: now, using: &jobLayer.generator) ?? []
+            jobLayer.didAdvance()
         }
         for action in actions { perform(action, now) }
-        if isTimer { tick(now) }
+        if isTimer { gossipAndCompareTables(now) }
     }
 
-    /// An operator drains this node.
-    public var isDraining: Bool { port.jobs?.drain != nil }
+    /// Whether an operator is draining this node.
+    public var isDraining: Bool { jobLayer.jobs?.drain != nil }
 
-    /// Signs anew what this node offers to jobs.
-    private mutating func offer(_ engine: EngineState) {
+    /// Publishes this node's engine and capacity in a newly signed record.
+    private mutating func publishEngine(_ engine: EngineState) {
         var engine = engine
         engine.isDraining = isDraining
         membership.engine = engine
         membership.raiseIncarnation(above: membership.version.incarnation)
-        port.seenChanges = -1
+        jobLayer.seenChanges = -1
     }
 
-    private mutating func take(_ note: Membership.Note, _ now: Instant) -> [JobAction] {
+    private mutating func dispatch(_ note: Membership.Note, _ now: Instant) -> [JobAction] {
         switch note {
         case .frame(.job(let message), let peer):
-            let link = port.jobs?.measured?.link ?? membership.configuration.link
-            return port.jobs?.received(message, from: peer, link: link, now: now) ?? []
-        case .frame(.book(let message), let peer):
-            return port.jobs?.received(message, from: peer, now: now) ?? []
+            let link = jobLayer.jobs?.measured?.link ?? membership.configuration.link
+            return jobLayer.jobs?.received(message, from: peer, link: link, now: now) ?? []
+        case .frame(.jobTable(let message), let peer):
+            return jobLayer.jobs?.received(message, from: peer, now: now) ?? []
         case .frame: return []
         case .rumour(let rumour, let peer):
-            port.rumours.heardAgain(rumour)
-            return port.jobs?.heard(rumour, from: peer, now: now) ?? []
-        case .refused(let peer): return port.jobs?.linkRefused(by: peer, now: now) ?? []
+            jobLayer.rumours.heardAgain(rumour)
+            return jobLayer.jobs?.heard(rumour, from: peer, now: now) ?? []
+        case .refused(let peer): return jobLayer.jobs?.linkRefused(by: peer, now: now) ?? []
         case .linkFailed(let peer):
-            port.waiting[peer] = nil
+            jobLayer.waiting[peer] = nil
             return []
         case .linkUp(let peer):
-            for frame in port.waiting.removeValue(forKey: peer) ?? [] {
+            for frame in jobLayer.waiting.removeValue(forKey: peer) ?? [] {
                 _ = membership.sendFrame(frame, to: peer)
             }
-            return port.jobs?.compareBooks(with: peer, now: now) ?? []
+            return jobLayer.jobs?.compareJobTables(with: peer, now: now) ?? []
         }
     }
 
-    private mutating func take(_ event: JobEvent, _ now: Instant) -> [JobAction] {
-        guard var jobs = port.jobs else { return [] }
-        port.jobs = nil
-        defer { port.jobs = jobs }
-        // What still comes of a deleted job's work changes nothing.
-        if let id = event.workedOn, jobs.book[id]?.isDeleted == true { return [] }
-        return jobs.happened(event, now: now)
+    private mutating func dispatch(_ event: JobEvent, _ now: Instant) -> [JobAction] {
+        // The value is moved out while it changes, so that its tables are not copied.
+        guard var jobs = jobLayer.jobs else { return [] }
+        jobLayer.jobs = nil
+        defer { jobLayer.jobs = jobs }
+        // Late events of a deleted job are ignored.
+        if let id = event.workedOn, jobs.jobTable[id]?.isDeleted == true { return [] }
+        return jobs.handle(event, now: now)
     }
 
     private mutating func perform(_ action: JobAction, _ now: Instant) {
         switch action {
         case .send(let message, let peer): sendOrWait(.job(message), to: peer)
-        case .exchange(let message, let peer): sendOrWait(.book(message), to: peer)
+        case .exchange(let message, let peer): sendOrWait(.jobTable(message), to: peer)
         case .rumour(let rumour):
-            port.rumours.add(rumour, rounds: membership.gossipRounds)
-            if port.rumours.missing > 0 {
-                port.nextComparison = min(port.nextComparison, now + JobsPort.compareSoon)
+            jobLayer.rumours.add(rumour, rounds: membership.gossipRounds)
+            if jobLayer.rumours.missing > 0 {
+                jobLayer.nextComparison = min(jobLayer.nextComparison, now + JobLayer.compareSoon)
             }
-            if port.nextGossip == .never { port.nextGossip = now + .milliseconds(5) }
+            if jobLayer.nextGossip == .never { jobLayer.nextGossip = now + .milliseconds(5) }
         case .persist(let header, let source, _):
             // A header changes after the job's end, too: when the mosaic is copied to another node.
-            let age = port.jobs?.book.age(ofEnded: header.id, now: now) ?? .zero
+            let age = jobLayer.jobs?.jobTable.age(ofEnded: header.id, now: now) ?? .zero
             membership.outbox.append(.job(.persist(header, contentFrom: source, finishedFor: age)))
         case .persistResults, .plan, .fetchPlan, .start, .stop, .pull, .discard, .assemble,
-            .assemblePartition, .copyOutputs,
-            .keepContents, .prepareSheet, .drained, .pin,
+            .assemblePartition, .replicateOutputs, .keepContents, .prepareSheet, .drained, .pin,
             .acknowledged, .refused, .answered, .changed, .erase, .conflict, .drop:
             membership.outbox.append(.job(action))
         }
     }
 
     private mutating func sendOrWait(_ frame: Frame, to peer: NodeID) {
-        guard !membership.sendFrame(frame, to: peer), membership.table[peer]?.standing.isPresent == true
+        guard !membership.sendFrame(frame, to: peer), membership.table[peer]?.status.isPresent == true
         else { return }
-        port.waiting[peer, default: []].append(frame)
-        if let count = port.waiting[peer]?.count, count > JobsPort.maxWaiting {
-            port.waiting[peer]?.removeFirst()
+        jobLayer.waiting[peer, default: []].append(frame)
+        if let count = jobLayer.waiting[peer]?.count, count > JobLayer.maxWaiting {
+            jobLayer.waiting[peer]?.removeFirst()
         }
     }
 
-    /// Gossip of headers, and the comparison of books with one member each ten seconds.
-    private mutating func tick(_ now: Instant) {
-        if now >= port.nextGossip {
-            for (rumour, isNew) in port.rumours.round() { membership.gossip(rumour, isNew: isNew) }
+    /// Gossip of headers, and the comparison of job tables with one member each ten seconds.
+    private mutating func gossipAndCompareTables(_ now: Instant) {
+        if now >= jobLayer.nextGossip {
+            for (rumour, isNew) in jobLayer.rumours.round() { membership.gossip(rumour, isNew: isNew) }
             let interval = membership.configuration.gossipInterval
-            port.nextGossip = port.rumours.isEmpty ? .never : now + interval
+            jobLayer.nextGossip = jobLayer.rumours.isEmpty ? .never : now + interval
         }
-        guard now >= port.nextComparison else { return }
-        port.rumours.compared()
-        port.nextComparison =
-            now + (port.rumours.missing > 0 ? JobsPort.compareSoon : JobsPort.compareEvery)
-        for slot in membership.table.choose(1, excluding: nil, &port.generator) {
+        guard now >= jobLayer.nextComparison else { return }
+        jobLayer.rumours.compared()
+        jobLayer.nextComparison =
+            now + (jobLayer.rumours.missing > 0 ? JobLayer.compareSoon : JobLayer.compareEvery)
+        for slot in membership.table.choose(1, excluding: nil, &jobLayer.generator) {
             let peer = membership.table.rows[slot].id
-            for action in port.jobs?.compareBooks(with: peer, now: now) ?? [] { perform(action, now) }
+            for action in jobLayer.jobs?.compareJobTables(with: peer, now: now) ?? [] { perform(action, now) }
         }
     }
 }
 
 extension Membership.Note {
-    /// Whether a node that knows no job yet has to look at it.
+    /// Whether the note matters even to a node that knows no job yet.
     var isAboutJobs: Bool {
         switch self {
         case .frame, .rumour: true
@@ -194,12 +192,29 @@ extension Membership.Note {
         }
     }
 
-    /// Whether it may change when the jobs have something to do. Most rumours are told to those who know
-    /// them.
+    /// Whether the note may change the jobs' deadline. Most rumours repeat what is already known.
     var isWork: Bool {
         switch self {
         case .frame, .refused, .linkUp: true
         case .rumour, .linkFailed: false
         }
+    }
+}
+
+extension Node {
+    /// The live nodes with this node's engine that run functions, grouped by their Python environment. The
+    /// group with the most slots comes first.
+    public var pythonGroups: [[NodeID]] {
+        let view = membership.view
+        let withPython = view.peers.filter {
+            view.isAlive($0.id) && $0.python != nil && $0.fingerprint == view.localPeer.fingerprint
+        }
+        let groups = Dictionary(grouping: withPython) { $0.python ?? 0 }.map { python, peers in
+            (
+                slots: peers.reduce(0) { $0 + ($1.hasRoom ? $1.slots : 0) }, python: python,
+                nodes: peers.map(\.id).sorted()
+            )
+        }
+        return groups.sorted { ($1.slots, $0.python) < ($0.slots, $1.python) }.map(\.nodes)
     }
 }

@@ -1,14 +1,14 @@
-// How a rumour changes the table. The order of (version, standing) decides everything: a rumour that is not
-// above what we hold changes nothing, so rumours may come twice, late, or in any order.
+// This extension applies rumours (gossiped membership changes) to the member table. Only a higher pair of
+// version and status changes a row, so rumours may be duplicated, late or reordered.
 
 extension Membership {
-    /// The changes to one row that a rumour brings.
+    /// Applies one rumour.
     mutating func hear(_ rumour: Rumour, from sender: NodeID) {
         guard rumour.version.isPlausible else {
             outbox.append(.dropped(sender, .implausible))
             return
         }
-        if rumour.subject == me, !configuration.fault.is.selfInTable {
+        if rumour.subject == me, !configuration.fault.isInjected.selfInTable {
             if case .alive(let record) = rumour {
                 heardOwnKey(record, from: sender)
             } else {
@@ -21,29 +21,29 @@ extension Membership {
         case .suspect(let id, let version, let by, let age, let refused):
             hearSuspicion(id, version, by: by, age: age, refused: refused)
         case .dead(let id, let version, let hasShutDown):
-            // An older version says its farewell without the flag.
+            // Older releases announce their shutdown without the flag.
             hearEnd(id, version, .dead, hasShutDown: hasShutDown || sender == id)
         case .left(let id, let version): hearEnd(id, version, .left)
         }
     }
 
-    /// A signed record: it counts if it beats what we hold, whatever we believed of the member until now.
+    /// Applies a signed alive record if it is newer than ours, whatever the member's status.
     mutating func hearAlive(_ record: AliveRecord, from sender: NodeID) {
         guard admits(record, from: sender) else { return }
         guard let slot = table.slot(of: record.id) else {
-            if let grave = tombstone(of: record.id), grave.version >= record.version { return }
+            if let lastRumour = tombstone(of: record.id), lastRumour.version >= record.version { return }
             tombstones.removeAll { $0.subject == record.id }
             insert(record, .alive, record.version)
             return
         }
         let row = table.rows[slot]
-        let lower = configuration.fault.is.lowerVersionAccepted && record.version < row.version
+        let lower = configuration.fault.isInjected.lowerVersionAccepted && record.version < row.version
         if record.version > row.version || lower {
             let moved = row.record.address != record.address
             change(slot, to: .alive, record.version, record)
             if moved || row.record.isGuest != record.isGuest { remember(record) }
         } else if record.beats(row.record.version, row.start) {
-            change(slot, to: row.standing, row.version, record)
+            change(slot, to: row.status, row.version, record)
         } else if record.version == row.version {
             heardAgain(slot)
         }
@@ -52,42 +52,41 @@ extension Membership {
     mutating func hearSuspicion(_ id: NodeID, _ version: Version, by: Suspecters, age: Span, refused: Bool) {
         guard let slot = table.slot(of: id) else { return }
         let row = table.rows[slot]
-        guard (version, Standing.suspect) >= (row.version, row.standing) else { return }
-        let isFirst = row.standing != .suspect || version > row.version
+        guard (version, MemberStatus.suspect) >= (row.version, row.status) else { return }
+        let isFirst = row.status != .suspect || version > row.version
         guard suspicions.suspect(id, version, by: by, age: age, refused: refused, at: now) else { return }
         if isFirst {
             change(slot, to: .suspect, version, row.record)
             let others = Double(max(1, table.present))
-            if generator.chance(configuration.curiousHearers / others) { probe(slot) }
+            if generator.chance(configuration.probersPerSuspicion / others) { probe(slot) }
         } else {
-            tell(slot)
+            queueRumour(slot)
         }
         recount()
     }
 
-    /// Death and leave spread without further doubt: the one that said it gave the subject its time.
+    /// Accepts a death or departure at once, since the sender has already waited for a refutation.
     mutating func hearEnd(
-        _ id: NodeID, _ version: Version, _ standing: Standing, hasShutDown: Bool = false
+        _ id: NodeID, _ version: Version, _ status: MemberStatus, hasShutDown: Bool = false
     ) {
         guard let slot = table.slot(of: id) else { return }
         let row = table.rows[slot]
-        guard (version, standing) > (row.version, row.standing) else {
-            if (version, standing) == (row.version, row.standing), hasShutDown { noteShutdown(slot) }
+        guard (version, status) > (row.version, row.status) else {
+            if (version, status) == (row.version, row.status), hasShutDown { noteShutdown(slot) }
             return
         }
-        change(slot, to: standing, version, row.record, hasShutDown: hasShutDown)
+        change(slot, to: status, version, row.record, hasShutDown: hasShutDown)
     }
 
-    /// The farewell of a member that we hold dead came late, or by a detour: it is news about how it ended.
+    /// Records that a dead member had announced its shutdown, when that news arrives late or indirectly.
     private mutating func noteShutdown(_ slot: Int) {
-        guard table.rows[slot].standing == .dead, !table.rows[slot].hasShutDown else { return }
-        table.note(slot) { $0.hasShutDown = true }
-        tell(slot)
+        guard table.rows[slot].status == .dead, !table.rows[slot].hasShutDown else { return }
+        table.updateUnhashed(slot) { $0.hasShutDown = true }
+        queueRumour(slot)
     }
 
-    /// A row of another table. Second-hand deaths of members that we see alive are not believed but looked
-    /// into: after a partition both sides hold the other dead, and believing it would spread the damage (S3,
-    /// L6). Returns false if nothing more may be looked into in this merge.
+    /// Merges a row of another table. A reported death of a member that we see alive is verified by a probe,
+    /// because after a partition each side considers the other dead (S3, L6). Returns whether it probed.
     mutating func merge(_ entry: TableEntry, from sender: NodeID, mayDoubt: Bool) -> Bool {
         guard entry.version.isPlausible, entry.version >= entry.record.version else {
             outbox.append(.dropped(sender, .implausible))
@@ -95,7 +94,7 @@ extension Membership {
         }
         if entry.record.id == me {
             heardOwnKey(entry.record, from: sender)
-            if entry.standing != .alive, entry.record.start == start {
+            if entry.status != .alive, entry.record.start == start {
                 heardOfOurselves(.dead(me, entry.version), from: sender)
             }
             return false
@@ -105,31 +104,33 @@ extension Membership {
             return false
         }
         let row = table.rows[slot]
-        if entry.standing.isPresent {
+        if entry.status.isPresent {
             hearAlive(entry.record, from: sender)
-            if configuration.fault.is.deadRevivedBySync, row.standing == .dead, entry.version >= row.version {
+            if configuration.fault.isInjected.deadRevivedBySync, row.status == .dead,
+                entry.version >= row.version
+            {
                 change(slot, to: .alive, entry.version, entry.record)
             }
             return false
         }
-        if !row.standing.isPresent {
+        if !row.status.isPresent {
             guard admits(entry.record, from: sender) else { return false }
-            if (entry.version, entry.standing) > (row.version, row.standing) {
+            if (entry.version, entry.status) > (row.version, row.status) {
                 let newer = entry.record.beats(row.record.version, row.start)
                 change(
-                    slot, to: entry.standing, entry.version, newer ? entry.record : row.record,
+                    slot, to: entry.status, entry.version, newer ? entry.record : row.record,
                     hasShutDown: entry.hasShutDown)
-            } else if (entry.version, entry.standing) == (row.version, row.standing), entry.hasShutDown {
+            } else if (entry.version, entry.status) == (row.version, row.status), entry.hasShutDown {
                 noteShutdown(slot)
             }
             return false
         }
         hearAlive(entry.record, from: sender)
         guard entry.version >= table.rows[slot].version else { return false }
-        if entry.standing == .left {
+        if entry.status == .left {
             hearEnd(entry.record.id, entry.version, .left)
         } else if mayDoubt {
-            lookInto(slot, entry.version)
+            verifyReportedDeath(slot, entry.version)
             return true
         }
         return false
@@ -137,16 +138,16 @@ extension Membership {
 
     private mutating func insertFromTable(_ entry: TableEntry, from sender: NodeID) {
         guard admits(entry.record, from: sender) else { return }
-        // Or guests that come and go would hand their dead on for ever.
-        guard entry.standing.isPresent || !entry.record.isGuest else { return }
-        if let grave = tombstone(of: entry.record.id), grave.version >= entry.version { return }
+        // Otherwise short-lived guests would pass dead guests on to each other for ever.
+        guard entry.status.isPresent || !entry.record.isGuest else { return }
+        if let lastRumour = tombstone(of: entry.record.id), lastRumour.version >= entry.version { return }
         insert(
-            entry.record, entry.standing.isPresent ? .alive : entry.standing, entry.version,
+            entry.record, entry.status.isPresent ? .alive : entry.status, entry.version,
             hasShutDown: entry.hasShutDown)
     }
 
     /// Tells a member that others think it dead, and probes it.
-    private mutating func lookInto(_ slot: Int, _ version: Version) {
+    private mutating func verifyReportedDeath(_ slot: Int, _ version: Version) {
         send(.gossip, [.dead(table.rows[slot].id, version)], to: slot)
         probe(slot)
     }
@@ -155,7 +156,7 @@ extension Membership {
     private func refusal(of record: AliveRecord) -> DropReason? {
         if !record.isPlausible { return .implausible }
         if record.address.isLoopback, !address.isLoopback { return .loopbackAddress }
-        if keys.table.isDenied(record.id), !configuration.fault.is.deniedLetIn { return .deniedNode }
+        if keys.table.isDenied(record.id), !configuration.fault.isInjected.deniedLetIn { return .deniedNode }
         if table.count >= configuration.maxMembers, table.slot(of: record.id) == nil { return .tableFull }
         return nil
     }
@@ -169,18 +170,20 @@ extension Membership {
     // MARK: Rows
 
     mutating func insert(
-        _ record: AliveRecord, _ standing: Standing, _ version: Version, hasShutDown: Bool = false
+        _ record: AliveRecord, _ status: MemberStatus, _ version: Version, hasShutDown: Bool = false
     ) {
-        var member = Member(record: record, standing: standing, version: version, now: now)
-        member.hasShutDown = hasShutDown && standing == .dead
+        var member = Member(record: record, status: status, version: version, now: now)
+        member.hasShutDown = hasShutDown && status == .dead
         let slot = table.insert(member)
-        if standing.isPresent {
-            tour.append(Int32(slot))
-            if tourAt < tour.count - 1 {
-                tour.swapAt(tour.count - 1, tourAt + generator.below(tour.count - tourAt))
+        if status.isPresent {
+            probeOrder.append(Int32(slot))
+            if probeOrderIndex < probeOrder.count - 1 {
+                probeOrder.swapAt(
+                    probeOrder.count - 1,
+                    probeOrderIndex + generator.below(probeOrder.count - probeOrderIndex))
             }
         }
-        settle(slot, was: nil)
+        propagateChange(slot, was: nil)
         remember(record)
     }
 
@@ -191,51 +194,51 @@ extension Membership {
         persist(.gone(record.id))
     }
 
-    /// The one place where a row's belief changes.
+    /// Changes a member's status. All such changes go through here.
     ///
-    /// - Parameter hasShutDown: nil keeps what is known of the same end.
+    /// - Parameter hasShutDown: nil keeps the known value if the status and version are unchanged.
     mutating func change(
-        _ slot: Int, to standing: Standing, _ version: Version, _ record: AliveRecord,
+        _ slot: Int, to status: MemberStatus, _ version: Version, _ record: AliveRecord,
         hasShutDown: Bool? = nil
     ) {
-        let was = table.rows[slot].standing
+        let was = table.rows[slot].status
         let now = now
-        let doubted = suspicions[record.id]?.since
+        let suspectedSince = suspicions[record.id]?.since
         table.update(slot) {
-            let isSameEnd = $0.standing == standing && $0.version == version
-            $0.hasShutDown = standing == .dead && (hasShutDown ?? (isSameEnd && $0.hasShutDown))
-            if $0.standing == .alive { $0.silentSince = doubted ?? now }
-            if standing == .alive { $0.dialFailure = nil }
-            if $0.standing != standing { $0.since = now }
-            $0.standing = standing
+            let isSameEnd = $0.status == status && $0.version == version
+            $0.hasShutDown = status == .dead && (hasShutDown ?? (isSameEnd && $0.hasShutDown))
+            if $0.status == .alive { $0.silentSince = suspectedSince ?? now }
+            if status == .alive { $0.dialFailure = nil }
+            if $0.status != status { $0.since = now }
+            $0.status = status
             $0.version = version
             $0.record = record
             $0.start = record.start
         }
-        settle(slot, was: was)
+        propagateChange(slot, was: was)
     }
 
-    /// What follows from a change: the rumour, the suspicion's clock, who is dialled, and the published view.
-    private mutating func settle(_ slot: Int, was: Standing?) {
+    /// Propagates a status change to gossip, the suspicion timer, redialling and the published view.
+    private mutating func propagateChange(_ slot: Int, was: MemberStatus?) {
         let row = table.rows[slot]
-        if row.standing != .suspect { suspicions.clear(row.id) }
-        if row.standing == .alive { lookAtTwin(slot) }
-        if row.standing == .dead, was != .dead {
+        if row.status != .suspect { suspicions.clear(row.id) }
+        if row.status == .alive { checkDuplicateAddress(slot) }
+        if row.status == .dead, was != .dead {
             reconnector.want(.member(row.id, row.record.address), urgently: false, at: now, &generator)
-        } else if row.standing != .dead, was == .dead {
+        } else if row.status != .dead, was == .dead {
             reconnector.release(row.id)
         }
-        if was == .dead || was == .left, row.standing.isPresent { tour.append(Int32(slot)) }
-        if row.standing == .left {
+        if was == .dead || was == .left, row.status.isPresent { probeOrder.append(Int32(slot)) }
+        if row.status == .left {
             if row.link.isUp { close(slot) }
             remembered.removeAll { $0.id == row.id }
             persist(.gone(row.id))
         }
         recount()
-        if !isTakingOver || row.standing != .alive { tell(slot) }
+        if !isMergingLargeTable || row.status != .alive { queueRumour(slot) }
         changes += 1
         outbox.append(
-            .publish(MemberChange(id: row.id, version: row.version, start: row.start, standing: row.standing))
+            .publish(MemberChange(id: row.id, version: row.version, start: row.start, status: row.status))
         )
     }
 
@@ -245,7 +248,7 @@ extension Membership {
         for (id, version) in suspicions.expired(now) {
             guard let slot = table.slot(of: id) else { continue }
             let row = table.rows[slot]
-            if row.standing == .suspect, row.version == version {
+            if row.status == .suspect, row.version == version {
                 change(slot, to: .dead, version, row.record)
             }
         }
@@ -255,7 +258,7 @@ extension Membership {
 
     mutating func persist(_ fact: DurableFact) { outbox.append(.persist(fact, ticket: 0)) }
 
-    /// Forgets who has been gone long enough, each minute (Members.md, Leaving).
+    /// Forgets members that have been gone long enough. It runs every minute (Members.md, Leaving).
     mutating func sweep() {
         nextSweep = now + .seconds(60)
         guard table.count(.dead) + table.count(.left) > 0 else { return }
@@ -264,7 +267,7 @@ extension Membership {
         let (replaced, afterReplaced) = (replaced, configuration.forgetReplaced)
         let afterGuest = configuration.forgetGuest
         let isOver = { (member: Member) -> Bool in
-            switch member.standing {
+            switch member.status {
             case .dead where member.record.isGuest, .left where member.record.isGuest:
                 now - member.since >= afterGuest
             case .dead: now - member.since >= (replaced.contains(member.id) ? afterReplaced : afterDead)
@@ -278,13 +281,13 @@ extension Membership {
             reconnector.release(member.id)
             persist(.gone(member.id))
             tombstones.append(
-                member.standing == .left
+                member.status == .left
                     ? .left(member.id, member.version)
                     : .dead(member.id, member.version, hasShutDown: member.hasShutDown))
         }
         tombstones.removeFirst(max(0, tombstones.count - configuration.maxTombstones))
         table.removeAll(where: isOver)
-        tour = []
-        tourAt = 0
+        probeOrder = []
+        probeOrderIndex = 0
     }
 }

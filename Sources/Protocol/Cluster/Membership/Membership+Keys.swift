@@ -1,7 +1,8 @@
-// How keys travel: on links only, whole tables that are united, pointed out to others by a digest in gossip.
+// This extension distributes the cluster's keys. Gossip carries only a digest; whole key tables are sent over
+// encrypted links and merged.
 
 extension Membership {
-    /// Whether the disk has yet to take the newest table.
+    /// Whether the newest key table is still being written to disk.
     public var isWritingKeys: Bool { pendingKeys != nil }
 
     mutating func sendKeys(_ slot: Int) {
@@ -15,20 +16,20 @@ extension Membership {
         if theirs.digest != keys.table.digest { sendKeys(slot) }
     }
 
-    /// The other nodes that are present or may return, which a replaced node or an absent guest does not.
-    public var expectedMembers: [(record: AliveRecord, standing: Standing)] {
+    /// The other nodes that are present or may return. Replaced nodes and absent guests are excluded.
+    public var expectedMembers: [(record: AliveRecord, status: MemberStatus)] {
         let (replaced, taken) = (replaced, addressesInUse)
         let rows = table.ring.map { table.rows[Int($0)] }.filter {
-            !replaced.contains($0.id) && ($0.standing.isPresent || !$0.record.isGuest)
+            !replaced.contains($0.id) && ($0.status.isPresent || !$0.record.isGuest)
         }
-        return rows.map { ($0.record, $0.standing) }
+        return rows.map { ($0.record, $0.status) }
             + remembered.filter { table.slot(of: $0.id) == nil && !taken.contains($0.address) }.map {
                 ($0, .dead)
             }
     }
 
     mutating func decide(_ request: KeyRequest) {
-        let members = expectedMembers.map { KeyRing.Holder(id: $0.id, standing: $1, keys: $0.keys) }
+        let members = expectedMembers.map { KeyRing.MemberKeys(id: $0.id, status: $1, keys: $0.keys) }
         let before = keys.table
         do {
             try keys.decide(request, members: members)
@@ -38,20 +39,19 @@ extension Membership {
         if keys.table != before { keysChanged() }
     }
 
-    /// Writes and uses the new table, says in our record what we hold, shuts out who is denied, points others
-    /// to it.
+    /// Stores, uses and announces the new table, and disconnects banned nodes.
     private mutating func keysChanged() {
         outbox.append(.useKeys(keys.table))
         if keys.table.isDenied(me) {
             writeKeys()
             return end(.denied)
         }
-        if !configuration.fault.is.deniedLetIn {
+        if !configuration.fault.isInjected.deniedLetIn {
             for id in keys.table.denied {
                 guard let slot = table.slot(of: id) else { continue }
-                // Its end may have been told before the denial: the link is still there.
+                // The link may be open even if the node is already marked as having left.
                 if table.rows[slot].link.isUp { close(slot) }
-                guard table.rows[slot].standing != .left else { continue }
+                guard table.rows[slot].status != .left else { continue }
                 change(slot, to: .left, table.rows[slot].version, table.rows[slot].record)
             }
         }
@@ -61,7 +61,7 @@ extension Membership {
         writeKeys()
     }
 
-    /// What our record says we hold must survive a restart, so it says it only when the disk has it.
+    /// Writes the keys to disk. Our record lists them only afterwards, because they must survive a restart.
     mutating func writeKeys() {
         retryKeysAt = .never
         lastTicket += 1

@@ -1,5 +1,5 @@
-// Links carry what datagrams cannot: whole tables, keys, and the certainty that the other end is there. Each
-// node keeps one to its ring successor, so a process that is killed is noticed by a neighbour at once.
+// This extension manages links: the encrypted TCP connections that carry tables and keys and prove that a
+// peer is alive. Each node keeps one to its successor by id, so a killed process is noticed at once.
 
 extension Membership {
     func linkedSlots(most: Int) -> [Int] {
@@ -13,25 +13,25 @@ extension Membership {
 
     mutating func dial(_ slot: Int) {
         guard table.rows[slot].link == .none, phase == .running else { return }
-        table.note(slot) { $0.link = .dialling }
+        table.updateUnhashed(slot) { $0.link = .dialling }
         outbox.append(.dial(.member(table.rows[slot].id, table.rows[slot].record.address)))
     }
 
     mutating func close(_ slot: Int) {
-        table.note(slot) { $0.link = .none }
+        table.updateUnhashed(slot) { $0.link = .none }
         outbox.append(.closeLink(table.rows[slot].id))
     }
 
     mutating func reconnect() {
         let table = table
-        let due = reconnector.timer(now) { table[$0]?.standing.isPresent ?? false }
+        let due = reconnector.timer(now) { table[$0]?.status.isPresent ?? false }
         for target in due { outbox.append(.dial(target)) }
         sayReady()
     }
 
     mutating func found(_ seeds: [Address]) { reconnector.found(seeds, at: now, &generator) }
 
-    /// Without seeds there is nothing to try.
+    /// Reports readiness once every seed, if there are any, has been dialled.
     mutating func sayReady() {
         guard !saidReady, record != nil, reconnector.hasTriedAllSeeds else { return }
         saidReady = true
@@ -40,7 +40,7 @@ extension Membership {
 
     mutating func linkUp(_ peer: NodeID, _ start: StartID, seenAt address: Address, target: DialTarget?) {
         guard let record, phase == .running else { return outbox.append(.closeLink(peer)) }
-        if keys.table.isDenied(peer), !configuration.fault.is.deniedLetIn {
+        if keys.table.isDenied(peer), !configuration.fault.isInjected.deniedLetIn {
             outbox.append(.dropped(peer, .deniedNode))
             return outbox.append(.closeLink(peer))
         }
@@ -50,36 +50,35 @@ extension Membership {
         }
         if let slot = table.slot(of: peer) {
             let now = now
-            table.note(slot) {
+            table.updateUnhashed(slot) {
                 $0.link = target == nil ? .accepted : .dialled
                 $0.linkUsed = now
             }
             heardFrame(peer)
-        } else if target != nil, strangers.count < configuration.maxRelayed {
-            strangers.append(peer)
+        } else if target != nil, peersAwaitingHello.count < configuration.maxRelayed {
+            peersAwaitingHello.append(peer)
         }
-        settleWitness(peer, refused: false)
+        reportDialOutcome(peer, refused: false)
         let hello = Frame.hello(
-            record, root, keys: keys.table.digest, ofYou: toldOfItself(peer, start), seenAt: address)
+            record, root, keys: keys.table.digest, ofYou: rumourForHello(peer, start), seenAt: address)
         outbox.append(.sendFrame(hello, to: peer))
     }
 
-    /// What a peer has to hear of itself: that it is not taken for alive, or that another start of its key
-    /// is.
-    private func toldOfItself(_ peer: NodeID, _ start: StartID) -> Rumour? {
+    /// Returns a rumour for a peer that we do not consider alive, or whose key we know from another process.
+    private func rumourForHello(_ peer: NodeID, _ start: StartID) -> Rumour? {
         guard let slot = table.slot(of: peer) else { return tombstone(of: peer) }
         let row = table.rows[slot]
-        return row.standing != .alive || row.start != start ? rumour(about: slot) : nil
+        return row.status != .alive || row.start != start ? rumour(about: slot) : nil
     }
 
     mutating func linkLost(_ peer: NodeID, _ end: LinkEnd) {
-        strangers.removeAll { $0 == peer }
+        peersAwaitingHello.removeAll { $0 == peer }
         guard let slot = table.slot(of: peer) else { return }
         let row = table.rows[slot]
-        // What we closed ourselves is told too, perhaps after we thought better of it.
+        // Links that we closed are reported too, possibly after we have begun to redial.
         guard row.link.isUp else { return }
-        table.note(slot) { $0.link = .none }
-        guard end == .broken, row.standing.isPresent, phase == .running else { return }
+        table.updateUnhashed(slot) { $0.link = .none }
+        guard end == .broken, row.status.isPresent, phase == .running else { return }
         run(fastPath.linkBroke(peer))
     }
 
@@ -93,18 +92,18 @@ extension Membership {
         case .refused, .timedOut, .noLink: reconnector.failed(target, at: now, &generator)
         }
         guard case .member(let id, _) = target else { return }
-        // Some networks know no way from a node to its own public address: silence proves nothing.
-        if failure == .refused, table[id]?.standing.isPresent == true {
+        // Some networks have no route from a node to its own public address, so a timeout proves nothing.
+        if failure == .refused, table[id]?.status.isPresent == true {
             dialled(target.address, of: id, isAnswered: false)
         }
         if let slot = table.slot(of: id) {
-            table.note(slot) {
+            table.updateUnhashed(slot) {
                 if $0.link == .dialling { $0.link = .none }
                 $0.dialFailure = failure
             }
         }
         notes.append(.linkFailed(id))
-        settleWitness(id, refused: failure == .refused)
+        reportDialOutcome(id, refused: failure == .refused)
         if failure == .refused {
             if fastPath.isFollowing(id) { notes.append(.refused(id)) }
             let alone = table.present <= 1
@@ -131,7 +130,7 @@ extension Membership {
 
     // MARK: Witnesses
 
-    /// Another node was refused by `target`: try it from here.
+    /// Dials `target` to confirm that it refuses connections, as another node has reported.
     mutating func witness(_ target: NodeID, for asker: NodeID, at address: Address, _ nonce: UInt64) {
         guard let slot = table.slot(of: target), witnessing.count < configuration.maxRelayed else { return }
         if table.rows[slot].link.isUp {
@@ -143,10 +142,10 @@ extension Membership {
         dial(slot)
     }
 
-    private mutating func settleWitness(_ target: NodeID, refused: Bool) {
-        for errand in witnessing where errand.target == target {
-            let report = datagram(.dialReport(errand.nonce, refused: refused), to: errand.asker)
-            outbox.append(.sendDatagram(report, to: errand.address))
+    private mutating func reportDialOutcome(_ target: NodeID, refused: Bool) {
+        for request in witnessing where request.target == target {
+            let report = datagram(.dialReport(request.nonce, refused: refused), to: request.asker)
+            outbox.append(.sendDatagram(report, to: request.address))
         }
         witnessing.removeAll { $0.target == target }
     }
@@ -155,65 +154,67 @@ extension Membership {
 
     mutating func received(_ frame: Frame, from peer: NodeID, start peerStart: StartID) {
         guard record != nil, phase != .ended else { return }
-        if keys.table.isDenied(peer), !configuration.fault.is.deniedLetIn {
+        if keys.table.isDenied(peer), !configuration.fault.isInjected.deniedLetIn {
             return outbox.append(.dropped(peer, .deniedNode))
         }
         if case .hello(let record, _, _, let ofUs, let seen) = frame {
             // A guest without an address would refuse the record of a node that listens on loopback.
             if engine?.isGuest == true { adoptAddress(seen) }
             hear(.alive(record), from: peer)
-            // Two that forgot each other after days apart have only this to go by: one has to rise first.
+            // If two nodes have forgotten each other, one must first refute its tombstone.
             if table.slot(of: peer) == nil, let ofUs, ofUs.subject == me { hear(ofUs, from: peer) }
         }
         guard let slot = table.slot(of: peer) else { return }
         let now = now
-        table.note(slot) { $0.linkUsed = now }
-        // What the frame says comes first: an ack that no datagram brought has to be known as such.
+        table.updateUnhashed(slot) { $0.linkUsed = now }
+        // The frame is handled first, so that an ack is recognised as having come over the link.
         defer { heardFrame(peer, peerStart) }
         switch frame {
         case .hello(_, let root, let keyDigest, let ofUs, let seen):
-            greeted(slot, root, keyDigest, ofUs, seen)
+            handleHello(slot, root, keyDigest, ofUs, seen)
         case .packet(let message, let rumours): received(message, rumours, overLinkFrom: slot)
         case .buckets(let digests): answer(digests, slot)
         case .entries(let entries, let wanted): merge(entries, wanted, slot)
         case .keys(let table): receivedKeys(table, from: slot)
-        case .job, .book: notes.append(.frame(frame, from: peer))
+        case .job, .jobTable: notes.append(.frame(frame, from: peer))
         }
     }
 
-    /// The other end of the link is another start than the one that we know, which a copy of its machine was,
-    /// or its past: it has to rise above that, or to go. Once a gossip round is enough.
+    /// Tells a peer that we know another process with its key, either a clone or a predecessor. The peer must
+    /// raise its epoch or exit. Once per gossip round is enough.
     private mutating func tellOfOtherStart(_ slot: Int) {
         guard now - table.rows[slot].answeredAt >= configuration.gossipInterval else { return }
         let now = now
-        table.note(slot) { $0.answeredAt = now }
+        table.updateUnhashed(slot) { $0.answeredAt = now }
         outbox.append(.sendFrame(.packet(.gossip, [rumour(about: slot)]), to: table.rows[slot].id))
     }
 
-    /// A frame came from this start of `peer`.
+    /// A frame came from this process of `peer`.
     private mutating func heardFrame(_ peer: NodeID, _ start: StartID) {
         guard let slot = table.slot(of: peer) else { return }
         if table.rows[slot].start == start { heardFrame(peer) } else { tellOfOtherStart(slot) }
     }
 
-    /// A frame cannot be replayed: it answers a probe and ends the fast path.
+    /// A frame cannot be replayed, so it counts as the answer to a probe and ends any `FastPath` check.
     private mutating func heardFrame(_ peer: NodeID) {
         run(prober.heard(peer))
         fastPath.heard(peer)
         suspicions.heard(peer)
-        guard configuration.fault.is.frameRevivesTheDead, let slot = table.slot(of: peer) else { return }
+        guard configuration.fault.isInjected.frameRevivesTheDead, let slot = table.slot(of: peer) else {
+            return
+        }
         let row = table.rows[slot]
-        if row.standing == .dead { change(slot, to: .alive, row.version, row.record) }
+        if row.status == .dead { change(slot, to: .alive, row.version, row.record) }
     }
 
-    private mutating func greeted(
+    private mutating func handleHello(
         _ slot: Int, _ root: MemberTable.Root, _ keyDigest: UInt64, _ ofUs: Rumour?, _ seen: Address?
     ) {
         let peer = table.rows[slot].id
         if table.rows[slot].link == .none {
-            let ours = strangers.contains(peer)
-            strangers.removeAll { $0 == peer }
-            table.note(slot) { $0.link = ours ? .dialled : .accepted }
+            let ours = peersAwaitingHello.contains(peer)
+            peersAwaitingHello.removeAll { $0 == peer }
+            table.updateUnhashed(slot) { $0.link = ours ? .dialled : .accepted }
         }
         notes.append(.linkUp(peer))
         adoptAddress(seen)

@@ -1,5 +1,5 @@
-// Our own record: how it rises when others doubt us, and what happens when another process signs with our
-// key.
+// This extension maintains this node's signed alive record. It refutes suspicions by raising the incarnation
+// number, as in SWIM, and reacts when another process signs with the same key.
 
 extension Membership {
     /// Asks for our record at the current version to be signed.
@@ -8,11 +8,10 @@ extension Membership {
             .sign(
                 AliveClaim(
                     id: me, start: start, version: version, address: address, keys: keysOnDisk,
-                    engine: engine,
-                    name: name)))
+                    engine: engine, name: name)))
     }
 
-    /// A new record inside this epoch; at the end of the counter, a new epoch.
+    /// Signs a record with a higher incarnation. If that counter is exhausted, a new epoch begins.
     mutating func raiseIncarnation(above incarnation: UInt32) {
         guard record != nil, pendingEpoch == nil else { return }
         let next = max(version.incarnation, incarnation) + 1
@@ -24,17 +23,19 @@ extension Membership {
         }
     }
 
-    /// Writes the epoch to disk; it is used when the disk has it.
+    /// Writes a new epoch (restart counter) to disk. It is used once the write has finished.
     mutating func raiseEpoch(to epoch: UInt32) {
         precondition(epoch <= Version.highest, "node \(me) has used up its epochs at \(version)")
         retryEpochAt = .never
         lastTicket += 1
         pendingEpoch = (epoch, lastTicket)
-        if !configuration.fault.is.epochReused { outbox.append(.persist(.epoch(epoch), ticket: lastTicket)) }
-        if configuration.fault.is.epochReused { persisted(lastTicket) }
+        if !configuration.fault.isInjected.epochReused {
+            outbox.append(.persist(.epoch(epoch), ticket: lastTicket))
+        }
+        if configuration.fault.isInjected.epochReused { persisted(lastTicket) }
     }
 
-    /// Somebody calls us suspect, dead or gone.
+    /// Handles a rumour that this node is suspect or dead, or has left.
     mutating func heardOfOurselves(_ claim: Rumour, from sender: NodeID) {
         guard let record, phase == .running else { return }
         let claimed = claim.version
@@ -42,9 +43,10 @@ extension Membership {
             noticeOtherStart(claimed, at: nil)
         } else if claimed < record.version {
             tellOwnRecord(to: sender)
-        } else if !configuration.fault.is.neverRefutes, claimed == version || claimed > record.version {
+        } else if !configuration.fault.isInjected.neverRefutes, claimed == version || claimed > record.version
+        {
             health.refuted()
-            if configuration.fault.is.refutesWithoutRaise {
+            if configuration.fault.isInjected.refutesWithoutRaise {
                 ownRounds = gossipRounds
                 scheduleGossip()
             } else {
@@ -53,8 +55,8 @@ extension Membership {
         }
     }
 
-    /// A record of our key. Ours is skipped; an older one means that the sender lags; a newer one that
-    /// another start of our key lives or lived.
+    /// Handles a record with our key from another process. An older one means that the sender lags; a newer
+    /// one means a clone or a rollback.
     mutating func heardOwnKey(_ other: AliveRecord, from sender: NodeID) {
         guard let record, phase == .running, other.start != start else { return }
         if other.beats(record.version, start) {
@@ -65,10 +67,10 @@ extension Membership {
     }
 
     mutating func noticeOtherStart(_ version: Version?, at address: Address?) {
-        run(otherStart.seen(version, at: address, nonce: generator.next(), now: now))
+        run(cloneDetector.seen(version, at: address, nonce: generator.next(), now: now))
     }
 
-    mutating func run(_ actions: [OtherStart.Action]) {
+    mutating func run(_ actions: [CloneDetector.Action]) {
         for action in actions {
             switch action {
             case .echo(let address, let nonce):
@@ -81,13 +83,13 @@ extension Membership {
         }
     }
 
-    /// A peer that believes something older of us is told at once, but no more often than gossip goes: two
-    /// nodes that refuse each other's records would answer each other's answers without end.
+    /// Sends our record at once to a peer that has an outdated one, but at most once per gossip interval. Two
+    /// nodes that reject each other's records would otherwise exchange them for ever.
     mutating func tellOwnRecord(to sender: NodeID) {
         guard let record, let slot = table.slot(of: sender) else { return }
         let now = now
         guard now - table.rows[slot].answeredAt >= configuration.gossipInterval else { return }
-        table.note(slot) { $0.answeredAt = now }
+        table.updateUnhashed(slot) { $0.answeredAt = now }
         send(.gossip, [.alive(record)], to: slot)
     }
 }

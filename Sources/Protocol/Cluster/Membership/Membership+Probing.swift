@@ -1,11 +1,10 @@
-// Each period one random and one neighbouring member are probed: the random one so that every member is found
-// out in bounded time, the neighbour so that every member has one node that looks at it every second
-// (Members.md, Probes).
+// This extension runs SWIM's failure detection. Each period, a node probes a random member, which bounds the
+// detection time, and its successor by id, so that every member is probed every second (Members.md, Probes).
 
 extension Membership {
     mutating func probeRound() {
         nextProbe = now + configuration.probePeriod * health.scale
-        let random = nextOfTour()
+        let random = nextProbeTarget()
         let ring = ringSuccessor()
         if let random { probe(random) }
         if let ring, ring != random { probe(ring) }
@@ -21,17 +20,17 @@ extension Membership {
         return successor.slot
     }
 
-    /// Round robin over a shuffled list: every member is met once in a tour (SWIM section 4.3).
-    private mutating func nextOfTour() -> Int? {
+    /// Returns the next member of a shuffled round robin (SWIM section 4.3).
+    private mutating func nextProbeTarget() -> Int? {
         for _ in 0..<2 {
-            while tourAt < tour.count {
-                let slot = Int(tour[tourAt])
-                tourAt += 1
-                if table.rows[slot].standing.isPresent { return slot }
+            while probeOrderIndex < probeOrder.count {
+                let slot = Int(probeOrder[probeOrderIndex])
+                probeOrderIndex += 1
+                if table.rows[slot].status.isPresent { return slot }
             }
-            tour = table.ring.filter { table.rows[Int($0)].standing.isPresent }
-            tour.shuffle(using: &generator)
-            tourAt = 0
+            probeOrder = table.ring.filter { table.rows[Int($0)].status.isPresent }
+            probeOrder.shuffle(using: &generator)
+            probeOrderIndex = 0
         }
         return nil
     }
@@ -62,34 +61,33 @@ extension Membership {
         send(.ping(nonce), [], overLinkTo: slot)
     }
 
-    /// Our own probe failed: doubt it, and try a link, on which it could object although datagrams are lost.
+    /// Suspects the member, and dials it so that it can refute that even if datagrams are lost.
     private mutating func probeFailed(_ id: NodeID, silent: Int) {
         health.probeFailed(silentRelays: table.present > 1 ? silent : 1)
-        guard let slot = table.slot(of: id), table.rows[slot].standing.isPresent else { return }
+        guard let slot = table.slot(of: id), table.rows[slot].status.isPresent else { return }
         lookUp(slot)
         suspect(slot, refused: false)
         if table.rows[slot].link == .none { dial(slot) }
     }
 
-    /// The member may have moved and kept its name: the next datagram goes where the name leads then. Not
-    /// more often than every few seconds, whoever says how often that it is not there.
+    /// Resolves the member's host name again, in case it has moved, at most every few seconds.
     private mutating func lookUp(_ slot: Int) {
         let now = now
         guard now - table.rows[slot].lookedUpAt >= .seconds(5) else { return }
-        table.note(slot) { $0.lookedUpAt = now }
+        table.updateUnhashed(slot) { $0.lookedUpAt = now }
         outbox.append(.lookUp(table.rows[slot].record.address))
     }
 
-    /// Our own doubt, added to those that we heard of.
+    /// Adds this node's suspicion of a member.
     mutating func suspect(_ slot: Int, refused: Bool) {
         let row = table.rows[slot]
-        guard row.standing.isPresent else { return }
+        guard row.status.isPresent else { return }
         let news = suspicions.suspect(
             row.id, row.version, by: Suspecters(me), age: .zero, refused: refused, at: now)
-        if row.standing == .alive {
+        if row.status == .alive {
             change(slot, to: .suspect, row.version, row.record)
         } else if news {
-            tell(slot)
+            queueRumour(slot)
         }
         recount()
     }
@@ -104,7 +102,7 @@ extension Membership {
             }
             return
         }
-        if keys.table.isDenied(datagram.sender), !configuration.fault.is.deniedLetIn {
+        if keys.table.isDenied(datagram.sender), !configuration.fault.isInjected.deniedLetIn {
             outbox.append(.dropped(datagram.sender, .deniedNode))
             return
         }
@@ -131,8 +129,8 @@ extension Membership {
         }
     }
 
-    /// Whoever we hold dead is told so that it can object; gossip, which asks for no answer, is answered with
-    /// that at most once a second, or two nodes that hold each other dead would never stop.
+    /// Tells a sender that we consider it dead, so that it can refute that. Gossip needs no reply, so it gets
+    /// this notice at most once a second, or two nodes that consider each other dead would never stop.
     private mutating func noticeSender(_ datagram: Datagram, at address: Address) {
         guard let slot = table.slot(of: datagram.sender) else {
             if tombstone(of: datagram.sender) != nil, datagram.message == .gossip {
@@ -140,8 +138,8 @@ extension Membership {
             }
             return
         }
-        if table.rows[slot].prefersLink { table.note(slot) { $0.prefersLink = false } }
-        if configuration.fault.is.recordMadeForAnother, table.rows[slot].standing == .suspect {
+        if table.rows[slot].prefersLink { table.updateUnhashed(slot) { $0.prefersLink = false } }
+        if configuration.fault.isInjected.recordMadeForAnother, table.rows[slot].status == .suspect {
             let old = table.rows[slot].record.claim
             let raised = Version(epoch: old.version.epoch, incarnation: old.version.incarnation + 1)
             let claim = AliveClaim(
@@ -149,26 +147,26 @@ extension Membership {
             change(slot, to: .alive, raised, AliveRecord(claim: claim, sealed: []))
         }
         let row = table.rows[slot]
-        guard !row.standing.isPresent, datagram.message == .gossip, now - row.shownAt >= .seconds(1) else {
+        guard !row.status.isPresent, datagram.message == .gossip, now - row.shownAt >= .seconds(1) else {
             return
         }
         let now = now
-        table.note(slot) { $0.shownAt = now }
+        table.updateUnhashed(slot) { $0.shownAt = now }
         reply(.gossip, to: datagram, at: address)
     }
 
     mutating func acked(_ nonce: UInt64, by sender: NodeID, overLink: Bool) {
         let actions = prober.acked(nonce, by: sender)
         run(actions)
-        run(desk.acked(nonce))
+        run(probeRelay.acked(nonce))
         if overLink, let slot = table.slot(of: sender), case .answered(sender)? = actions.first {
-            table.note(slot) { $0.prefersLink = true }
+            table.updateUnhashed(slot) { $0.prefersLink = true }
         }
     }
 
     mutating func relay(_ target: NodeID, for asker: NodeID, at address: Address, _ nonce: UInt64) {
-        guard let slot = table.slot(of: target), table.rows[slot].standing.isPresent else { return }
-        run(desk.asked(target, for: asker, at: address, nonce, nonce: generator.next(), now: now))
+        guard let slot = table.slot(of: target), table.rows[slot].status.isPresent else { return }
+        run(probeRelay.asked(target, for: asker, at: address, nonce, nonce: generator.next(), now: now))
     }
 
     mutating func run(_ actions: [ProbeRelay.Action]) {
@@ -196,13 +194,13 @@ extension Membership {
         guard phase == .running else { return }
         switch message {
         case .echo(let nonce):
-            let answer = Datagram.Message.echoReply(nonce, seniority: seniority)
+            let answer = Datagram.Message.echoReply(nonce, seniority: uptimeSeconds)
             outbox.append(.sendDatagram(datagram(answer, to: me), to: address))
             noticeOtherStart(nil, at: address)
-            run(otherStart.asked(nonce, by: other))
+            run(cloneDetector.asked(nonce, by: other))
         case .echoReply(let nonce, let theirs):
-            run(otherStart.answered(nonce, by: (theirs, other), us: (seniority, start)))
-        // Only these two are meant for another start of our own key.
+            run(cloneDetector.answered(nonce, by: (theirs, other), us: (uptimeSeconds, start)))
+        // Only these two are meant for another process with our key.
         case .ping, .ack, .pingRequest, .nack, .gossip, .digest, .notMe, .dialRequest, .dialReport, .job:
             break
         }

@@ -1,29 +1,25 @@
-// Who is in the cluster. Every node keeps a whole table and changes it only by three things: what the subject
-// itself signed, what others suspect of it, and what our own probes find. The rest of this folder is small
-// machines for one question each; this type asks them, applies their actions, and collects the effects.
-
-/// Membership of one node: SWIM with Lifeguard, links, anti-entropy and reconnecting
-/// (Members.md).
+/// One node's membership protocol: SWIM with Lifeguard, TCP links, anti-entropy and reconnection
+/// (Members.md). The member table changes only through signed records, others' suspicions and local probes.
+/// This type drives the small state machines in this folder and collects their effects.
 public struct Membership: Sendable {
     /// The life of the process: starting → running → leaving → ended.
     enum Phase: Equatable, Sendable {
-        /// The epoch is on its way to the disk; nothing may be sent.
+        /// The epoch (restart counter) is being written to disk, and nothing may be sent yet.
         case starting
         case running
-        /// Saying farewell until then.
+        /// The node announces its shutdown until the deadline.
         case leaving(Farewell, until: Instant)
         case ended
     }
 
-    /// Who this process is.
+    /// The identity of this process.
     public struct Identity: Equatable, Sendable {
         public let id: NodeID
         public let start: StartID
         /// The configured address; empty to use the one that peers observe.
         public let address: Address
-        /// What it offers to jobs; nil for a node that runs none.
+        /// The node's rendering engine and capacity, or nil if it runs no jobs.
         public let engine: EngineState?
-        /// What people call it.
         public let name: String
 
         public init(
@@ -42,9 +38,9 @@ public struct Membership: Sendable {
     let start: StartID
     let name: String
     var address: Address
-    /// We were told to advertise another node's address.
-    public internal(set) var mistake: MistakenAddress?
-    /// Where a peer saw us last.
+    /// This is set if the node is configured to advertise another node's address.
+    public internal(set) var addressConflict: MistakenAddress?
+    /// The address at which a peer last observed this node.
     var seenAt: Address?
     var engine: EngineState?
     var phase = Phase.starting
@@ -52,19 +48,19 @@ public struct Membership: Sendable {
     var generator: SeededGenerator
     var outbox: [Effect] = []
 
-    // Ourselves.
+    // The state of this node itself.
     /// When the process started.
     var begun = Instant.zero
     /// The epoch and incarnation that our next or newest record carries.
     var version: Version
     /// The newest record that we signed; nil until the first.
     public internal(set) var record: AliveRecord?
-    /// The epoch that waits for the disk, and its ticket.
+    /// The epoch that is being written to disk, and the ticket of that write.
     var pendingEpoch: (epoch: UInt32, ticket: UInt64)?
     var retryEpochAt = Instant.never
-    /// The keys that our disk holds; only these does our record claim.
+    /// The keys that are on disk. Our record lists only these.
     var keysOnDisk: [KeyID]
-    /// Keys on their way to the disk, under this ticket.
+    /// The keys that are being written to disk, and the ticket of that write.
     var pendingKeys: (held: [KeyID], ticket: UInt64)?
     var retryKeysAt = Instant.never
     var lastTicket: UInt64 = 0
@@ -72,36 +68,36 @@ public struct Membership: Sendable {
     var ownRounds = 0
     var saidReady = false
 
-    // The others.
+    // The other members.
     public internal(set) var table: MemberTable
     var tombstones: [Rumour] = []
     /// Peers from before our start that we have not met again: they still count when a key is to be retired.
     var remembered: [AliveRecord]
     var queue = RumourQueue()
-    /// A large table is being taken over: its sender has gossiped it, we need not.
-    var isTakingOver = false
+    /// Whether a large table is being merged. Its sender has gossiped it, so we need not.
+    var isMergingLargeTable = false
     var prober: Prober
-    var desk: ProbeRelay
+    var probeRelay: ProbeRelay
     var suspicions: Suspicions
     public internal(set) var health: LocalHealth
     var fastPath: FastPath
     var reconnector: Reconnector
-    var otherStart: OtherStart
+    var cloneDetector: CloneDetector
     public internal(set) var keys: KeyRing
-    /// Dials that we try for others: whom, and who asked.
+    /// The connection attempts that this node makes as a witness for others.
     var witnessing: [(target: NodeID, asker: NodeID, address: Address, nonce: UInt64)] = []
 
     /// Peers that we dialled by their address alone and that have not said hello yet.
-    var strangers: [NodeID] = []
+    var peersAwaitingHello: [NodeID] = []
 
     /// What the jobs of this node should hear of.
     var notes: [Note] = []
     /// Counts published changes.
     var changes = 0
 
-    // Rounds.
-    var tour: [Int32] = []
-    var tourAt = 0
+    // The state of the periodic probes, gossip and comparisons.
+    var probeOrder: [Int32] = []
+    var probeOrderIndex = 0
     var successor: (slot: Int?, presenceChanges: Int) = (nil, -1)
     var nextSuccessorDial = Instant.zero
     var nextProbe = Instant.never
@@ -109,7 +105,7 @@ public struct Membership: Sendable {
     var lastGossip = Instant(nanoseconds: .min / 2)
     var nextComparison = Instant.never
     var nextSweep = Instant.never
-    /// Rounds for which a change of our keys is still pointed out to others.
+    /// The number of gossip rounds left in which a change of our keys is announced.
     var keyRounds = 0
 
     public init(
@@ -123,17 +119,17 @@ public struct Membership: Sendable {
         name = identity.name
         address = identity.address
         engine = identity.engine
-        let reused = configuration.fault.is.epochReused && persisted.epoch > 0
+        let reused = configuration.fault.isInjected.epochReused && persisted.epoch > 0
         let epoch = reused ? persisted.epoch : min(persisted.epoch, Version.highest - 1) + 1
         version = Version(epoch: epoch, incarnation: 0)
         table = MemberTable(me: me)
         prober = Prober(configuration)
-        desk = ProbeRelay(configuration)
+        probeRelay = ProbeRelay(configuration)
         suspicions = Suspicions(configuration)
         health = LocalHealth(worst: configuration.worstHealth)
         fastPath = FastPath(configuration)
         reconnector = Reconnector(configuration)
-        otherStart = OtherStart(configuration)
+        cloneDetector = CloneDetector(configuration)
         keysOnDisk = persisted.keys.held
         remembered = persisted.peers.filter { $0.id != identity.id }
         keys = KeyRing(me: me, table: persisted.keys, fault: configuration.fault)
@@ -158,16 +154,16 @@ public struct Membership: Sendable {
         }
         var next = min(nextProbe, nextGossip)
         next = min(next, min(nextComparison, nextSweep))
-        next = min(next, min(prober.nextDeadline, desk.nextDeadline))
+        next = min(next, min(prober.nextDeadline, probeRelay.nextDeadline))
         next = min(next, min(suspicions.nextDeadline, fastPath.nextDeadline))
-        next = min(next, min(reconnector.nextDeadline, otherStart.nextDeadline))
+        next = min(next, min(reconnector.nextDeadline, cloneDetector.nextDeadline))
         return min(next, min(retryEpochAt, retryKeysAt))
     }
 
     /// Probes of our own in flight, for checkers and metrics.
     public var probesInFlight: Int { prober.probes.count }
     /// Probes in flight for others.
-    public var relayedProbes: Int { desk.count }
+    public var relayedProbes: Int { probeRelay.count }
     /// Entries in the rumour queue, void ones included.
     public var queuedRumours: Int { queue.count }
     /// Members under suspicion.
@@ -202,7 +198,7 @@ public struct Membership: Sendable {
         sign()
     }
 
-    /// A full disk keeps a node from starting, not from trying.
+    /// Retries a failed write after a second. The node cannot start until its epoch is on disk.
     mutating func persistFailed(_ ticket: UInt64) {
         if pendingKeys?.ticket == ticket { retryKeysAt = now + .seconds(1) }
         guard pendingEpoch?.ticket == ticket else { return }
@@ -241,7 +237,7 @@ public struct Membership: Sendable {
     }
 
     func farewellRumour(_ farewell: Farewell, _ record: AliveRecord) -> Rumour {
-        let gone = farewell == .left || configuration.fault.is.restartSaysLeft
+        let gone = farewell == .left || configuration.fault.isInjected.restartSaysLeft
         return gone ? .left(me, record.version) : .dead(me, record.version, hasShutDown: true)
     }
 
@@ -272,10 +268,10 @@ public struct Membership: Sendable {
         guard phase == .running else { return }
         if now >= retryKeysAt { writeKeys() }
         if now >= prober.nextDeadline { run(prober.timer(now)) }
-        if now >= desk.nextDeadline { run(desk.timer(now)) }
+        if now >= probeRelay.nextDeadline { run(probeRelay.timer(now)) }
         if now >= suspicions.nextDeadline { expireSuspicions() }
         fastPath.timer(now)
-        if now >= otherStart.nextDeadline { run(otherStart.timer(now)) }
+        if now >= cloneDetector.nextDeadline { run(cloneDetector.timer(now)) }
         if now >= nextProbe { probeRound() }
         if now >= reconnector.nextDeadline { reconnect() }
         if now >= nextComparison { compareTables() }
@@ -283,15 +279,15 @@ public struct Membership: Sendable {
         if now >= nextGossip { gossipRound() }
     }
 
-    /// A step came late by `lateness`: we stalled, so what we did not hear proves nothing
+    /// Handles a pause of this process by `lateness`, in which silence from others proves nothing
     /// (Members.md).
     mutating func stalled(_ lateness: Span) {
         prober.voidAll()
         suspicions.stalled(lateness)
         health.stalled()
         guard phase == .running, lateness >= configuration.suspendThreshold else { return }
-        for slot in 0..<table.count where !table.rows[slot].standing.isPresent {
-            table.note(slot) {
+        for slot in 0..<table.count where !table.rows[slot].status.isPresent {
+            table.updateUnhashed(slot) {
                 $0.since = $0.since + lateness
                 $0.silentSince = $0.silentSince + lateness
             }
@@ -299,7 +295,7 @@ public struct Membership: Sendable {
         raiseIncarnation(above: version.incarnation)
     }
 
-    /// Timers come late by `lateness`, because more arrives than we can handle: we judge others later.
+    /// Postpones failure detection, because more input arrives than this node can handle in time.
     mutating func lagged(_ lateness: Span) {
         prober.lagged(lateness)
         suspicions.stalled(lateness)

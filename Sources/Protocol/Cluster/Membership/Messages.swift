@@ -1,35 +1,34 @@
-// What crosses the network, with the size that it takes there. The transport encodes exactly these and keeps
-// to the sizes; the simulator counts bytes by them. Signatures and seals are the shell's: what arrives here
-// was verified.
+// This file defines the messages between nodes and their encoded sizes, which the transport keeps to and the
+// simulator counts. The runtime has decrypted and verified every message that arrives here.
 
-/// A sealed UDP packet of at most 1200 bytes: probes, gossip and other short questions
+/// An encrypted UDP packet of at most 1200 bytes, for probes, gossip and other short messages
 /// (LinksAndKeys.md, Frames and datagrams).
 public struct Datagram: Equatable, Sendable {
-    /// What a datagram says.
+    /// The payload of a datagram.
     public enum Message: Equatable, Sendable {
-        /// Answer me, with this fresh random.
+        /// Requests an ack with this nonce.
         case ping(UInt64)
-        /// The answer to a ping, its random echoed; also relayed for an indirect probe.
+        /// Answers a ping with its nonce. It is also relayed for an indirect probe.
         case ack(UInt64)
-        /// Ping `target` for me; answer with an ack of this random, or a nack.
+        /// Asks the receiver to ping a node, and to answer with an ack or nack of this nonce.
         case pingRequest(NodeID, UInt64)
         /// The relay lives but the target has not answered it (Lifeguard section IV-A).
         case nack(UInt64)
-        /// Rumours only.
+        /// Carries no payload besides the datagram's rumours.
         case gossip
-        /// My table's digest, and that of my keys.
+        /// The digests of the sender's member table and key table.
         case digest(MemberTable.Root, keys: UInt64)
-        /// You sent this to that node, and I am another.
+        /// Reports that a datagram for this node id reached a different node.
         case notMe(NodeID)
-        /// Is another start of our own key at this address?
+        /// Asks whether another process with the sender's key runs at this address.
         case echo(UInt64)
-        /// Yes: with the seconds for which it has run, which decides between clones. Version 2b1f217 and
-        /// older send the epoch at their start.
+        /// Answers an echo with the uptime in seconds, which decides which clone exits. Release 0.2.0 and
+        /// older send their initial epoch instead.
         case echoReply(UInt64, seniority: UInt32)
         /// Try to connect to `target`, and say whether its host refuses.
         case dialRequest(NodeID, UInt64)
         case dialReport(UInt64, refused: Bool)
-        /// A job's header changed (Jobs.md, The job book).
+        /// A job's header changed (Jobs.md, The job table).
         case job(JobRumour)
     }
 
@@ -47,8 +46,8 @@ public struct Datagram: Equatable, Sendable {
         self.rumours = rumours
     }
 
-    /// IPv4 and UDP 28; version 1 and key id 4 in clear; nonce 24 and tag 16; sender, start, target 24; tag
-    /// 1.
+    /// The fixed bytes of a datagram: IPv4 and UDP 28; version 1 and key id 4 in plaintext; nonce 24 and tag
+    /// 16; sender, start id and target 24; message tag 1.
     public static let overhead = 28 + 5 + 40 + 24 + 1
 
     /// Bytes on the wire, IP and UDP headers included.
@@ -60,7 +59,7 @@ public struct Datagram: Equatable, Sendable {
 }
 
 extension Datagram.Message {
-    /// The most bytes of a message that carries gossip: a digest.
+    /// The size in bytes of the largest message that shares a datagram with rumours, which is `digest`.
     static let maxBesideRumours = 28
 
     /// Bytes of the message's own fields.
@@ -81,18 +80,18 @@ extension Datagram.Message {
 public struct TableEntry: Equatable, Sendable {
     public let record: AliveRecord
     public let version: Version
-    public let standing: Standing
-    /// It is dead, and said itself that it shuts down.
+    public let status: MemberStatus
+    /// Whether a dead member announced its shutdown.
     public let hasShutDown: Bool
 
-    public init(record: AliveRecord, version: Version, standing: Standing, hasShutDown: Bool = false) {
+    public init(record: AliveRecord, version: Version, status: MemberStatus, hasShutDown: Bool = false) {
         self.hasShutDown = hasShutDown
         self.record = record
         self.version = version
-        self.standing = standing
+        self.status = status
     }
 
-    /// Record, version and standing 8, and 6 of framing; a shutdown 2.
+    /// The size in bytes: the record, 8 for version and status, 6 for framing, and 2 for a shutdown.
     public var encodedSize: Int { record.encodedSize + (hasShutDown ? 16 : 14) }
 }
 
@@ -102,16 +101,16 @@ public enum Frame: Equatable, Sendable {
     case hello(AliveRecord, MemberTable.Root, keys: UInt64, ofYou: Rumour?, seenAt: Address?)
     /// A datagram's content, when datagrams do not get through.
     case packet(Datagram.Message, [Rumour])
-    /// The 256 digests of my table, after two roots differed.
+    /// The 256 bucket digests of the sender's member table, sent after the root digests differed.
     case buckets([UInt64])
     /// My rows in the buckets that differ; `wanted` asks for yours in them.
     case entries([TableEntry], wanted: [UInt8])
-    /// My keys, after two key digests differed.
+    /// The sender's key table, sent after the key digests differed.
     case keys(KeyTable)
-    /// About one job.
+    /// A message about one job.
     case job(JobMessage)
-    /// About the headers of all jobs.
-    case book(JobTableMessage)
+    /// A message that synchronises job tables.
+    case jobTable(JobTableMessage)
 
     /// Bytes on the wire: length 4, type and stream 5, tag 16, TCP and IP headers 40, the content, and 4 that
     /// say what it is.
@@ -126,7 +125,7 @@ public enum Frame: Equatable, Sendable {
             case .entries(let entries, let wanted): entries.reduce(3 + wanted.count) { $0 + $1.encodedSize }
             case .keys(let table): table.encodedSize
             case .job(let message): message.encodedSize
-            case .book(let message): message.encodedSize
+            case .jobTable(let message): message.encodedSize
             }
         return 69 + content
     }

@@ -1,8 +1,5 @@
-// One probe at a time would be too slow to tell a slow network from a dead node, so a probe has two halves:
-// pings of our own, then relays that ping for us from elsewhere (SWIM section 3.1). Times grow with our local
-// health score.
-
-/// The probes that this node has in flight.
+/// Tracks this node's failure-detection probes. To tell a slow network from a dead node, a probe first pings
+/// directly and then through relays (SWIM section 3.1). Timeouts grow with the `LocalHealth` score.
 public struct Prober: Equatable, Sendable {
     /// What a probe asks of the node.
     public enum Action: Equatable, Sendable {
@@ -10,11 +7,11 @@ public struct Prober: Equatable, Sendable {
         /// Ask relays, and try the link if there is one.
         case askRelays(NodeID, UInt64)
         case answered(NodeID)
-        /// No answer. `silent`: relays that said neither ack nor nack.
+        /// The probe got no answer. `silent` counts the relays that sent neither ack nor nack.
         case failed(NodeID, silent: Int)
     }
 
-    /// A probe goes pinging → relaying → gone.
+    /// One probe in flight.
     struct Probe: Equatable, Sendable {
         let target: NodeID
         let nonce: UInt64
@@ -28,32 +25,32 @@ public struct Prober: Equatable, Sendable {
     }
 
     private(set) var probes: [Probe] = []
-    private let pings: Int
-    private let direct: Span
-    private let verdict: Span
+    private let directPings: Int
+    private let directSpan: Span
+    private let probeTimeout: Span
     private let fault: DeliberateFault?
-    /// When `timer` has something to do.
+    /// The time at which `timer` must next be called.
     public private(set) var nextDeadline = Instant.never
 
     public init(_ configuration: Configuration) {
-        pings = configuration.directPings
-        direct = configuration.directSpan
-        verdict = configuration.verdictSpan
+        directPings = configuration.directPings
+        directSpan = configuration.directSpan
+        probeTimeout = configuration.probeTimeout
         fault = configuration.fault
     }
 
     /// Starts a probe, unless one of this target is in flight.
     public mutating func probe(_ target: NodeID, nonce: UInt64, scale: Int, at now: Instant) -> [Action] {
         guard !probes.contains(where: { $0.target == target }) else { return [] }
-        let due = now + Span(nanoseconds: direct.nanoseconds * Int64(scale) / Int64(pings))
+        let due = now + Span(nanoseconds: directSpan.nanoseconds * Int64(scale) / Int64(directPings))
         probes.append(Probe(target: target, nonce: nonce, began: now, scale: scale, due: due))
         nextDeadline = min(nextDeadline, due)
         return [.ping(target, nonce)]
     }
 
-    /// An ack counts only with the random of a probe in flight: a replayed one has another.
+    /// Handles an ack. It must carry the nonce of a probe in flight, which rules out replays.
     public mutating func acked(_ nonce: UInt64, by sender: NodeID) -> [Action] {
-        let anyAck = fault.is.replayedAckAccepted
+        let anyAck = fault.isInjected.replayedAckAccepted
         return remove { $0.nonce == nonce || (anyAck && $0.target == sender) }
     }
 
@@ -69,18 +66,18 @@ public struct Prober: Equatable, Sendable {
         }
     }
 
-    /// How many relays were really asked; their silence counts against our own health.
+    /// Records how many relays were asked. Their silence worsens this node's `LocalHealth` score.
     public mutating func relaysAsked(_ count: Int, nonce: UInt64) {
         if let at = probes.firstIndex(where: { $0.nonce == nonce }) { probes[at].relaysAsked = count }
     }
 
-    /// Probes that overlap a stall of ours prove nothing.
+    /// Drops all probes, since those that overlap a pause of this process prove nothing.
     public mutating func voidAll() {
         probes.removeAll()
         nextDeadline = .never
     }
 
-    /// We are behind: answers that have come may still wait for us.
+    /// Extends the deadlines while this node lags, since answers may be in its input queue.
     public mutating func lagged(_ lateness: Span) {
         for at in probes.indices { probes[at].due = probes[at].due + lateness }
         refreshDeadline()
@@ -103,14 +100,15 @@ public struct Prober: Equatable, Sendable {
             probes.remove(at: at)
             return [.failed(probe.target, silent: probe.relaysAsked - probe.nacks)]
         }
-        if probe.pingsSent < pings {
+        if probe.pingsSent < directPings {
             probes[at].pingsSent += 1
-            let share = direct.nanoseconds * Int64(probe.scale) * Int64(probe.pingsSent + 1) / Int64(pings)
-            probes[at].due = probe.began + Span(nanoseconds: share)
+            let offset =
+                directSpan.nanoseconds * Int64(probe.scale) * Int64(probe.pingsSent + 1) / Int64(directPings)
+            probes[at].due = probe.began + Span(nanoseconds: offset)
             return [.ping(probe.target, probe.nonce)]
         }
         probes[at].relaying = true
-        probes[at].due = probe.began + verdict * probe.scale
+        probes[at].due = probe.began + probeTimeout * probe.scale
         return [.askRelays(probe.target, probe.nonce)]
     }
 

@@ -1,8 +1,7 @@
-// Nothing is given up. A seed that does not answer, a peer remembered from before the restart, a member that
-// died: each may be the only bridge to the rest of the cluster, so each is dialled again and again, for ever,
-// a few at a time.
+// `Reconnector` keeps dialling silent seeds, peers from before a restart, and dead members, a few at a time.
+// It never gives up, because any of them may be the only bridge to the rest of the cluster.
 
-/// Whom to dial: a member, or an address of which the node is not known.
+/// A known member to dial, or a seed address whose node is unknown.
 public enum DialTarget: Hashable, Sendable {
     case member(NodeID, Address)
     case seed(Address)
@@ -26,22 +25,22 @@ public struct Reconnector: Sendable {
         var due: Instant
         var dialling = false
         var tries = 0
-        /// A seed that the shell found, and that goes when it is found no more.
+        /// Whether the seed was discovered, not configured. It is dropped when discovery no longer lists it.
         var isFound = false
     }
 
     private(set) var wanted: [Wanted] = []
     private var dialling = 0
-    private let first: Span
-    private let last: Span
+    private let firstInterval: Span
+    private let longestInterval: Span
     private let atOnce: Int
     private let fault: DeliberateFault?
-    /// When `timer` has something to do.
+    /// The time at which `timer` must next be called.
     public private(set) var nextDeadline = Instant.never
 
     public init(_ configuration: Configuration) {
-        first = configuration.reconnectFirst
-        last = configuration.reconnectLast
+        firstInterval = configuration.reconnectFirst
+        longestInterval = configuration.reconnectLast
         atOnce = configuration.reconnectAtOnce
         fault = configuration.fault
     }
@@ -62,7 +61,7 @@ public struct Reconnector: Sendable {
         }
     }
 
-    /// These seeds take the place of those that were found before; new ones are due at once.
+    /// Replaces the discovered seeds. New ones are due at once.
     mutating func found(_ seeds: [Address], at now: Instant, _ generator: inout SeededGenerator) {
         for at in wanted.indices.reversed() where wanted[at].isFound {
             if !seeds.contains(wanted[at].target.address) { remove(at) }
@@ -79,7 +78,7 @@ public struct Reconnector: Sendable {
         _ target: DialTarget, urgently: Bool, at now: Instant, _ generator: inout SeededGenerator
     ) {
         if case .member(let id, _) = target {
-            if fault.is.deadForgottenAtOnce { return }
+            if fault.isInjected.deadForgottenAtOnce { return }
             if let at = index(of: id) {
                 wanted[at].target = target
                 return
@@ -87,13 +86,15 @@ public struct Reconnector: Sendable {
         } else if wanted.contains(where: { $0.target == target }) {
             return
         }
-        let wait = urgently ? Span.zero : generator.span(from: first * 0.5, to: first)
+        let wait = urgently ? Span.zero : generator.span(from: firstInterval * 0.5, to: firstInterval)
         wanted.append(
-            Wanted(target: target, lastTried: Instant(nanoseconds: .min), interval: first, due: now + wait))
+            Wanted(
+                target: target, lastTried: Instant(nanoseconds: .min), interval: firstInterval,
+                due: now + wait))
         refreshDeadline()
     }
 
-    /// A member is back, or has left for good: it is not dialled any more. Seeds stay.
+    /// Stops dialling a member that is back or has left for good. Seeds are still dialled.
     public mutating func release(_ id: NodeID) {
         guard let at = index(of: id) else { return }
         remove(at)
@@ -105,11 +106,11 @@ public struct Reconnector: Sendable {
         guard let at = wanted.firstIndex(where: { $0.target == target && $0.dialling }) else { return }
         dialling -= 1
         wanted[at].dialling = false
-        if fault.is.seedsTriedOnce {
+        if fault.isInjected.seedsTriedOnce {
             wanted[at].due = .never
         } else {
             wanted[at].due = now + generator.span(from: wanted[at].interval * 0.5, to: wanted[at].interval)
-            wanted[at].interval = min(wanted[at].interval * 2, last)
+            wanted[at].interval = min(wanted[at].interval * 2, longestInterval)
         }
         refreshDeadline()
     }
@@ -120,8 +121,8 @@ public struct Reconnector: Sendable {
         dialling -= 1
         wanted[at].dialling = false
         wanted[at].knownAs = peer
-        wanted[at].interval = first
-        wanted[at].due = now + last
+        wanted[at].interval = firstInterval
+        wanted[at].due = now + longestInterval
         refreshDeadline()
     }
 
@@ -137,7 +138,7 @@ public struct Reconnector: Sendable {
     public mutating func timer(_ now: Instant, isPresent: (NodeID) -> Bool) -> [DialTarget] {
         guard now >= nextDeadline else { return [] }
         for at in wanted.indices where wanted[at].due <= now && !wanted[at].dialling {
-            if let id = wanted[at].knownAs, isPresent(id) { wanted[at].due = now + last }
+            if let id = wanted[at].knownAs, isPresent(id) { wanted[at].due = now + longestInterval }
         }
         let due = wanted.indices.filter { wanted[$0].due <= now && !wanted[$0].dialling }
             .sorted { (wanted[$0].lastTried, $0) < (wanted[$1].lastTried, $1) }
@@ -164,7 +165,7 @@ public struct Reconnector: Sendable {
         wanted.remove(at: at)
     }
 
-    /// With all places taken, the next result of a dial comes before any deadline.
+    /// There is no deadline at the concurrency limit, since a dial has to end first.
     private mutating func refreshDeadline() {
         nextDeadline = .never
         guard dialling < atOnce else { return }

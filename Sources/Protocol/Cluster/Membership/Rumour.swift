@@ -1,10 +1,10 @@
-// What nodes tell each other about a member. A rumour is idempotent: hearing it twice, late or in another
-// order leaves the same table (Invariants.md, S12).
+// A rumour is a gossiped statement that a member is alive, suspect or dead, or has left. Duplicated, late or
+// reordered rumours lead to the same member table (Invariants.md, S12).
 
 /// The members that suspect another, the first of them and up to three that confirm it (Lifeguard section
 /// IV-B).
 public struct Suspecters: Equatable, Sendable {
-    public static let most = 4
+    public static let maxCount = 4
     private var ids: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
     public private(set) var count = 0
 
@@ -23,9 +23,9 @@ public struct Suspecters: Equatable, Sendable {
     /// Whether a node is among them.
     public func contains(_ id: NodeID) -> Bool { (0..<count).contains { self[$0] == id } }
 
-    /// Adds one more; false if it was there or the four places are taken.
+    /// Adds a node. Returns false if it is already listed or the list has four nodes.
     public mutating func add(_ id: NodeID) -> Bool {
-        guard count < Suspecters.most, !contains(id) else { return false }
+        guard count < Suspecters.maxCount, !contains(id) else { return false }
         switch count {
         case 0: ids.0 = id.short
         case 1: ids.1 = id.short
@@ -43,13 +43,12 @@ public struct Suspecters: Equatable, Sendable {
 public enum Rumour: Equatable, Sendable {
     /// The subject's own signed statement.
     case alive(AliveRecord)
-    /// Members doubt it since `age`. The age travels along, so that all hearers give up at one moment and not
-    /// each one suspicion later than its teller. `refused`: its host refused connections, and a witness
-    /// agreed.
+    /// The member has been suspected for `age`, which lets all nodes time out together. `refused` means that
+    /// its host refused connections, and a witness agreed.
     case suspect(NodeID, Version, by: Suspecters, age: Span, refused: Bool)
-    /// It is dead; also what a node that restarts says of itself. `hasShutDown`: it did say so.
+    /// The member is dead. `hasShutDown` means that it announced this itself, as before a restart.
     case dead(NodeID, Version, hasShutDown: Bool = false)
-    /// It was decommissioned.
+    /// The member was decommissioned.
     case left(NodeID, Version)
 
     /// Whom the rumour is about.
@@ -68,8 +67,8 @@ public enum Rumour: Equatable, Sendable {
         }
     }
 
-    /// What it says of the subject.
-    public var standing: Standing {
+    /// The status that the rumour reports.
+    public var status: MemberStatus {
         switch self {
         case .alive: .alive
         case .suspect: .suspect
@@ -78,8 +77,8 @@ public enum Rumour: Equatable, Sendable {
         }
     }
 
-    /// Bytes on the wire: framing 4 (a record 6), id 9, version 5 (of a node that started a few thousand
-    /// times at most); a suspicion adds 8 a suspecter and 9 of age and flags, a shutdown 2.
+    /// The size in bytes: framing 4 (6 for a record), id 9, and version 5 for up to a few thousand restarts.
+    /// A suspicion adds 8 for each suspecter and 9 for age and flags, and a shutdown adds 2.
     public var encodedSize: Int {
         switch self {
         case .alive(let record): 6 + record.encodedSize

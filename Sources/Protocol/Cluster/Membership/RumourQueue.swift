@@ -1,17 +1,15 @@
-// Which rumours still have to be told. The queue holds names only; what is said about a member is read from
-// the table when the packet is made, so a newer belief replaces an older one without a search.
-
-/// What to gossip about, most urgent class first, within a class the never told before the told
-/// (SWIM section 4.1; Members.md, Gossip).
+/// Queues the members to gossip about: deaths, then suspicions, then joins, each with unsent entries first
+/// (SWIM section 4.1; Members.md, Gossip). It holds only ids. The status is read from the member table when a
+/// packet is made, so a newer one replaces an older one without a search.
 struct RumourQueue: Sendable {
     struct Entry: Equatable, Sendable {
         let subject: NodeID
-        /// Equal to the member's `rumour`, or the entry is void.
+        /// The entry is stale unless this equals `Member.rumour`.
         let number: UInt32
     }
 
-    /// One first-in first-out list without moving what remains at every removal.
-    private struct Line: Sendable {
+    /// A FIFO queue with amortised constant-time removal.
+    private struct FIFO: Sendable {
         var entries: [Entry] = []
         var head = 0
         var count: Int { entries.count - head }
@@ -31,18 +29,19 @@ struct RumourQueue: Sendable {
         }
     }
 
-    /// Lines 0…5: deaths never told, told; suspicions; arrivals.
-    private var lines = [Line](repeating: Line(), count: 6)
+    /// There are two queues each for deaths, suspicions and joins. The even index has the unsent entries, and
+    /// the next odd one has those that were sent before.
+    private var lines = [FIFO](repeating: FIFO(), count: 6)
     private var lastNumber: UInt32 = 0
     private(set) var count = 0
 
     var isEmpty: Bool { count == 0 }
 
     /// Queues a rumour and returns the number that makes earlier entries about the subject void.
-    mutating func add(_ subject: NodeID, _ standing: Standing) -> UInt32 {
+    mutating func add(_ subject: NodeID, _ status: MemberStatus) -> UInt32 {
         lastNumber &+= 1
         let line =
-            switch standing {
+            switch status {
             case .dead, .left: 0
             case .suspect: 2
             case .alive: 4
@@ -52,7 +51,7 @@ struct RumourQueue: Sendable {
         return lastNumber
     }
 
-    /// Takes the next entry, and the line that it stood in.
+    /// Removes the next entry, and returns it with the index of its queue.
     mutating func next() -> (entry: Entry, line: Int)? {
         guard count > 0 else { return nil }
         for line in lines.indices {
@@ -64,9 +63,9 @@ struct RumourQueue: Sendable {
         return nil
     }
 
-    /// Puts an entry back that did not fit or has rounds left; `told` puts it behind those never told.
-    mutating func putBack(_ entry: Entry, line: Int, told: Bool) {
-        lines[told ? line | 1 : line].entries.append(entry)
+    /// Requeues an entry that did not fit or has rounds left. One that was sent goes behind unsent ones.
+    mutating func putBack(_ entry: Entry, line: Int, wasSent: Bool) {
+        lines[wasSent ? line | 1 : line].entries.append(entry)
         count += 1
     }
 
@@ -75,7 +74,7 @@ struct RumourQueue: Sendable {
         count = 0
         for line in lines.indices {
             let kept = lines[line].entries[lines[line].head...].filter(isCurrent)
-            lines[line] = Line(entries: Array(kept))
+            lines[line] = FIFO(entries: Array(kept))
             count += kept.count
         }
     }

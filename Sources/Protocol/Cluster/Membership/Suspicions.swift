@@ -1,9 +1,6 @@
-// A suspect has time to object, and the less its suspicion is shared the more time: a node that alone
-// suspects others is probably the sick one. The count that is asked for shrinks with the cluster, down to
-// nobody in a cluster of two or three, where there is nobody to ask (Lifeguard section IV-B;
-// Members.md, Suspicion).
-
-/// The suspicions that this node holds, each with its clock.
+/// Tracks suspected members and the time they have left to refute the suspicion. Fewer confirmations mean
+/// more time, since a node that alone suspects others is probably at fault itself. Smaller clusters need
+/// fewer confirmations, down to none with two or three nodes (Lifeguard section IV-B; Members.md, Suspicion).
 public struct Suspicions: Equatable, Sendable {
     struct Entry: Equatable, Sendable {
         let subject: NodeID
@@ -21,7 +18,7 @@ public struct Suspicions: Equatable, Sendable {
     private let maxExtension: Span
     private let maxConfirmations: Int
     private let neverEnds: Bool
-    /// Confirmations that are asked for now.
+    /// The number of confirmations that give the shortest timeout.
     private(set) var needed = 0
     /// The first moment at which a suspicion may end.
     public private(set) var nextDeadline = Instant.never
@@ -32,22 +29,22 @@ public struct Suspicions: Equatable, Sendable {
         refusedSpan = configuration.refusedSuspicion
         maxExtension = configuration.maxExtension
         maxConfirmations = configuration.maxConfirmations
-        neverEnds = configuration.fault.is.suspicionNeverEnds
+        neverEnds = configuration.fault.isInjected.suspicionNeverEnds
     }
 
     /// How long a suspicion lasts with so many confirmations: logarithmic from the ceiling down to the floor.
     func span(confirmations: Int) -> Span {
         guard needed > 0, confirmations < needed else { return floor }
-        return ceiling - (ceiling - floor) * Suspicions.share[needed][confirmations]
+        return ceiling - (ceiling - floor) * Suspicions.reductionFractions[needed][confirmations]
     }
 
     /// log(c + 1) / log(n + 1) for n = 0…3 needed and c confirmations.
-    private static let share: [[Double]] = [
+    private static let reductionFractions: [[Double]] = [
         [1], [0, 1], [0, 0.630_929_753_571_457_4, 1], [0, 0.5, 0.792_481_250_360_578, 1],
     ]
 
-    /// Members that we see alive, ourselves included, decide how many confirmations can be hoped for. The one
-    /// that suspects first is counted in, hence the one less.
+    /// Sets the number of confirmations needed from the number of live members, including this node. One is
+    /// subtracted for the node that suspects first.
     public mutating func liveMembers(_ alive: Int) {
         let wanted = max(0, min(maxConfirmations, 3, (alive - 1) / 2))
         guard wanted != needed else { return }
@@ -55,12 +52,9 @@ public struct Suspicions: Equatable, Sendable {
         refreshDeadline()
     }
 
-    /// Whether a suspicion of the subject runs.
-    public func isSuspected(_ subject: NodeID) -> Bool { entries.contains { $0.subject == subject } }
-
     subscript(subject: NodeID) -> Entry? { entries.first { $0.subject == subject } }
 
-    /// A suspicion that began `age` ago. True if it tells us something new, so that it should be passed on.
+    /// Records a suspicion that began `age` ago. Returns true if it is news that should be gossiped.
     public mutating func suspect(
         _ subject: NodeID, _ version: Version, by: Suspecters, age: Span, refused: Bool, at now: Instant
     ) -> Bool {
@@ -87,8 +81,7 @@ public struct Suspicions: Equatable, Sendable {
         return news
     }
 
-    /// A frame of the suspect shows that its host's refusal meant nothing; the doubt goes on at its ordinary
-    /// length.
+    /// Restores the normal timeout after a refused connection, because a frame came from the suspect.
     public mutating func heard(_ subject: NodeID) {
         guard let at = entries.firstIndex(where: { $0.subject == subject && $0.refused }) else { return }
         entries[at].refused = false
@@ -102,12 +95,12 @@ public struct Suspicions: Equatable, Sendable {
         refreshDeadline()
     }
 
-    /// We were not there to hear objections: every suspicion gets the time back, but one at most 10 s in all.
+    /// Extends each suspicion by a local stall, in which refutations were missed, by at most 10 s in total.
     public mutating func stalled(_ lateness: Span) {
         for at in entries.indices {
-            let grant = min(lateness, maxExtension - entries[at].extended)
-            entries[at].since = entries[at].since + grant
-            entries[at].extended = entries[at].extended + grant
+            let added = min(lateness, maxExtension - entries[at].extended)
+            entries[at].since = entries[at].since + added
+            entries[at].extended = entries[at].extended + added
         }
         refreshDeadline()
     }
