@@ -1,55 +1,51 @@
-// The one entry of the core. A shell, real or simulated, feeds a node with what happened and carries out what
-// it asks for; nothing else goes in or out, so what the simulator proves about this type holds for the real
-// node.
-
-/// One node of the cluster as a value.
+/// The protocol state machine of one cluster node. A runtime, real or simulated, passes events in and carries
+/// out the returned effects. The type does no I/O, so what the simulator proves holds for real nodes.
 ///
-/// The contract with the shell:
+/// The contract with the runtime:
 /// - `step(_:at:)` is called for every event, in the order in which events happened, and `now` never goes
 ///   back.
 /// - Effects are carried out in order. `.sign` and `.persist` are answered by a later `step`.
 /// - One timer: `.timer` is due at `nextDeadline`, which may move at every step. **All inputs that wait are
 ///   handed in before `.timer`**, so that a node that stalled hears its messages before it judges others for
 ///   their silence.
-/// - Datagrams and frames were opened with a cluster key, their records verified, before they come here.
+/// - The runtime decrypts datagrams and frames, and verifies their signatures, before it passes them in.
 /// - After `.exit` the node wants no more input.
 public struct Node: Sendable {
     public internal(set) var membership: Membership
-    var port: JobsPort
+    var jobLayer: JobLayer
     private var lastStep: Instant?
-    /// Since when, or from when on, the timer is due.
+    /// The time at which the timer became or becomes due.
     private var dueSince = Instant.never
-    /// Lateness until then is accounted for.
-    private var onTime = Instant.zero
+    /// Any lateness up to this time has been accounted for.
+    private var latenessHandledUntil = Instant.zero
 
     /// - Parameters:
-    ///   - persisted: what the disk holds; this start uses the epoch after it.
+    ///   - persisted: the state on disk; this process uses the next epoch (restart counter).
     ///   - seeds: addresses that are dialled for ever.
-    ///   - generator: this start's source of chance.
+    ///   - generator: the source of all random numbers.
     public init(
         _ identity: Membership.Identity, persisted: Persisted, seeds: [Address],
         configuration: Configuration = Configuration(), generator: SeededGenerator
     ) {
         var generator = generator
-        port = JobsPort(generator: SeededGenerator(seed: generator.next()))
+        jobLayer = JobLayer(generator: SeededGenerator(seed: generator.next()))
         membership = Membership(
             identity, persisted: persisted, seeds: seeds, configuration: configuration, generator: generator)
     }
 
-    /// When `.timer` is due; nil when the node waits for nothing. Kept, not computed: a shell reads it after
-    /// every step.
+    /// When `.timer` is due, or nil if nothing is pending. It is cached, since it is read after every step.
     public private(set) var nextDeadline: Instant?
-    /// What this start counted about work.
+    /// The work-stealing metrics of this process.
     public private(set) var workTally = WorkTally()
 
-    /// One event in, effects out.
+    /// Handles one event and returns its effects.
     public mutating func step(_ input: Input, at now: Instant) -> [Effect] {
         var effects: [Effect] = []
         step(input, at: now, into: &effects)
         return effects
     }
 
-    /// The same, into a buffer of the caller.
+    /// Handles one event and appends its effects to the caller's buffer.
     public mutating func step(_ input: Input, at now: Instant, into effects: inout [Effect]) {
         guard !membership.hasEnded else { return }
         noticeStall(now)
@@ -74,40 +70,40 @@ public struct Node: Sendable {
         }
         if case .job(let event) = input {
             stepJobs(event, isTimer: false, at: now)
-        } else if port.jobs != nil || !membership.notes.isEmpty {
+        } else if jobLayer.jobs != nil || !membership.notes.isEmpty {
             stepJobs(nil, isTimer: input == .timer, at: now)
         }
-        if let tally = port.jobs?.thief.tally { workTally = tally }
+        if let tally = jobLayer.jobs?.thief.tally { workTally = tally }
         membership.drain(into: &effects)
-        let next = membership.hasEnded ? .never : min(membership.nextDeadline, port.nextDeadline)
+        let next = membership.hasEnded ? .never : min(membership.nextDeadline, jobLayer.nextDeadline)
         nextDeadline = next == .never ? nil : next
-        // What an input makes due for a moment of the past is due now.
+        // A deadline that an input sets in the past counts from now.
         let isStillDue = dueSince < now && input != .timer
         if next > now { dueSince = next } else if !isStillDue { dueSince = now }
     }
 
-    /// A step over 250 ms after what was due means that this process did not run, or that so much waits for
-    /// it that its timers have no turn (Members.md, Stalls).
+    /// Detects a step that is over 250 ms late. Either this process was paused, or so much input is queued
+    /// that its timers cannot run (Members.md, Stalls).
     private mutating func noticeStall(_ now: Instant) {
         defer { lastStep = now }
         guard let lastStep else {
-            onTime = now
+            latenessHandledUntil = now
             return
         }
         let threshold = membership.configuration.stallThreshold
-        let due = max(dueSince, onTime)
+        let due = max(dueSince, latenessHandledUntil)
         guard due < now, now - due > threshold else { return }
-        onTime = now
+        latenessHandledUntil = now
         membership.now = now
         if now - lastStep > threshold {
             membership.stalled(now - max(due, lastStep))
-            port.jobs?.stalled(now - max(due, lastStep))
+            jobLayer.jobs?.stalled(now - max(due, lastStep))
         } else {
-            // Who is behind for long must still find out who is dead: a part of the time counts.
+            // A node that lags for long must still detect failures, so only part of the lag is excused.
             let lag = (now - due) * membership.configuration.lagExtension
             membership.lagged(lag)
-            port.jobs?.stalled(lag)
+            jobLayer.jobs?.stalled(lag)
         }
-        port.refreshDue()
+        jobLayer.refreshDue()
     }
 }

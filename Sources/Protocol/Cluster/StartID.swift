@@ -1,6 +1,6 @@
-/// One start of one process: 64 random bits, drawn anew at every start (Members.md, Identity).
+/// Identifies one process of a node by 64 random bits, drawn at every start (Members.md, Identity).
 ///
-/// Two processes with one key are told apart by it: a restored snapshot, a cloned machine, a quick restart.
+/// It tells apart two processes with the same key, as after a restart, a restored snapshot or cloning.
 public struct StartID: Hashable, Comparable, Sendable, CustomStringConvertible {
     public let bits: UInt64
 

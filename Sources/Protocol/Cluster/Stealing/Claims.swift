@@ -1,24 +1,21 @@
-// Who owns which undone task, as the coordinator knows it from heartbeats. A claim lasts three seconds from
-// the receipt of its heartbeat, whatever membership says; then the task is the coordinator's again, so
-// nothing is ever lost (Stealing.md, Claims).
-
-/// The coordinator's table of claims of one run.
+/// The coordinator's table of which node has claimed which task. A claim is a lease that ends three seconds
+/// after the last heartbeat, regardless of membership, so no task is ever lost (Stealing.md, Claims).
 ///
 /// A task is *open* while it has to be done; an open task without any claim is *free*, the coordinator's to
 /// grant.
 public struct Claims: Sendable {
     /// How long a claim lasts from the receipt of its heartbeat.
     public static let lifetime = Span.seconds(3)
-    /// How long a victim that had nothing for a thief is not named to it again while there are others.
+    /// How long a node that had no tasks for an idle node (a thief) ranks last for that thief.
     static let triedFor = Span.seconds(2)
 
-    /// What one node told last.
+    /// The state from a node's last heartbeat.
     struct Node: Sendable {
         var start: UInt64
         var sequence: UInt64
         var heard: Instant
         var expires: Instant
-        var owned = TaskSet()
+        var claimedTasks = TaskSet()
         var running: [TaskID: Work] = [:]
         var secondsPerCost = 0.0
         var isSaturated = false
@@ -29,13 +26,13 @@ public struct Claims: Sendable {
         var queuedCost = 0.0
         /// Thieves that were pointed here since the last heartbeat, and the predicted cost that they get.
         var thieves = 0
-        var pointedAway = 0.0
+        var costPromisedToThieves = 0.0
 
-        /// Each thief takes a task at least: one more would find nothing.
-        var isPickedClean: Bool { thieves >= queued }
+        /// Whether another thief would find nothing, given that each takes at least one task.
+        var hasNothingToSteal: Bool { thieves >= queued }
 
-        /// In how many seconds it would have done all that it has, at `seconds` a unit of cost in all its
-        /// slots and `rate` in one.
+        /// Returns the seconds until the node finishes its tasks. A unit of cost takes `seconds` on all slots
+        /// together, and `rate` on one.
         func ends(_ plan: JobPlan, _ seconds: Double, rate: Double, now: Instant) -> Double {
             let left = running.sorted { $0.key < $1.key }.reduce(0.0) { sum, work in
                 sum + Victim.left(of: plan.cost(work.key), after: now - work.value.since, rate)
@@ -43,7 +40,7 @@ public struct Claims: Sendable {
             return (queuedCost + left) * seconds
         }
 
-        /// One of its tasks takes twice its predicted time, at `rate` seconds a unit of cost.
+        /// Returns whether a task has taken twice its predicted time, at `rate` seconds per unit of cost.
         func isLate(_ plan: JobPlan, rate: Double, now: Instant) -> Bool {
             running.contains { (now - $0.value.since).seconds > 2 * plan.cost($0.key) * rate }
         }
@@ -69,8 +66,8 @@ public struct Claims: Sendable {
         var expires: Instant
     }
 
-    /// What is kept of a node whose claims ended: its last heartbeat is still old, and if it comes back as
-    /// another start, the process that ran these tasks died.
+    /// The state of a node whose claims expired. It serves to reject old heartbeats and, after a restart, to
+    /// tell which tasks ran during the crash.
     private struct Silent: Equatable, Sendable {
         let start: UInt64
         let sequence: UInt64
@@ -91,15 +88,15 @@ public struct Claims: Sendable {
     public private(set) var open: TaskSet
     /// Open tasks that nobody claims.
     public private(set) var free: TaskSet
-    private var earliest: Instant?
+    private var earliestExpiry: Instant?
     private let fault: DeliberateFault?
     /// Nodes with tasks that have not started and to which no thief was pointed yet: the possible victims.
-    private(set) var loaded: Set<NodeID> = []
-    /// Where thieves were sent that have nothing yet, and when: who refuses a thief, for its link is slow,
-    /// refuses it again.
+    private(set) var possibleVictims: Set<NodeID> = []
+    /// For each thief, the victims that it was sent to, and when. A victim that refused a thief for its slow
+    /// link would refuse it again.
     private var tried: [NodeID: [NodeID: Instant]] = [:]
 
-    /// All of `open` is free.
+    /// Creates a table in which all `open` tasks are free.
     init(open: TaskSet, count: Int, fault: DeliberateFault? = nil) {
         self.fault = fault
         self.open = open
@@ -107,23 +104,24 @@ public struct Claims: Sendable {
         claimants = Array(repeating: [], count: count)
     }
 
-    /// When `advance` may have something to do.
-    public var nextDeadline: Instant? { earliest }
+    /// The time at which `advance` must next be called.
+    public var nextDeadline: Instant? { earliestExpiry }
 
     /// Nodes that claim the task now, sorted.
     public func claimants(of task: TaskID) -> [NodeID] { claimants[task.index].map(\.node) }
 
-    /// What `node` listed last, while it lasts.
-    public func owned(by node: NodeID) -> TaskSet { nodes[node]?.owned ?? TaskSet() }
+    /// Returns the tasks in the last heartbeat of `node`, unless its claims have expired.
+    public func claimedTasks(by node: NodeID) -> TaskSet { nodes[node]?.claimedTasks ?? TaskSet() }
 
     // MARK: Events
 
-    /// A heartbeat came. Nil: it is older than one that came before.
-    mutating func heard(
+    /// Handles a heartbeat, and returns the listed tasks that are no longer open (`over`) and those that
+    /// another node keeps (`elsewhere`). Returns nil if a later heartbeat has already arrived.
+    mutating func handleHeartbeat(
         _ beat: Heartbeat, from node: NodeID, of plan: JobPlan, now: Instant
     ) -> (over: TaskSet, elsewhere: TaskSet)? {
-        if isOld(beat, from: node), !fault.is.oldHeartbeatObeyed { return nil }
-        let before = nodes[node]?.owned ?? TaskSet()
+        if isOutdated(beat, from: node), !fault.isInjected.oldHeartbeatObeyed { return nil }
+        let before = nodes[node]?.claimedTasks ?? TaskSet()
         var entry = nodes[node] ?? Node(start: beat.start, sequence: 0, heard: now, expires: now)
         if entry.start != beat.start { entry.running = [:] }
         silent[node] = nil
@@ -131,35 +129,36 @@ public struct Claims: Sendable {
         entry.sequence = beat.sequence
         entry.wait = beat.wait
         entry.heard = now
-        entry.expires = now + (fault.is.claimNeverExpires ? Span.seconds(1e6) : Self.lifetime)
-        entry.owned = beat.owned
+        entry.expires = now + (fault.isInjected.claimNeverExpires ? Span.seconds(1e6) : Self.lifetime)
+        entry.claimedTasks = beat.claimedTasks
         entry.secondsPerCost = beat.secondsPerCost
         entry.isSaturated = beat.isSaturated
-        (entry.thieves, entry.pointedAway) = (0, 0)
+        (entry.thieves, entry.costPromisedToThieves) = (0, 0)
         let started = beat.running.reduce(0) { $0 + plan.cost($1.task) }
-        entry.queued = beat.owned.count - beat.running.count
-        entry.queuedCost = entry.queued > 0 ? max(0, plan.cost(beat.owned) - started) : 0
+        entry.queued = beat.claimedTasks.count - beat.running.count
+        entry.queuedCost = entry.queued > 0 ? max(0, plan.cost(beat.claimedTasks) - started) : 0
         entry.running = Self.progress(entry.running, beat.running, now)
-        // What was promised to others comes before what is taken away, so that nothing falls between.
-        let transfers = beat.gave.filter {
+        // Transfers are recorded before tasks are released, so that they never appear free.
+        let transfers = beat.recentTransfers.filter {
             !entry.seen.contains(SeenTransfer(request: $0.request, thief: $0.thief))
         }
-        entry.seen = beat.gave.map { SeenTransfer(request: $0.request, thief: $0.thief) }
+        entry.seen = beat.recentTransfers.map { SeenTransfer(request: $0.request, thief: $0.thief) }
         nodes[node] = entry
         noteLoad(node)
         for transfer in transfers where transfer.thief != node {
             promise(transfer.tasks.intersection(open), to: transfer.thief, now: now)
         }
-        let new = beat.owned.subtracting(before)
+        let new = beat.claimedTasks.subtracting(before)
         if !new.isEmpty { tried[node] = nil }
-        list(new, node, now)
-        release(before.subtracting(beat.owned), node)
-        earliest = min(earliest ?? entry.expires, entry.expires)
-        return (beat.owned.subtracting(open), lost(node, beat.owned.intersection(open)))
+        recordListed(new, node, now)
+        release(before.subtracting(beat.claimedTasks), node)
+        earliestExpiry = min(earliestExpiry ?? entry.expires, entry.expires)
+        return (
+            beat.claimedTasks.subtracting(open), tasksWonByOthers(node, beat.claimedTasks.intersection(open))
+        )
     }
 
-    /// A node shows its start id. The tasks that an earlier start of it ran when it was last heard: its
-    /// process died.
+    /// If a node has restarted, returns the tasks that its previous process was running.
     mutating func started(_ node: NodeID, start: UInt64) -> (start: UInt64, tasks: [TaskID])? {
         if let entry = nodes[node], entry.start != start {
             return (entry.start, entry.running.keys.sorted())
@@ -169,33 +168,33 @@ public struct Claims: Sendable {
         return last.ran.isEmpty ? nil : (last.start, last.ran)
     }
 
-    /// Tasks were granted, or given by a victim: they are the node's for three seconds, until it lists them.
+    /// Reserves granted or stolen tasks for `node` until its heartbeat lists them, for at most three seconds.
     mutating func promise(_ tasks: TaskSet, to node: NodeID, now: Instant) {
-        let missing = tasks.subtracting(owned(by: node))
+        let missing = tasks.subtracting(claimedTasks(by: node))
         guard !missing.isEmpty else { return }
         promises.append(Promise(node: node, tasks: missing, expires: now + Self.lifetime))
         for task in missing.tasks where !claimants[task.index].contains(where: { $0.node == node }) {
             claimants[task.index].append(Claimant(node: node, listed: nil))
         }
         free.subtract(missing)
-        earliest = min(earliest ?? now + Self.lifetime, now + Self.lifetime)
+        earliestExpiry = min(earliestExpiry ?? now + Self.lifetime, now + Self.lifetime)
     }
 
-    /// A task has a result, is poison, or waits for its input.
+    /// Closes tasks that have a result, were given up, or wait for their input.
     mutating func close(_ tasks: TaskSet) {
         open.subtract(tasks)
         free.subtract(tasks)
     }
 
-    /// A task has to be done (again). Claims that are still listed count.
+    /// Opens tasks that have to be done, or done again. Claims that nodes still list stay valid.
     mutating func reopen(_ tasks: TaskSet) {
         open = open.union(tasks)
         free = free.union(TaskSet(tasks.tasks.filter { claimants[$0.index].isEmpty }))
     }
 
-    /// The node itself says that it has this task no more: it failed there.
+    /// Ends a node's claim on a task that failed there.
     mutating func withdraw(_ task: TaskID, from node: NodeID) {
-        nodes[node]?.owned.remove(task)
+        nodes[node]?.claimedTasks.remove(task)
         nodes[node]?.running[task] = nil
         for at in promises.indices where promises[at].node == node { promises[at].tasks.remove(task) }
         release(TaskSet([task]), node)
@@ -203,27 +202,29 @@ public struct Claims: Sendable {
 
     /// Ends the claims that are over.
     mutating func advance(now: Instant) {
-        guard let due = earliest, due <= now else { return }
+        guard let due = earliestExpiry, due <= now else { return }
         let ended = promises.filter { $0.expires <= now }
         promises.removeAll { $0.expires <= now }
-        for promise in ended { release(promise.tasks.subtracting(owned(by: promise.node)), promise.node) }
+        for promise in ended {
+            release(promise.tasks.subtracting(claimedTasks(by: promise.node)), promise.node)
+        }
         for (id, node) in nodes.sorted(by: { $0.key < $1.key }) where node.expires <= now {
             nodes[id] = nil
-            loaded.remove(id)
+            possibleVictims.remove(id)
             silent[id] = Silent(start: node.start, sequence: node.sequence, ran: node.running.keys.sorted())
-            release(node.owned, id)
+            release(node.claimedTasks, id)
         }
-        earliest = (nodes.values.map(\.expires) + promises.map(\.expires)).min()
+        earliestExpiry = (nodes.values.map(\.expires) + promises.map(\.expires)).min()
     }
 
-    /// Forgets what is kept of nodes that are no members any more: nothing is heard of them.
+    /// Drops the `Silent` entries of nodes that are no longer members, since they send no more heartbeats.
     mutating func keepSilent(only peers: [Peer]) {
         guard silent.count > peers.count else { return }
         let members = Set(peers.map(\.id))
         silent = silent.filter { members.contains($0.key) }
     }
 
-    /// Our own stall is nobody else's silence.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
         nodes = nodes.mapValues { node in
             var node = node
@@ -236,35 +237,36 @@ public struct Claims: Sendable {
             return node
         }
         for at in promises.indices { promises[at].expires = promises[at].expires + length }
-        earliest = earliest.map { $0 + length }
+        earliestExpiry = earliestExpiry.map { $0 + length }
     }
 
-    /// `thief` was sent to `victim`, which will have that much less; `takes`: it should get a task there.
+    /// Records that `thief` was sent to `victim` to steal `cost` worth of tasks. `takes` says whether it is
+    /// expected to get any.
     mutating func pointed(_ thief: NodeID, at victim: NodeID, cost: Double, takes: Bool, now: Instant) {
         tried[thief] = (tried[thief] ?? [:]).filter { now - $0.value < Self.triedFor }
         tried[thief]?[victim] = now
         if takes { nodes[victim]?.thieves += 1 }
-        nodes[victim]?.pointedAway += cost
+        nodes[victim]?.costPromisedToThieves += cost
         noteLoad(victim)
     }
 
-    /// When the thief was sent there in vain; nil: not a moment ago.
+    /// Returns when `thief` was last sent to `victim`, or nil if that was not within `triedFor`.
     func tried(_ victim: NodeID, by thief: NodeID, now: Instant) -> Instant? {
         tried[thief]?[victim].flatMap { now - $0 < Self.triedFor ? $0 : nil }
     }
 
     // MARK: Helpers
 
-    private func isOld(_ beat: Heartbeat, from node: NodeID) -> Bool {
+    private func isOutdated(_ beat: Heartbeat, from node: NodeID) -> Bool {
         if let known = nodes[node] { return known.start == beat.start && known.sequence >= beat.sequence }
         return silent[node].map { $0.start == beat.start && $0.sequence >= beat.sequence } ?? false
     }
 
     private mutating func noteLoad(_ node: NodeID) {
-        if let entry = nodes[node], entry.queuedCost - entry.pointedAway > 1e-9 {
-            loaded.insert(node)
+        if let entry = nodes[node], entry.queuedCost - entry.costPromisedToThieves > 1e-9 {
+            possibleVictims.insert(node)
         } else {
-            loaded.remove(node)
+            possibleVictims.remove(node)
         }
     }
 
@@ -283,7 +285,7 @@ public struct Claims: Sendable {
         return result
     }
 
-    private mutating func list(_ tasks: TaskSet, _ node: NodeID, _ now: Instant) {
+    private mutating func recordListed(_ tasks: TaskSet, _ node: NodeID, _ now: Instant) {
         for range in tasks.ranges {
             for index in range.lower..<range.upper {
                 if let at = claimants[index].firstIndex(where: { $0.node == node }) {
@@ -300,7 +302,7 @@ public struct Claims: Sendable {
         free.subtract(tasks)
     }
 
-    /// The node claims these no more, unless they are promised to it.
+    /// Ends the node's claims on these tasks, unless they are promised to it.
     private mutating func release(_ tasks: TaskSet, _ node: NodeID) {
         var freed = TaskSet()
         let promised = promises.filter { $0.node == node }.reduce(TaskSet()) { $0.union($1.tasks) }
@@ -316,28 +318,28 @@ public struct Claims: Sendable {
                 if claimants[index].isEmpty { freed.insert(TaskRange(index, index + 1)) }
             }
         }
-        if !freed.isEmpty, !fault.is.releasedTasksLost { free.formUnion(freed.intersection(open)) }
+        if !freed.isEmpty, !fault.isInjected.releasedTasksLost { free.formUnion(freed.intersection(open)) }
     }
 
-    /// Those of `tasks` that another node keeps: the one that runs it, else the lower id. Only a conflict
-    /// that both heartbeats confirmed counts: a range that just changed hands is listed twice for a moment.
-    private func lost(_ node: NodeID, _ tasks: TaskSet) -> TaskSet {
+    /// Returns the tasks that another claimant wins, by running them or else by its lower id. Both heartbeats
+    /// must confirm the conflict, since a range that was just stolen is briefly listed twice.
+    private func tasksWonByOthers(_ node: NodeID, _ tasks: TaskSet) -> TaskSet {
         var lost: [TaskID] = []
         for range in tasks.ranges {
             for index in range.lower..<range.upper where claimants[index].count > 1 {
-                if loses(node, TaskID(index)) { lost.append(TaskID(index)) }
+                if losesTask(node, TaskID(index)) { lost.append(TaskID(index)) }
             }
         }
         return TaskSet(lost)
     }
 
-    private func loses(_ node: NodeID, _ task: TaskID) -> Bool {
-        guard let mine = claimants[task.index].first(where: { $0.node == node })?.listed,
+    private func losesTask(_ node: NodeID, _ task: TaskID) -> Bool {
+        guard let listedSince = claimants[task.index].first(where: { $0.node == node })?.listed,
             nodes[node]?.running[task] == nil
         else { return false }
         return claimants[task.index].contains { other in
             guard other.node != node, let since = other.listed, let rival = nodes[other.node],
-                rival.heard > mine, rival.heard >= since
+                rival.heard > listedSince, rival.heard >= since
             else { return false }
             return rival.running[task] != nil || other.node < node
         }
@@ -345,10 +347,10 @@ public struct Claims: Sendable {
 }
 
 extension Claims {
-    /// Where the two halves of the table, by node and by task, contradict each other; nil: nowhere.
+    /// Describes an inconsistency between the tables by node and by task, if any.
     var flaw: String? {
         guard fault == nil else { return nil }
-        var listed = nodes.mapValues(\.owned)
+        var listed = nodes.mapValues(\.claimedTasks)
         for promise in promises {
             listed[promise.node] = promise.tasks.union(listed[promise.node] ?? TaskSet())
         }

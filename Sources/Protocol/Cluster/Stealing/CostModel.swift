@@ -1,17 +1,15 @@
-// What a task will take. The plan predicts costs in units; how long a unit takes is learnt from finished
-// tasks, the latest ones counting most, because neighbours along the curve are alike (Stealing.md).
-
-/// Turns predicted cost into time and corrects itself with every measurement.
+/// Converts the plan's predicted task costs into seconds, using an exponential moving average of measured
+/// tasks. Recent tasks weigh most, because neighbours in the plan are similar (Stealing.md).
 public struct CostModel: Equatable, Sendable {
-    /// The share of what was learnt that each new task leaves in place.
-    static let memory = 0.9
+    /// The weight that earlier measurements keep with each new one.
+    static let decayFactor = 0.9
 
     private var seconds: Double
     private var cost: Double
     /// How many tasks were measured.
     public private(set) var measured = 0
 
-    /// Starts with a guess of seconds a unit, worth as much as one task.
+    /// Starts with a guess of the seconds per unit of cost.
     public init(secondsPerCost guess: Double = 1) {
         seconds = guess
         cost = 1
@@ -29,12 +27,12 @@ public struct CostModel: Equatable, Sendable {
     public mutating func learn(predicted: Double, took: Span) {
         guard predicted > 0, predicted.isFinite, took > .zero else { return }
         if measured == 0 { (seconds, cost) = (0, 0) }
-        seconds = seconds * Self.memory + took.seconds
-        cost = cost * Self.memory + predicted
+        seconds = seconds * Self.decayFactor + took.seconds
+        cost = cost * Self.decayFactor + predicted
         measured += 1
     }
 
-    /// What another node measured; used until there is a measurement of our own.
+    /// Uses another node's rate until there is a local measurement.
     public mutating func adopt(secondsPerCost rate: Double) {
         guard measured == 0, rate.isFinite, rate > 0 else { return }
         (seconds, cost) = (rate, 1)

@@ -1,16 +1,15 @@
-// What nodes tell each other about work. All of it may be lost, doubled, late or reordered: a heartbeat says
-// everything that a node owns, so the next one heals whatever the last one missed (Stealing.md, Claims).
+// This file defines the messages of work stealing, in which an idle node (thief) takes tasks from a busy one
+// (victim). They may be lost, duplicated, late or reordered: each heartbeat lists all of a node's claimed
+// tasks, so it repairs any earlier loss (Stealing.md, Claims).
 
-/// One task at work.
+/// A running task and its progress.
 public struct RunningTask: Hashable, Sendable {
-    /// Which.
     public let task: TaskID
-    /// Anything that grows while it gets on: rows, bytes. Only change matters.
+    /// Any counter that grows with progress, such as rows or bytes. Only change matters.
     public let progress: UInt32
-    /// It is a copy: a second one on purpose.
+    /// Whether this is a deliberate duplicate of a task that runs elsewhere.
     public let isCopy: Bool
 
-    /// `task`, this far.
     public init(task: TaskID, progress: UInt32, isCopy: Bool) {
         self.task = task
         self.progress = progress
@@ -18,16 +17,14 @@ public struct RunningTask: Hashable, Sendable {
     }
 }
 
-/// What a victim gave away since its last heartbeats: the thief has it, or it is lost with the grant.
+/// Tasks that a victim recently gave to a thief. The thief has them unless the message was lost.
 public struct Transfer: Hashable, Sendable {
-    /// The thief's number of the request.
+    /// The number of the thief's request.
     public let request: UInt64
-    /// The thief.
     public let thief: NodeID
-    /// What it was given.
+    /// The tasks that were given away.
     public let tasks: TaskSet
 
-    /// `tasks` went to `thief` in answer to `request`.
     public init(request: UInt64, thief: NodeID, tasks: TaskSet) {
         self.request = request
         self.thief = thief
@@ -35,59 +32,63 @@ public struct Transfer: Hashable, Sendable {
     }
 }
 
-/// What a node owns of a job; each second, and at once after a change of hands.
+/// A node's claimed tasks of a job. It is sent every second, and at once when tasks change hands.
 public struct Heartbeat: Hashable, Sendable {
     /// The sender's start id.
     public var start: UInt64
-    /// Grows with each heartbeat of the start; older ones are dropped.
+    /// Grows with each heartbeat of the process, so that older heartbeats can be dropped.
     public var sequence: UInt64
-    /// All that it owns and has not finished, or finished without the coordinator's confirmation.
-    public var owned: TaskSet
-    /// What of it runs.
+    /// The claimed tasks that are unfinished, or whose results the coordinator has not confirmed.
+    public var claimedTasks: TaskSet
+    /// The claimed tasks that are running.
     public var running: [RunningTask]
-    /// What it gave away within the last two seconds.
-    public var gave: [Transfer]
+    /// The tasks that the node gave away within the last two seconds.
+    public var recentTransfers: [Transfer]
     /// Results that the coordinator has not confirmed, at most `resultLimit`.
     public var unconfirmed: [TaskResult]
-    /// The number of its last change of held blobs.
+    /// The change counter of the node's stored blobs (`StoredBlobs.sequence`).
     public var holdSequence: UInt64
-    /// Measured seconds a unit of predicted cost; 0 before the first measurement.
+    /// Measured seconds per unit of predicted cost; 0 before the first measurement.
     public var secondsPerCost: Double
-    /// Its link is full: it gives nothing away.
+    /// Whether the node's link is saturated, so that it gives no tasks away.
     public var isSaturated: Bool
     /// Says why none of its tasks makes progress, and is empty otherwise.
     public var wait = JobReason.none
 
-    /// The most unconfirmed results in one heartbeat.
+    /// The maximum number of unconfirmed results in one heartbeat.
     public static let resultLimit = 500
-    /// The most transfers in one heartbeat.
+    /// The maximum number of transfers in one heartbeat.
     public static let transferLimit = 64
-    /// The most running tasks in one heartbeat.
+    /// The maximum number of running tasks in one heartbeat.
     public static let runningLimit = 1024
 
-    /// A heartbeat with these contents.
     public init(
-        start: UInt64, sequence: UInt64, owned: TaskSet, running: [RunningTask] = [], gave: [Transfer] = [],
+        start: UInt64, sequence: UInt64, claimedTasks: TaskSet, running: [RunningTask] = [],
+        recentTransfers: [Transfer] = [],
         unconfirmed: [TaskResult] = [], holdSequence: UInt64 = 0, secondsPerCost: Double = 0,
         isSaturated: Bool = false
     ) {
         self.start = start
         self.sequence = sequence
-        self.owned = owned
+        self.claimedTasks = claimedTasks
         self.running = running
-        self.gave = gave
+        self.recentTransfers = recentTransfers
         self.unconfirmed = unconfirmed
         self.holdSequence = holdSequence
         self.secondsPerCost = secondsPerCost
         self.isSaturated = isSaturated
     }
 
-    /// Nil, or why a peer's heartbeat about a plan of `count` tasks is refused (S11).
+    /// The reason, if any, why a peer's heartbeat about a plan of `count` tasks is refused (S11).
     public func flaw(count: Int) -> String? {
-        if owned.upper > count { return "owns task \(owned.upper - 1) of \(count)" }
+        if claimedTasks.upper > count { return "owns task \(claimedTasks.upper - 1) of \(count)" }
         if running.count > Self.runningLimit { return "runs \(running.count) tasks" }
-        if running.contains(where: { !owned.contains($0.task) }) { return "runs a task that it does not own" }
-        if gave.count > Self.transferLimit || gave.contains(where: { $0.tasks.upper > count }) {
+        if running.contains(where: { !claimedTasks.contains($0.task) }) {
+            return "runs a task that it does not own"
+        }
+        if recentTransfers.count > Self.transferLimit
+            || recentTransfers.contains(where: { $0.tasks.upper > count })
+        {
             return "gave away tasks that it cannot give away"
         }
         if unconfirmed.count > Self.resultLimit { return "\(unconfirmed.count) results in one heartbeat" }
@@ -106,10 +107,9 @@ public struct HeartbeatReply: Hashable, Sendable {
     public var over: TaskSet
     /// Listed tasks that another node keeps: drop those that have not started.
     public var elsewhere: TaskSet
-    /// The coordinator misses a report of the blobs that the node holds.
+    /// Whether the coordinator needs a full list of the node's blobs.
     public var wantsHoldings: Bool
 
-    /// An answer with these contents.
     public init(sequence: UInt64, over: TaskSet, elsewhere: TaskSet, wantsHoldings: Bool) {
         self.sequence = sequence
         self.over = over
@@ -122,22 +122,19 @@ public struct HeartbeatReply: Hashable, Sendable {
 public struct Grant: Hashable, Sendable {
     /// The plan that the tasks belong to.
     public var plan: Digest
-    /// The number of the thief's request; nil: an offer that nobody asked for.
+    /// The number of the thief's request, or nil for an unrequested offer.
     public var request: UInt64?
-    /// What.
     public var tasks: TaskSet
-    /// Copies of what others run: start them at once or not at all.
+    /// Whether the tasks duplicate ones that run elsewhere. Such copies start at once or not at all.
     public var areCopies: Bool
-    /// Those that have to run in a child process.
+    /// The tasks that have to run in a child process.
     public var isolated: TaskSet
-    /// The granter's seconds a unit of cost, for a node that has not measured any; 0: unknown.
+    /// The granter's seconds per unit of cost, for a node that has not measured any; 0: unknown.
     public var secondsPerCost: Double
 
-    /// A grant with these contents.
     public init(
         plan: Digest, request: UInt64?, tasks: TaskSet, areCopies: Bool = false,
-        isolated: TaskSet = TaskSet(),
-        secondsPerCost: Double = 0
+        isolated: TaskSet = TaskSet(), secondsPerCost: Double = 0
     ) {
         self.plan = plan
         self.request = request
@@ -148,24 +145,23 @@ public struct Grant: Hashable, Sendable {
     }
 }
 
-/// A thief's question, to the coordinator or to a victim.
+/// A thief's request for work, to the coordinator or to a victim.
 public struct AskForWork: Hashable, Sendable {
-    /// Unique within the thief's start.
+    /// The request's number, which is unique within the thief's process.
     public var request: UInt64
     /// The thief's start id.
     public var start: UInt64
-    /// How many tasks it could start now.
+    /// The number of tasks that the thief could start now.
     public var idleSlots: Int
-    /// Bytes that one task may need there.
+    /// The maximum memory for one task on the thief, in bytes.
     public var memory: Int
-    /// Its measured seconds a unit of predicted cost; 0 before the first measurement.
+    /// The thief's measured seconds per unit of cost, or 0 before the first measurement.
     public var secondsPerCost: Double
-    /// It holds the job's inputs, so that nothing is to be transferred but results.
+    /// Whether the thief has the job's inputs, so that only results need a transfer.
     public var holdsInputs: Bool
-    /// What a transfer to it gets beside others, bytes a second; 0: not measured.
+    /// The measured bandwidth of one transfer to the thief, or 0 if unknown.
     public var bytesPerSecond: Double
 
-    /// A question with these contents.
     public init(
         request: UInt64, start: UInt64, idleSlots: Int, memory: Int = .max, secondsPerCost: Double = 0,
         holdsInputs: Bool = false, bytesPerSecond: Double = 0

@@ -1,11 +1,10 @@
-// Each node gets contiguous ranges, sized so that all finish together under `WorkCost`. No range is both
-// shorter than four tasks and cheap. Stealing corrects the errors (Stealing.md, The first tasks).
-
-/// The ranges that a coordinator offers when a run starts.
+/// Computes the initial assignment of tasks when a run starts. Each node gets contiguous ranges, sized so
+/// that all finish together under `WorkCost`, and work stealing corrects the errors. No range is both shorter
+/// than four tasks and cheap (Stealing.md, The first tasks).
 public enum Offers {
-    static let tasksARange = 4
-    /// Predicted seconds that are worth a range of fewer tasks, as those of long series are.
-    static let costOfARange = 0.2
+    static let minTasksPerRange = 4
+    /// The predicted seconds that justify a range of fewer tasks, as with long time series.
+    static let minCostPerRange = 0.2
     /// Work with remote inputs is assigned in about this many pieces for each node, up to `maxPieces`.
     private static let piecesPerNode = 16
     private static let maxPieces = 1024
@@ -14,12 +13,9 @@ public enum Offers {
 
     /// A range for a node.
     public struct Offer: Equatable, Sendable {
-        /// Who should take it.
         public let node: NodeID
-        /// What.
         public let tasks: TaskSet
 
-        /// `tasks` for `node`.
         public init(node: NodeID, tasks: TaskSet) {
             self.node = node
             self.tasks = tasks
@@ -31,8 +27,8 @@ public enum Offers {
     public static func split(
         _ open: TaskSet, of plan: JobPlan, among nodes: [NodeID], slots: (NodeID) -> Int = { _ in 1 }
     ) -> [Offer] {
-        let costly = Int(min(Double(open.count), plan.cost(open) / costOfARange))
-        let count = min(nodes.count, max(1, open.count / tasksARange, costly))
+        let costly = Int(min(Double(open.count), plan.cost(open) / minCostPerRange))
+        let count = min(nodes.count, max(1, open.count / minTasksPerRange, costly))
         guard count > 0, !open.isEmpty else { return [] }
         let nodes = nodes.filter(plan.isLocal) + nodes.filter { !plan.isLocal(to: $0) }
         let chosen = Array(nodes.prefix(count))
@@ -80,12 +76,12 @@ public enum Offers {
             for (group, pieces) in groups.enumerated() where round < pieces.count {
                 let choices = nodes.map { node in
                     let cost = WorkCost(of: pieces[round], on: node, in: plan)
-                    let own = end(of: node, after: cost.working)
-                    let last = cost.sent.reduce(own) { last, from in
+                    let workerEnd = end(of: node, after: cost.working)
+                    let last = cost.sent.reduce(workerEnd) { last, from in
                         let transfer = link.time(for: sent[from.key, default: 0] + from.value).seconds
                         return max(last, transfer, end(of: from.key, after: cost.serving(by: from.key)))
                     }
-                    return (node: node, cost: cost, ends: (last, own))
+                    return (node: node, cost: cost, ends: (last, workerEnd))
                 }
                 guard let best = choices.min(by: { $0.ends < $1.ends }) else { continue }
                 counts[group][best.node, default: 0] += 1

@@ -13,23 +13,23 @@ struct SlotTime: Sendable {
     private var uses: [String: Use] = [:]
     private var updated = Instant.zero
 
-    /// Only the differences between users mean anything.
+    /// The slot seconds charged to a user. Only the differences between users are meaningful.
     subscript(owner: String) -> Double { seconds[owner] ?? 0 }
 
     /// Charges the time since the last call, and notes what users do from now on.
     mutating func update(_ current: [String: Use], now: Instant) {
         let (elapsed, competing) = ((now - updated).seconds, uses.filter(\.value.competes))
-        // A user without work keeps pace with the least served one, and so saves up no claim to later time.
-        let pace = competing.values.map(\.running.count).min() ?? 0
+        // A user without work is charged like the least served one, and so cannot save up credit.
+        let fewestSlots = competing.values.map(\.running.count).min() ?? 0
         for (owner, use) in uses {
-            seconds[owner, default: 0] += elapsed * Double(use.competes ? use.running.count : pace)
+            seconds[owner, default: 0] += elapsed * Double(use.competes ? use.running.count : fewestSlots)
         }
         // A new user starts level with the others as they stood before their running tasks.
-        let level =
+        let startingSeconds =
             competing.map { owner, use in
                 self[owner] - use.running.reduce(Span.zero) { $0 + (now - $1) }.seconds
             }.min() ?? seconds.values.min() ?? 0
-        seconds = current.reduce(into: [:]) { $0[$1.key] = seconds[$1.key] ?? level }
+        seconds = current.reduce(into: [:]) { $0[$1.key] = seconds[$1.key] ?? startingSeconds }
         (uses, updated) = (current, now)
     }
 }

@@ -1,9 +1,9 @@
-// Where a set of tasks is cut in two: by predicted cost, along the curve, and where inputs have to move by
-// how much is computed for their bytes (Stealing.md, What a victim gives).
+// This extension splits sets of tasks for work stealing, by predicted cost in plan order. If inputs have to
+// be transferred, it also considers the cost per input byte (Stealing.md, What a victim gives).
 
 extension JobPlan {
-    /// The tail of `set` whose predicted cost comes nearest to `goal`. At least one task when `set` has any;
-    /// contiguous along the curve apart from what is done already.
+    /// Returns the suffix of `set` whose predicted cost is nearest to `goal`, with at least one task if `set`
+    /// has any.
     public func tail(of set: TaskSet, cost goal: Double) -> TaskSet {
         var tail = TaskSet()
         var taken = 0.0
@@ -14,7 +14,7 @@ extension JobPlan {
                 taken += whole
                 continue
             }
-            // Within this range: the cut nearest to the goal.
+            // A binary search finds the cut in this range that is nearest to the goal.
             var (low, high) = (range.lower, range.upper)
             while low < high {
                 let middle = (low + high) / 2
@@ -33,7 +33,8 @@ extension JobPlan {
         return tail
     }
 
-    /// The head of `set` whose predicted cost comes nearest to `cost`; at least one task when `set` has any.
+    /// Returns the prefix of `set` whose predicted cost is nearest to `goal`, with at least one task if `set`
+    /// has any.
     public func head(of set: TaskSet, cost goal: Double) -> TaskSet {
         let all = cost(set)
         guard all > goal else { return set }
@@ -42,23 +43,26 @@ extension JobPlan {
         return head.isEmpty ? TaskSet(set.first.map { [$0] } ?? []) : head
     }
 
-    /// Those of `set` with the most computing for each byte of their inputs, for about `goal`: a thief that
-    /// has to fetch them fetches the least. The tail of those that are alike.
+    /// Returns tasks worth about `goal` with the highest cost per input byte, so that a thief fetches the
+    /// least. Among similar tasks it takes the last.
     func heaviest(of set: TaskSet, cost goal: Double) -> TaskSet {
-        ranked(set, by: weights.reversed(), cost: goal)
+        ranked(set, by: groupsByCostPerByte.reversed(), cost: goal)
     }
 
-    /// Likewise those with the least computing: whoever has the inputs spares the others most of the way.
-    func lightest(of set: TaskSet, cost goal: Double) -> TaskSet { ranked(set, by: weights, cost: goal) }
+    /// Returns the tasks with the lowest cost per input byte, which save the most traffic if run where the
+    /// inputs are.
+    func lightest(of set: TaskSet, cost goal: Double) -> TaskSet {
+        ranked(set, by: groupsByCostPerByte, cost: goal)
+    }
 
-    private func ranked(_ set: TaskSet, by weights: [TaskSet], cost goal: Double) -> TaskSet {
+    private func ranked(_ set: TaskSet, by groupsByCostPerByte: [TaskSet], cost goal: Double) -> TaskSet {
         var (ranked, left) = (TaskSet(), goal)
-        for alike in weights {
+        for alike in groupsByCostPerByte {
             let some = set.intersection(alike)
             guard !some.isEmpty else { continue }
             guard cost(some) < left else {
                 let tail = tail(of: some, cost: left)
-                // Nearer to the goal without it, when one of these tasks costs much more than what is left.
+                // Omitting a tail that costs over twice the remainder ends nearer to the goal.
                 return !ranked.isEmpty && cost(tail) > 2 * left ? ranked : ranked.union(tail)
             }
             ranked = ranked.union(some)

@@ -1,17 +1,13 @@
-// The blobs that this node holds of one plan. The digests are facts; the numbered changes let a coordinator
-// notice that it missed one and ask for the whole list (Jobs.md, Results).
-
-/// Blobs of one plan on this node's disk.
-public struct Holdings: Equatable, Sendable {
-    /// The plan.
+/// The result blobs of one plan that are on this node's disk. Changes are numbered, so that a coordinator can
+/// detect a missed one and ask for the whole list (Jobs.md, Results).
+public struct StoredBlobs: Equatable, Sendable {
     public let plan: Digest
-    /// Which tasks' blobs are here.
+    /// The tasks whose blobs are stored here.
     public private(set) var held = TaskSet()
-    /// Counts the changes within this start of the node.
+    /// Counts the changes since this process started.
     public private(set) var sequence: UInt64 = 0
     private var digests: [TaskID: Digest] = [:]
 
-    /// None yet.
     public init(plan: Digest) { self.plan = plan }
 
     /// The digest of a held blob.
@@ -31,7 +27,7 @@ public struct Holdings: Equatable, Sendable {
         sequence += 1
     }
 
-    /// The results of those of `tasks` that are here, at most `limit`.
+    /// Returns up to `limit` results of the tasks among `tasks` whose blobs are stored here.
     public func results(of tasks: TaskSet, limit: Int) -> [TaskResult] {
         held.intersection(tasks).tasks.prefix(limit).compactMap { task in
             digests[task].map { TaskResult(task: task, digest: $0) }
