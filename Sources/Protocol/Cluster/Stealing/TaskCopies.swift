@@ -1,163 +1,179 @@
-// Two of a task on purpose. A rescue copy replaces one that does not get on; it is never capped. A
-// speculative copy lets an idle node race a slow one at the end of a job; it is, because most of that work is
-// wasted (Stealing.md, Copies; S13).
-
-/// Decides which running task an idle node may copy, at the coordinator.
-public struct Copies: Equatable, Sendable {
-    /// The most speculative copies of one task.
+/// Decides at the coordinator which running task an idle node may duplicate. Rescue copies replace stuck
+/// tasks and are unlimited. Speculative copies race slow nodes at the end of a job, and have a budget because
+/// most of that work is wasted (Stealing.md, Copies; S13).
+public struct TaskCopies: Equatable, Sendable {
+    /// The maximum number of speculative copies of one task.
     public static let maxPerTask = 2
-    /// The share of a job's CPU time that speculation may take.
-    public static let share = 0.05
+    /// The fraction of a job's CPU time that speculation may take.
+    public static let budgetFraction = 0.05
     static let stuckAtLeast = Span.seconds(3)
     static let stuckFactor = 3.0
-    /// A copy has to be this much faster than what is left of the first.
+    /// A copy must beat the original's remaining time by this factor.
     static let gainFactor = 1.5
 
     /// A speculative copy that was granted and is not known to have ended.
-    private struct Racer: Equatable, Sendable {
+    private struct SpeculativeCopy: Equatable, Sendable {
         let node: NodeID
         let granted: Instant
         let predicted: Double
-        /// The one copy that is always allowed.
+        /// Whether this is the run's first copy, which is exempt from the budget.
         let isFree: Bool
-        /// Its node has listed it.
+        /// Whether a heartbeat has listed the copy.
         var wasListed = false
-        /// Since when its node claims nothing. It may be gone, or only not heard: then it goes on.
+        /// When the node's claims expired. The copy may still be running there.
         var silentSince: Instant?
-        /// It was told to stop.
+        /// Whether the node was told to stop the copy.
         var isStopped = false
 
-        /// As far as is known it runs, and is to go on.
+        /// Whether the copy is believed to be running and may continue.
         var isActive: Bool { silentSince == nil && !isStopped }
 
-        /// Seconds of CPU that it is known to have taken.
-        func taken(_ now: Instant) -> Double { Copies.whole(((silentSince ?? now) - granted).seconds) }
+        /// Returns the CPU seconds that the copy is known to have used.
+        func usedSeconds(_ now: Instant) -> Double {
+            TaskCopies.rounded(((silentSince ?? now) - granted).seconds)
+        }
 
-        /// The same, and while it goes on at least what was predicted, for nobody knows how much is left.
-        func seconds(_ now: Instant) -> Double { isActive ? max(predicted, taken(now)) : taken(now) }
+        /// Returns the CPU seconds to charge, which are at least the prediction while the copy runs.
+        func seconds(_ now: Instant) -> Double {
+            isActive ? max(predicted, usedSeconds(now)) : usedSeconds(now)
+        }
     }
 
-    private var racing: [TaskID: [Racer]] = [:]
-    private var count = 0
-    /// Seconds that speculative copies took which have ended, as they were measured.
-    private var ended = 0.0
+    private var copiesByTask: [TaskID: [SpeculativeCopy]] = [:]
+    private var grantedCount = 0
+    /// The measured CPU seconds of the speculative copies that have ended.
+    private var endedSeconds = 0.0
     /// Tasks that ever had a rescue copy, and those that ever had a speculative one.
     public private(set) var rescued = TaskSet()
     public private(set) var raced = TaskSet()
     /// Seconds of CPU that the job took so far, copies included.
     public private(set) var jobSeconds = 0.0
-    /// The protocol fault that is switched on: for tests only.
+    /// The injected protocol bug, for tests only.
     var fault: DeliberateFault?
 
     init(fault: DeliberateFault? = nil) { self.fault = fault }
 
-    /// Where speculative copies of a task are at work or on their way.
-    public func racers(of task: TaskID) -> [NodeID] {
-        racing[task, default: []].filter(\.isActive).map(\.node)
+    /// Returns the nodes that run, or were granted, a speculative copy of a task.
+    public func speculatingNodes(of task: TaskID) -> [NodeID] {
+        copiesByTask[task, default: []].filter(\.isActive).map(\.node)
     }
 
-    /// Whether that copy at `node` is the one that is always allowed.
+    /// Returns whether the copy on `node` is the run's first, which is exempt from the budget.
     public func isFree(_ task: TaskID, at node: NodeID) -> Bool {
-        racing[task, default: []].contains { $0.node == node && $0.isFree }
+        copiesByTask[task, default: []].contains { $0.node == node && $0.isFree }
     }
 
     /// Seconds charged to speculation.
     public func spent(now: Instant) -> Double {
-        // In any order: `whole` seconds add up exactly.
-        racing.values.joined().reduce(ended) { $0 + $1.seconds(now) }
+        // The order does not matter, since the rounded seconds add up exactly.
+        copiesByTask.values.joined().reduce(endedSeconds) { $0 + $1.seconds(now) }
     }
 
-    /// A task took this long somewhere.
+    /// Adds a task's duration to the job's CPU time.
     mutating func measured(_ took: Span) { jobSeconds += max(0, took.seconds) }
 
-    /// `node` finished a task; if that was a speculative copy, it took so long.
+    /// Records that `node` finished a task, and charges the duration if it was a speculative copy.
     mutating func finished(_ task: TaskID, on node: NodeID, took: Span) {
-        guard let at = racing[task]?.firstIndex(where: { $0.node == node }) else { return }
-        ended += Self.whole(max(0, took.seconds))
+        guard let at = copiesByTask[task]?.firstIndex(where: { $0.node == node }) else { return }
+        endedSeconds += Self.rounded(max(0, took.seconds))
         remove(task, at)
     }
 
-    /// A copy failed at `node`, or its task is granted to it anew, after its process died, say: what was
-    /// there is over.
+    /// Ends the copies on `node` after they failed or their tasks were granted again, as after a crash.
     mutating func ended(_ tasks: TaskSet, on node: NodeID, now: Instant) {
-        for task in racing.keys.sorted() where tasks.contains(task) {
-            guard let at = racing[task]?.firstIndex(where: { $0.node == node }) else { continue }
-            ended += racing[task]?[at].taken(now) ?? 0
+        for task in copiesByTask.keys.sorted() where tasks.contains(task) {
+            guard let at = copiesByTask[task]?.firstIndex(where: { $0.node == node }) else { continue }
+            endedSeconds += copiesByTask[task]?[at].usedSeconds(now) ?? 0
             remove(task, at)
         }
     }
 
-    /// A heartbeat shows which copies run at `node`. Returns those that have to stop: speculation has used up
-    /// its share, or a copy that was not heard for a while is one too many, and another node does the task.
-    mutating func heard(_ beat: Heartbeat, from node: NodeID, _ claims: Claims, now: Instant) -> TaskSet {
-        guard !racing.isEmpty else { return TaskSet() }
+    /// Updates the copies on `node` from its heartbeat, and returns those to stop. A copy stops if another
+    /// node runs the task, and either the budget is used up or a silent copy has returned and exceeds the
+    /// limit.
+    mutating func handleHeartbeat(_ beat: Heartbeat, from node: NodeID, _ claims: Claims, now: Instant)
+        -> TaskSet
+    {
+        guard !copiesByTask.isEmpty else { return TaskSet() }
         let listed = Set(beat.running.map(\.task))
         for task in listed {
-            guard let at = racing[task]?.firstIndex(where: { $0.node == node }) else { continue }
-            racing[task]?[at].wasListed = true
-            racing[task]?[at].silentSince = nil
+            guard let at = copiesByTask[task]?.firstIndex(where: { $0.node == node }) else { continue }
+            copiesByTask[task]?[at].wasListed = true
+            copiesByTask[task]?[at].silentSince = nil
         }
-        let isOverspent = spent(now: now) > Self.share * jobSeconds && !fault.is.speculationUncapped
+        let isOverspent =
+            spent(now: now) > Self.budgetFraction * jobSeconds && !fault.isInjected.speculationUncapped
         var stopped = TaskSet()
-        for task in racing.keys.sorted() {
-            guard let at = racing[task]?.firstIndex(where: { $0.node == node }), let racer = racing[task]?[at]
+        for task in copiesByTask.keys.sorted() {
+            guard let at = copiesByTask[task]?.firstIndex(where: { $0.node == node }),
+                let entry = copiesByTask[task]?[at]
             else { continue }
             if listed.contains(task) {
-                let isCrowd = racers(of: task).count > Self.maxPerTask && !fault.is.tooManyCopies
-                let mayGo = isOverspent && !racer.isFree || isCrowd || racer.isStopped
-                let isStopped = mayGo && isDoneElsewhere(task, node, claims)
-                racing[task]?[at].isStopped = isStopped
+                let hasTooManyCopies =
+                    speculatingNodes(of: task).count > Self.maxPerTask && !fault.isInjected.tooManyCopies
+                let shouldStop = isOverspent && !entry.isFree || hasTooManyCopies || entry.isStopped
+                let isStopped = shouldStop && continuesElsewhere(task, node, claims)
+                copiesByTask[task]?[at].isStopped = isStopped
                 if isStopped { stopped.insert(task) }
-            } else if !beat.owned.contains(task), racer.wasListed || now - racer.granted > Claims.lifetime {
-                if racer.wasListed { ended += racer.taken(now) }
+            } else if !beat.claimedTasks.contains(task),
+                entry.wasListed || now - entry.granted > Claims.lifetime
+            {
+                if entry.wasListed { endedSeconds += entry.usedSeconds(now) }
                 remove(task, at)
             }
         }
         return stopped
     }
 
-    /// Another node claims the task and was not told to stop: of several copies one goes on.
-    private func isDoneElsewhere(_ task: TaskID, _ node: NodeID, _ claims: Claims) -> Bool {
-        let stopped = racing[task, default: []].filter(\.isStopped).map(\.node)
+    /// Returns whether another node claims the task and was not told to stop, so that one copy always
+    /// continues.
+    private func continuesElsewhere(_ task: TaskID, _ node: NodeID, _ claims: Claims) -> Bool {
+        let stopped = copiesByTask[task, default: []].filter(\.isStopped).map(\.node)
         return claims.claimants(of: task).contains { $0 != node && !stopped.contains($0) }
     }
 
-    /// Nodes that claim nothing any more take no more time as far as anybody knows; if they are heard again
-    /// before the task is done, their copies are still copies.
+    /// Stops charging for the copies of silent nodes. They count again if the node returns before the task is
+    /// done.
     mutating func advance(_ claims: Claims, now: Instant) {
-        for task in racing.keys.sorted() {
-            for (at, racer) in (racing[task] ?? []).enumerated().reversed()
-            where claims.nodes[racer.node] == nil && now - racer.granted > Claims.lifetime {
+        for task in copiesByTask.keys.sorted() {
+            for (at, entry) in (copiesByTask[task] ?? []).enumerated().reversed()
+            where claims.nodes[entry.node] == nil && now - entry.granted > Claims.lifetime {
                 if claims.open.contains(task) {
-                    racing[task]?[at].silentSince = racer.silentSince ?? now
+                    copiesByTask[task]?[at].silentSince = entry.silentSince ?? now
                 } else {
-                    ended += racer.taken(now)
+                    endedSeconds += entry.usedSeconds(now)
                     remove(task, at)
                 }
             }
         }
     }
 
-    /// Seconds, rounded to parts of 2^-20, whose sums below centuries are exact, so that no order of adding
-    /// matters.
-    private static func whole(_ seconds: Double) -> Double { (seconds * 0x1p20).rounded() / 0x1p20 }
+    /// Rounds seconds to multiples of 2^-20. Their sums are exact for centuries, so the order of adding does
+    /// not matter.
+    private static func rounded(_ seconds: Double) -> Double { (seconds * 0x1p20).rounded() / 0x1p20 }
 
     private mutating func remove(_ task: TaskID, _ at: Int) {
-        racing[task]?.remove(at: at)
-        if racing[task]?.isEmpty == true { racing[task] = nil }
+        copiesByTask[task]?.remove(at: at)
+        if copiesByTask[task]?.isEmpty == true { copiesByTask[task] = nil }
     }
 
-    /// The lowest task of which no claimant gets on, and that `thief` may run.
+    /// Returns the first task that is stuck on all its claimants and that `thief` may run.
     func rescue(
         for thief: NodeID, _ claims: Claims, _ plan: JobPlan, _ model: CostModel, allowed: TaskSet,
         now: Instant
     ) -> TaskID? {
         var stuck: [TaskID: Int] = [:]
-        for (_, node) in claims.nodes.sorted(by: { $0.key < $1.key }) {
+        for (id, node) in claims.nodes.sorted(by: { $0.key < $1.key }) {
             let rate = node.secondsPerCost > 0 ? node.secondsPerCost : model.secondsPerCost
             for (task, work) in node.running {
                 let predicted = Span.seconds(min(plan.cost(task) * rate, 1e6))
-                if now - work.changed >= max(Self.stuckAtLeast, predicted * Self.stuckFactor) {
+                let limit = max(Self.stuckAtLeast, predicted * Self.stuckFactor)
+                guard now - work.changed >= limit else { continue }
+                // The task may be waiting for a link that all nodes share, which a copy would load further.
+                let sharesLink = [id, thief].allSatisfy {
+                    WorkCost(of: TaskSet([task]), on: $0, in: plan).burdensProviders
+                }
+                if !sharesLink || now - work.changed >= limit * Double(claims.nodes.count) {
                     stuck[task, default: 0] += 1
                 }
             }
@@ -192,27 +208,27 @@ public struct Copies: Equatable, Sendable {
         return nil
     }
 
-    /// The running task that `thief` would bring forward the most, within the budget.
+    /// Returns the running task that a copy on `thief` would speed up the most, within the budget.
     func speculation(
         for thief: NodeID, secondsPerCost: Double, _ claims: Claims, _ plan: JobPlan, _ model: CostModel,
         allowed: TaskSet, view: PeerView, now: Instant
     ) -> TaskID? {
         var best: (task: TaskID, gain: Double)?
-        let mine = secondsPerCost > 0 ? secondsPerCost : model.secondsPerCost
+        let thiefRate = secondsPerCost > 0 ? secondsPerCost : model.secondsPerCost
         for (id, node) in claims.nodes.sorted(by: { $0.key < $1.key }) where id != thief {
             let rate = node.secondsPerCost > 0 ? node.secondsPerCost : model.secondsPerCost
             for (task, work) in node.running.sorted(by: { $0.key < $1.key }) {
                 let elapsed = (now - work.since).seconds
                 let left = max(plan.cost(task) * rate - elapsed, elapsed * 0.5)
-                let copy = plan.cost(task) * mine
+                let copy = plan.cost(task) * thiefRate
                 guard left > copy * Self.gainFactor, isAffordable(copy, now) else { continue }
                 guard claims.open.contains(task), allowed.contains(task) else { continue }
                 let claimants = claims.claimants(of: task)
-                let racers = racers(of: task).filter(view.isAlive)
-                guard !claimants.contains(thief), !racers.contains(thief) else { continue }
+                let copyNodes = speculatingNodes(of: task).filter(view.isAlive)
+                guard !claimants.contains(thief), !copyNodes.contains(thief) else { continue }
                 guard
-                    claimants.count <= Self.maxPerTask && racers.count < Self.maxPerTask
-                        || fault.is.tooManyCopies
+                    claimants.count <= Self.maxPerTask && copyNodes.count < Self.maxPerTask
+                        || fault.isInjected.tooManyCopies
                 else { continue }
                 if left - copy > best?.gain ?? 0 { best = (task, left - copy) }
             }
@@ -225,15 +241,16 @@ public struct Copies: Equatable, Sendable {
 
     /// A speculative copy was granted.
     mutating func speculated(_ task: TaskID, on node: NodeID, predicted: Double, now: Instant) {
-        let racer = Racer(node: node, granted: now, predicted: Self.whole(predicted), isFree: count == 0)
-        racing[task, default: []].append(racer)
+        let entry = SpeculativeCopy(
+            node: node, granted: now, predicted: Self.rounded(predicted), isFree: grantedCount == 0)
+        copiesByTask[task, default: []].append(entry)
         raced.insert(task)
-        count += 1
+        grantedCount += 1
     }
 
-    /// One is always allowed; more only within the share.
+    /// The first copy is always allowed, and further ones only within the budget.
     private func isAffordable(_ seconds: Double, _ now: Instant) -> Bool {
-        if fault.is.speculationUncapped || fault.is.tooManyCopies { return true }
-        return count == 0 || spent(now: now) + seconds <= Self.share * jobSeconds
+        if fault.isInjected.speculationUncapped || fault.isInjected.tooManyCopies { return true }
+        return grantedCount == 0 || spent(now: now) + seconds <= Self.budgetFraction * jobSeconds
     }
 }

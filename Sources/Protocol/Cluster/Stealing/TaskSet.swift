@@ -1,5 +1,5 @@
-// Sets of tasks as ranges of the plan's order. Work moves in contiguous pieces, so a thousand tasks are
-// usually one range, in memory and on the wire alike.
+// `TaskSet` stores a set of tasks as ranges of their indices in the plan. Work moves in contiguous pieces, so
+// a thousand tasks are usually one range, in memory and on the wire.
 
 /// Contiguous tasks, half open: `lower` is in, `upper` is not.
 public struct TaskRange: Hashable, Sendable, CustomStringConvertible {
@@ -27,13 +27,12 @@ public struct TaskSet: Hashable, Sendable, CustomStringConvertible {
     /// Sorted, disjoint, not touching each other.
     public private(set) var ranges: [TaskRange] = []
 
-    /// No tasks.
     public init() {}
 
     /// One range; empty when the range is.
     public init(_ lower: Int, _ upper: Int) { ranges = lower < upper ? [TaskRange(lower, upper)] : [] }
 
-    /// These tasks, in any order.
+    /// Creates a set from tasks in any order.
     public init(_ tasks: some Sequence<TaskID>) {
         for task in tasks.sorted() { append(TaskRange(task.index, task.index + 1)) }
     }
@@ -123,7 +122,7 @@ public struct TaskSet: Hashable, Sendable, CustomStringConvertible {
         for range in other.ranges { remove(range) }
     }
 
-    /// Adds the tasks of `other`, likewise.
+    /// Adds the tasks of `other`, in place if that set is much smaller.
     public mutating func formUnion(_ other: TaskSet) {
         guard other.ranges.count * 8 < ranges.count else {
             self = union(other)
@@ -216,8 +215,8 @@ extension TaskSet {
         return bytes
     }
 
-    /// Reads the compact form; nil when it is malformed or reaches past `count`. Allocates no more than the
-    /// bytes earn.
+    /// Decodes the compact form, or returns nil if it is malformed or reaches past `count`. Allocation is
+    /// proportional to the input.
     public init?(decoding bytes: [UInt8], count: Int) {
         var at = 0
         func next() -> Int? {

@@ -1,19 +1,17 @@
-// An idle node looks for work. It asks the coordinator, which knows every queue and names the best victim;
-// then it asks the victim itself. Without a coordinator it asks a random worker: stealing never waits for a
-// take-over (Stealing.md, How an idle node finds work).
-
-/// Decides whom an idle node asks, and which grants still count.
+/// The idle node's side of work stealing. It asks the coordinator, which names the best busy node (victim),
+/// and then asks that victim. Without a coordinator it asks a random worker, so stealing never waits for a
+/// takeover (Stealing.md, How an idle node finds work).
 public struct Thief: Equatable, Sendable {
     static let answerTime = Span.seconds(1)
     static let voidAfter = Span.seconds(2)
-    /// After a first refusal by a victim; it doubles with each further one, up to `longRest`.
+    /// The pause after a victim's first refusal. It doubles with each further one, up to `longRest`.
     static let shortRest = Span.milliseconds(5)
     static let longRest = Span.milliseconds(500)
-    /// So many jobs share one long rest, at most.
+    /// The long pause is divided among the jobs that are polled in turn, up to this many.
     static let maxRound = 25
     static let openLimit = 16
 
-    /// What the node has to do.
+    /// An action for the node to perform.
     public enum Action: Equatable, Sendable {
         /// Ask this node for work of this job: the coordinator, or a worker as a victim.
         case ask(JobID, NodeID, request: UInt64, asVictim: Bool)
@@ -21,15 +19,13 @@ public struct Thief: Equatable, Sendable {
 
     /// A job that may have work for us.
     public struct Target: Equatable, Sendable {
-        /// Which.
         public let job: JobID
-        /// Its coordinator, if it may answer.
+        /// The job's coordinator, unless it is dead.
         public let coordinator: NodeID?
-        /// Others that can work on it, sorted.
+        /// The other nodes that can work on the job, sorted.
         public let workers: [NodeID]
         let owner: String
 
-        /// A job, its coordinator and its workers.
         public init(job: JobID, coordinator: NodeID?, workers: [NodeID], owner: String = "") {
             (self.job, self.owner) = (job, owner)
             self.coordinator = coordinator
@@ -40,43 +36,41 @@ public struct Thief: Equatable, Sendable {
     enum State: Equatable, Sendable {
         /// Every slot is busy, or nothing is known to be worth asking.
         case working
-        /// A question is out.
+        /// A request is pending.
         case asking(JobID, NodeID, request: UInt64, until: Instant)
-        /// Nothing to be had; again later.
+        /// No work was available, so the node pauses.
         case resting(until: Instant)
     }
 
-    private struct Question: Equatable, Sendable {
+    private struct OpenRequest: Equatable, Sendable {
         let at: Instant
         let asVictim: Bool
     }
 
     private(set) var state = State.working
     private var requests: UInt64 = 0
-    /// Questions whose grant would still count, and when they were asked.
-    private var open: [UInt64: Question] = [:]
+    /// The requests for work whose grants would still be accepted, with their times.
+    private var openRequests: [UInt64: OpenRequest] = [:]
     private var refusals = 0
-    /// The jobs that take turns.
+    /// The number of jobs that are polled in turn.
     private var round = 1
-    /// For each owner, the job that was asked for last, and the number of that question.
+    /// For each owner, the job that was last asked for work, and the number of that request.
     private var lastJobs: [String: JobID] = [:]
     private var turns: [String: UInt64] = [:]
-    /// The coordinator that did not answer the last question.
+    /// The coordinator that did not answer the last request.
     private(set) var silent: NodeID?
-    /// The protocol fault that is switched on: for tests only.
+    /// The injected protocol bug, for tests only.
     var fault: DeliberateFault?
-    /// What it got so far.
     private(set) var tally = WorkTally()
-    /// Since when the node has been without work beside a job, questions and rests included.
-    private(set) var dryFrom: Instant?
+    /// Since when the node has been idle while a job was running.
+    private(set) var idleSince: Instant?
 
-    /// A node that has nothing to do yet.
     public init() {}
 
-    /// Questions whose grant would still count.
-    var openCount: Int { open.count }
+    /// The number of requests for work whose grants would still be accepted.
+    var openCount: Int { openRequests.count }
 
-    /// When `advance` has something to do.
+    /// The time at which `advance` must next be called.
     public var nextDeadline: Instant? {
         switch state {
         case .working: nil
@@ -84,13 +78,13 @@ public struct Thief: Equatable, Sendable {
         }
     }
 
-    /// A slot is free and nothing is queued: asks, unless a question is out or the last answer was a moment
-    /// ago.
-    mutating func ranDry(
+    /// Asks for work when a slot is free and nothing is queued, unless a request is pending or the node is
+    /// pausing after a refusal.
+    mutating func becameIdle(
         _ targets: [Target], now: Instant, using generator: inout some RandomNumberGenerator
     ) -> [Action] {
-        guard !fault.is.idleNeverAsks else { return [] }
-        dryFrom = targets.isEmpty ? nil : dryFrom ?? now
+        guard !fault.isInjected.idleNeverAsks else { return [] }
+        idleSince = targets.isEmpty ? nil : idleSince ?? now
         switch state {
         case .asking(_, let node, _, let until):
             guard until <= now else { return [] }
@@ -100,11 +94,11 @@ public struct Thief: Equatable, Sendable {
         case .working: break
         }
         round = max(1, min(targets.count, Self.maxRound))
-        // Owners and their jobs take turns. A random worker answers for a coordinator that is gone or silent.
-        let places = targets.map { target in
+        // Owners and their jobs take turns. If a coordinator is gone or silent, a random worker is asked.
+        let priorities = targets.map { target in
             (turns[target.owner] ?? 0, lastJobs[target.owner].map { target.job > $0 } == false ? 1 : 0)
         }
-        for (target, _) in zip(targets, places).sorted(by: { $0.1 < $1.1 }) {
+        for (target, _) in zip(targets, priorities).sorted(by: { $0.1 < $1.1 }) {
             (lastJobs[target.owner], turns[target.owner]) = (target.job, requests + 1)
             if let coordinator = target.coordinator, coordinator != silent {
                 return ask(target.job, coordinator, asVictim: false, now)
@@ -119,35 +113,35 @@ public struct Thief: Equatable, Sendable {
     }
 
     /// Every slot is busy again.
-    mutating func isBusy() {
+    mutating func becameBusy() {
         state = .working
         refusals = 0
-        dryFrom = nil
+        idleSince = nil
     }
 
     /// The coordinator names the best victim.
     mutating func pointed(at victim: NodeID, request: UInt64, now: Instant) -> [Action] {
         guard case .asking(let job, _, request, _) = state else { return [] }
-        open[request] = nil
+        openRequests[request] = nil
         return ask(job, victim, asVictim: true, now)
     }
 
-    /// A grant came. True: it answers a question of the last two seconds, and is the first that does.
+    /// Handles a grant, and returns whether it is the first answer to a request of the last two seconds.
     mutating func granted(_ request: UInt64, now: Instant) -> Bool {
-        guard let question = open.removeValue(forKey: request),
-            now - question.at <= Self.voidAfter || fault.is.lateGrantAccepted
+        guard let openRequest = openRequests.removeValue(forKey: request),
+            now - openRequest.at <= Self.voidAfter || fault.isInjected.lateGrantAccepted
         else { return false }
         silent = nil
-        tally.granted(after: now - (dryFrom ?? question.at), byVictim: question.asVictim)
-        dryFrom = nil
+        tally.granted(after: now - (idleSince ?? openRequest.at), byVictim: openRequest.asVictim)
+        idleSince = nil
         refusals = 0
         if case .asking(_, _, request, _) = state { state = .working }
         return true
     }
 
-    /// Nothing there. A victim that has just run dry is asked about again soon, a coordinator later.
+    /// Handles a refusal. The pause is short after a victim's, and long after a coordinator's.
     mutating func refused(_ request: UInt64, byVictim: Bool, now: Instant) {
-        open[request] = nil
+        openRequests[request] = nil
         guard case .asking(_, _, request, _) = state else { return }
         silent = nil
         // The next job may have work, so a whole round of jobs gets one long rest.
@@ -159,14 +153,18 @@ public struct Thief: Equatable, Sendable {
 
     private mutating func ask(_ job: JobID, _ node: NodeID, asVictim: Bool, _ now: Instant) -> [Action] {
         requests += 1
-        if !fault.is.lateGrantAccepted { open = open.filter { now - $0.value.at <= Self.voidAfter } }
-        if open.count >= Self.openLimit, let oldest = open.keys.min() { open[oldest] = nil }
-        open[requests] = Question(at: now, asVictim: asVictim)
+        if !fault.isInjected.lateGrantAccepted {
+            openRequests = openRequests.filter { now - $0.value.at <= Self.voidAfter }
+        }
+        if openRequests.count >= Self.openLimit, let oldest = openRequests.keys.min() {
+            openRequests[oldest] = nil
+        }
+        openRequests[requests] = OpenRequest(at: now, asVictim: asVictim)
         state = .asking(job, node, request: requests, until: now + Self.answerTime)
         return [.ask(job, node, request: requests, asVictim: asVictim)]
     }
 
-    /// Our own stall extends every deadline.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
         switch state {
         case .working: break

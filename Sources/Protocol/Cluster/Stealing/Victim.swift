@@ -1,22 +1,20 @@
-// What a busy node gives to an idle one: half of what is left, from the tail, so that both keep contiguous
-// ranges, or, where one of the two has the inputs, what computes longest for the bytes that move; but only if
-// that saves more time than moving them costs, twice over (Stealing.md, What a victim gives).
+// In work stealing, a busy node (victim) gives an idle one (thief) the last half of its queue, so that both
+// keep contiguous ranges. If only one has the inputs, tasks are chosen to minimise transfers. A steal must
+// save twice the time that it costs (Stealing.md, What a victim gives).
 
-/// The link to a thief as it was measured, shared with whatever else uses it.
+/// The measured latency and bandwidth of a link under its current load.
 public struct LinkMeasure: Equatable, Sendable {
-    /// There and back.
     public var roundTrip: Span
-    /// Bytes a second that a transfer gets beside the others; 0: not measured yet, and taken as no hindrance.
+    /// The bandwidth of one transfer. Zero means unmeasured, and is treated as unlimited.
     public var bytesPerSecond: Double
 
-    /// A link of this speed.
     public init(roundTrip: Span, bytesPerSecond: Double) {
         self.roundTrip = roundTrip
         self.bytesPerSecond = bytesPerSecond
     }
 
-    /// What the link may give so long after it was measured: what shared it ends after a while, so silence
-    /// makes it faster, and a node that was refused once for its slow link tries again.
+    /// Returns an estimate that grows with the measurement's age. Congestion passes, so a node that was
+    /// refused for its slow link should get another chance.
     func aged(_ age: Span) -> LinkMeasure {
         let doublings = min(30, max(0, (age - Self.freshFor).seconds / Self.doublesEvery.seconds))
         return LinkMeasure(
@@ -25,10 +23,10 @@ public struct LinkMeasure: Equatable, Sendable {
 
     private static let freshFor = Span.milliseconds(500)
     private static let doublesEvery = Span.milliseconds(250)
-    /// No link gives more, in bytes a second.
+    /// The upper limit of any estimate, in bytes per second.
     public static let fastest = 1e12
 
-    /// Two to a whole or broken power, linear in between: the same on every machine.
+    /// Approximates 2^exponent by linear interpolation, which gives equal results on every machine.
     private func pow2(_ exponent: Double) -> Double {
         let whole = exponent.rounded(.down)
         return Double(1 << Int(whole)) * (1 + exponent - whole)
@@ -45,23 +43,22 @@ public struct LinkMeasure: Equatable, Sendable {
 public enum Victim {
     static let gainFactor = 2.0
 
-    /// What the victim has.
+    /// The victim's current work.
     public struct Load: Sendable {
-        /// Its tasks that have not started.
+        /// The tasks that have not started.
         public var queue: TaskSet
         /// The predicted cost that is left of the running ones.
         public var runningCost: Double
-        /// How many it runs at a time.
+        /// The number of tasks that the victim runs at a time.
         public var slots: Int
-        /// Its own speed.
+        /// The victim's measured speed.
         public var model: CostModel
-        /// Its link is full, as the owner of the scenes or as the coordinator that pulls results.
+        /// Whether the victim's link is saturated by providing scenes or fetching results.
         public var isSaturated: Bool
         let node: NodeID
         /// The victim assembles the outputs, so a thief has to send its results back.
         public var assemblesHere = false
 
-        /// A load.
         public init(
             of node: NodeID, queue: TaskSet, runningCost: Double, slots: Int, model: CostModel,
             isSaturated: Bool
@@ -75,65 +72,68 @@ public enum Victim {
         }
     }
 
-    /// The predicted cost that is left of a task that runs for so long at `rate` seconds a unit: a tenth at
-    /// least, for nobody knows how much it is.
+    /// Returns the predicted remaining cost of a task that has run for `span` at `rate` seconds per unit. It
+    /// is at least a tenth of `cost`, since the true remainder is unknown.
     static func left(of cost: Double, after span: Span, _ rate: Double) -> Double {
         max(cost - span.seconds / max(1e-12, rate), cost * 0.1)
     }
 
-    /// The tasks for the thief; empty: it is not worth while. `link` is the victim's own measure; the thief
-    /// knows better what it gets.
+    /// Returns the tasks for the thief, or none if the steal does not pay. `link` is the victim's
+    /// measurement, and the thief's own bandwidth takes precedence.
     public static func give(
         _ ask: AskForWork, to thief: NodeID, from load: Load, of plan: JobPlan, over link: LinkMeasure
     )
         -> TaskSet
     {
         guard !load.isSaturated, !load.queue.isEmpty else { return TaskSet() }
-        let mine = load.model.secondsPerCost / Double(max(1, load.slots))
-        let theirs =
+        // Each rate is the seconds that a unit of cost takes on all available slots of a node together.
+        let victimRate = load.model.secondsPerCost / Double(max(1, load.slots))
+        let thiefRate =
             (ask.secondsPerCost > 0 ? ask.secondsPerCost : load.model.secondsPerCost)
             / Double(max(1, ask.idleSlots))
-        let before = (plan.cost(load.queue) + load.runningCost) * mine
+        let secondsWithoutSteal = (plan.cost(load.queue) + load.runningCost) * victimRate
         var fitting = load.queue.fitting(memory: ask.memory, in: plan)
-        // A slow thief gets only what it ends sooner than we would end it all.
-        if theirs > mine * SpeedProbe.slowFactor {
-            fitting = TaskSet(fitting.tasks.filter { plan.cost($0) * theirs * 2 < before })
+        // A slow thief gets only tasks that it finishes in under half of the victim's remaining time.
+        if thiefRate > victimRate * SpeedProbe.slowFactor {
+            fitting = TaskSet(fitting.tasks.filter { plan.cost($0) * thiefRate * 2 < secondsWithoutSteal })
         }
         guard !fitting.isEmpty else { return TaskSet() }
         // Half when both are equally fast; a slower thief gets less, so that both end together.
-        let share = min(0.5, mine / (mine + theirs))
+        let share = min(0.5, victimRate / (victimRate + thiefRate))
         let goal = (plan.cost(fitting) + load.runningCost) * share
-        let half = choose(
+        let stolen = choose(
             from: fitting, cost: goal, of: plan, remoteHere: plan.remoteTasks(of: load.node),
             remoteThere: ask.holdsInputs ? TaskSet() : plan.remoteTasks(of: thief))
-        let there = WorkCost(of: half, on: thief, in: plan, readsAll: ask.holdsInputs)
-        // What has to be fetched here as well, and results that go to the coordinator from here as well, are
-        // no price of the theft.
-        let moved = max(0, there.received - WorkCost(of: half, on: load.node, in: plan).received)
-        // A speed that the thief has measured includes its receiving.
+        let there = WorkCost(of: stolen, on: thief, in: plan, readsAll: ask.holdsInputs)
+        // Transfers that the victim would also need do not count as a cost of the steal.
+        let moved = max(0, there.received - WorkCost(of: stolen, on: load.node, in: plan).received)
+        // A speed that the thief has measured already includes the time to receive inputs.
         let work = ask.secondsPerCost > 0 || moved == 0 ? there.computing : there.working
-        // A thief so slow that the victim would be done with all of it sooner only makes the job longer.
-        let after = max(before - (there.computing - there.serving(by: load.node)) * mine, work * theirs)
-        let bytes = moved + (moved > 0 || load.assemblesHere ? plan.resultBytes(half) : 0)
-        var way = link
-        if ask.bytesPerSecond > 0 { way.bytesPerSecond = ask.bytesPerSecond }
-        let price = way.time(for: bytes) * gainFactor
-        return Span.seconds(min(before - after, 1e9)) > price ? half : TaskSet()
+        // If the victim alone would finish sooner than the thief, the steal only delays the job.
+        let secondsWithSteal = max(
+            secondsWithoutSteal - (there.computing - there.serving(by: load.node)) * victimRate,
+            work * thiefRate)
+        let bytes = moved + (moved > 0 || load.assemblesHere ? plan.resultBytes(stolen) : 0)
+        var linkToThief = link
+        if ask.bytesPerSecond > 0 { linkToThief.bytesPerSecond = ask.bytesPerSecond }
+        let requiredGain = linkToThief.time(for: bytes) * gainFactor
+        return Span.seconds(min(secondsWithoutSteal - secondsWithSteal, 1e9)) > requiredGain
+            ? stolen : TaskSet()
     }
 
     /// Prefers the tasks whose inputs only the thief has, and avoids those whose inputs only the victim has.
     private static func choose(
         from queue: TaskSet, cost goal: Double, of plan: JobPlan, remoteHere: TaskSet, remoteThere: TaskSet
     ) -> TaskSet {
-        let nearer = queue.intersection(remoteHere).subtracting(remoteThere)
-        guard nearer.isEmpty else { return plan.lightest(of: nearer, cost: goal) }
+        let localToThief = queue.intersection(remoteHere).subtracting(remoteThere)
+        guard localToThief.isEmpty else { return plan.lightest(of: localToThief, cost: goal) }
         let equal = queue.subtracting(remoteThere.subtracting(remoteHere))
         return equal.isEmpty ? plan.heaviest(of: queue, cost: goal) : plan.tail(of: equal, cost: goal)
     }
 }
 
 extension TaskSet {
-    /// Those that need no more than `memory` bytes.
+    /// Returns the tasks that need no more than `memory` bytes.
     func fitting(memory: Int, in plan: JobPlan) -> TaskSet {
         guard memory < plan.largestMemory else { return self }
         return TaskSet(tasks.filter { plan.tasks[$0.index].memory <= memory })

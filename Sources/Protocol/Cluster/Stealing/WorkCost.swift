@@ -1,7 +1,6 @@
-// This is the one rule for what work costs at a node. The first assignment, stealing, copies and the choice
-// of home nodes all use it (Stealing.md, The cost rule).
-
-/// What some tasks cost if a given node runs them. CPU time is in the plan's unit, seconds of one core.
+/// Estimates what tasks cost on a given node, including the transfer of inputs, in seconds of one core. The
+/// initial assignment, stealing, speculation and the placement of assembly all use it (Stealing.md, The cost
+/// rule).
 package struct WorkCost {
     /// The CPU time that a byte takes at each end of a link, for copying and encryption.
     package static let perByte = 2e-9
@@ -29,7 +28,8 @@ package struct WorkCost {
     /// Returns the CPU time of a node that sends inputs.
     func serving(by provider: NodeID) -> Double { Double(sent[provider] ?? 0) * Self.perByte }
 
-    /// Whether a second copy of the work would noticeably delay the nodes that send its inputs.
+    /// Whether a second copy of the work would noticeably delay the nodes that send its inputs, which is
+    /// assumed if transfers add more than a quarter to the CPU time.
     var burdensProviders: Bool { working > 1.25 * computing }
 }
 
@@ -37,8 +37,18 @@ extension JobPlan {
     /// Returns whether a node needs no other node's disk for any task.
     func isLocal(to node: NodeID) -> Bool { inputs.allSatisfy { $0.readers.contains(node) } }
 
+    /// Returns the seconds per unit of cost that a task has taken so far if its inputs come from other nodes,
+    /// and 0 otherwise. This reveals a slow link before the node has finished a task and measured its speed.
+    func receivingRate(of task: TaskID, on node: NodeID, after elapsed: Span) -> Double {
+        let cost = WorkCost(of: TaskSet([task]), on: node, in: self)
+        return cost.burdensProviders && cost.computing > 0 ? elapsed.seconds / cost.computing : 0
+    }
+
     /// Returns the tasks whose main inputs a node does not have.
     func remoteTasks(of node: NodeID) -> TaskSet {
-        zip(inputs, tasksByInput).reduce(TaskSet()) { $1.0.readers.contains(node) ? $0 : $0.union($1.1) }
+        zip(inputs, tasksByInput).reduce(TaskSet()) { remote, pair in
+            let (group, tasks) = pair
+            return group.readers.contains(node) ? remote : remote.union(tasks)
+        }
     }
 }

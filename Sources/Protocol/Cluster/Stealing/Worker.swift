@@ -1,17 +1,15 @@
-// The part of a node that computes: it fills its slots from its shares of all jobs, as far as memory goes,
-// and tells the coordinators every second what it owns (Stealing.md, Claims).
-
-/// One node's slots, memory and shares.
+/// Runs a node's claimed tasks of all jobs, within its slots (concurrent tasks) and memory. It reports its
+/// claims to each coordinator every second (Stealing.md, Claims).
 public struct Worker: Sendable {
     static let heartbeatEvery = Span.seconds(1)
-    /// A job that has had no slot for this long says why.
+    /// A job that has had no slot for this long reports the reason.
     static let starvedAfter = Span.seconds(3)
     /// Each waiting task keeps a thread, so one user may have only this many for each slot.
     static let waitingPerSlot = 8
 
-    /// What the node has to do.
+    /// An action for the node to perform.
     public enum Action: Equatable, Sendable {
-        /// Run this task; `isolated`: in a child process, because its process died with it twice.
+        /// Run this task. It is `isolated` in a child process if it has crashed a node twice.
         case start(JobID, TaskID, plan: Digest, isolated: Bool)
         /// Stop this task if it still runs.
         case stop(JobID, TaskID)
@@ -24,16 +22,16 @@ public struct Worker: Sendable {
     }
 
     private let me: NodeID
-    private(set) var shares: [JobID: Share] = [:]
+    private(set) var claimedWork: [JobID: ClaimedWork] = [:]
     private var slots: Int
     private var memory: Int
     private var hasRoom = true
     private var isSaturated = false
     private var sequence: UInt64 = 0
     private var slotTime = SlotTime()
-    private var beatAt: [JobID: Instant] = [:]
-    /// Tasks that earlier processes of this node died of, by plan.
-    private var deadly: [Digest: TaskSet] = [:]
+    private var nextHeartbeats: [JobID: Instant] = [:]
+    /// The tasks that crashed earlier processes of this node, by plan.
+    private var crashingTasks: [Digest: TaskSet] = [:]
 
     /// A node's worker, with this many slots and bytes for tasks.
     public init(of me: NodeID, slots: Int, memory: Int) {
@@ -41,22 +39,24 @@ public struct Worker: Sendable {
     }
 
     /// When the next heartbeat is due, or a task has hung for too long.
-    public var nextDeadline: Instant? { (Array(beatAt.values) + shares.values.compactMap(\.hangs)).min() }
+    public var nextDeadline: Instant? {
+        (Array(nextHeartbeats.values) + claimedWork.values.compactMap(\.hangDeadline)).min()
+    }
 
     /// Slots without a task.
-    public var idleSlots: Int { max(0, slots - shares.values.reduce(0) { $0 + $1.active.count }) }
+    public var idleSlots: Int { max(0, slots - claimedWork.values.reduce(0) { $0 + $1.active.count }) }
 
-    /// A slot is free, and no share has a task that could start there or waits for its plan.
-    public var isDry: Bool {
-        hasRoom && idleSlots > 0 && shares.values.allSatisfy { $0.queue.isEmpty || isStalled($0.job) }
+    /// Whether a slot is free, and no job has a queued task that could start or that waits for its plan.
+    public var needsWork: Bool {
+        hasRoom && idleSlots > 0 && claimedWork.values.allSatisfy { $0.queue.isEmpty || isStalled($0.job) }
     }
 
     /// Returns whether a job may start no more tasks because of those that wait. The slots of waiting tasks
     /// go to other jobs, since further tasks of the same job would wait as well.
     public func isStalled(_ job: JobID) -> Bool {
-        guard let share = shares[job] else { return false }
-        func waiting(_ share: Share) -> Int { share.running.values.count { $0.wait != nil } }
-        let ofOwner = shares.values.reduce(0) { $0 + ($1.owner == share.owner ? waiting($1) : 0) }
+        guard let share = claimedWork[job] else { return false }
+        func waiting(_ share: ClaimedWork) -> Int { share.running.values.count { $0.wait != nil } }
+        let ofOwner = claimedWork.values.reduce(0) { $0 + ($1.owner == share.owner ? waiting($1) : 0) }
         return waiting(share) > 0 && share.running.count >= slots
             || ofOwner >= Self.waitingPerSlot * max(1, slots)
     }
@@ -65,177 +65,178 @@ public struct Worker: Sendable {
     func lacksWork(of owner: String) -> Bool {
         let running = running
         return hasRoom && running[owner, default: 0] < running.values.max() ?? 0
-            && shares.values.allSatisfy { $0.owner != owner || $0.queue.isEmpty || isStalled($0.job) }
+            && claimedWork.values.allSatisfy { $0.owner != owner || $0.queue.isEmpty || isStalled($0.job) }
     }
 
     /// The number of tasks by their owners.
     private var running: [String: Int] {
-        shares.values.reduce(into: [:]) { $0[$1.owner, default: 0] += $1.active.count }
+        claimedWork.values.reduce(into: [:]) { $0[$1.owner, default: 0] += $1.active.count }
     }
 
-    /// What is owned of a job.
-    public func owned(of job: JobID) -> TaskSet { shares[job]?.owned ?? TaskSet() }
+    /// Returns the tasks of a job that this node has claimed.
+    public func claimedTasks(of job: JobID) -> TaskSet { claimedWork[job]?.claimedTasks ?? TaskSet() }
 
     /// The measured speed for a job, 0 before the first measurement.
     func secondsPerCost(of job: JobID) -> Double {
-        guard let model = shares[job]?.model, model.measured > 0 else { return 0 }
+        guard let model = claimedWork[job]?.model, model.measured > 0 else { return 0 }
         return model.secondsPerCost
     }
 
     // MARK: Events
 
-    /// Tasks for us. A later run replaces the share of an earlier one; an earlier one is not obeyed.
+    /// Accepts granted tasks. A grant of a later run replaces the claimed tasks, and one of an earlier run is
+    /// ignored.
     mutating func granted(
-        _ grant: Grant, of job: JobID, owner: String = "", run: RunID, plan: JobPlan?, held: Holdings?,
+        _ grant: Grant, of job: JobID, owner: String = "", run: RunID, plan: JobPlan?, held: StoredBlobs?,
         now: Instant
     ) -> [Action] {
         var actions: [Action] = []
-        if let share = shares[job], share.run != run || share.digest != grant.plan {
+        if let share = claimedWork[job], share.run != run || share.digest != grant.plan {
             guard share.run < run || (share.run == run && share.isEmpty) else { return [] }
             actions += end(job)
         }
         guard hasRoom, !grant.areCopies || idleSlots > 0 else { return actions }
-        let isNew = shares[job] == nil
-        var share = shares[job] ?? Share(job: job, of: me, run: run, plan: grant.plan, known: plan)
+        let isNew = claimedWork[job] == nil
+        var share = claimedWork[job] ?? ClaimedWork(job: job, of: me, run: run, plan: grant.plan, known: plan)
         var grant = grant
-        if let deadly = deadly[grant.plan] {
-            grant.isolated = grant.isolated.union(deadly.intersection(grant.tasks))
+        if let crashingTasks = crashingTasks[grant.plan] {
+            grant.isolated = grant.isolated.union(crashingTasks.intersection(grant.tasks))
         }
         (share.isSaturated, share.owner) = (isSaturated, owner)
         share.granted(grant, held: held)
-        shares[job] = share
+        claimedWork[job] = share
         if isNew, plan == nil { actions.append(.fetchPlan(job, grant.plan)) }
-        return actions + fill(now) + beat(job, now)
+        return actions + startTasks(now) + beat(job, now)
     }
 
     /// A plan's content arrived.
     mutating func planKnown(_ plan: JobPlan, now: Instant) -> [Action] {
-        for job in shares.keys.sorted() { shares[job]?.planKnown(plan) }
-        return fill(now)
+        for job in claimedWork.keys.sorted() { claimedWork[job]?.planKnown(plan) }
+        return startTasks(now)
     }
 
-    /// A running task got on.
+    /// Records the progress of a running task.
     mutating func progressed(_ task: TaskID, of job: JobID, to progress: UInt32, now: Instant) {
-        shares[job]?.progressed(task, to: progress, now: now)
+        claimedWork[job]?.progressed(task, to: progress, now: now)
     }
 
     /// A running task began to wait, or continues if the reason is empty.
     mutating func waits(_ task: TaskID, of job: JobID, for reason: JobReason, now: Instant) -> [Action] {
-        shares[job]?.waits(task, for: reason, now: now)
-        return fill(now)
+        claimedWork[job]?.waits(task, for: reason, now: now)
+        return startTasks(now)
     }
 
-    /// A result. Returns the time it took, if it was still ours.
+    /// Records a result, and returns the task's duration if it was still running here.
     mutating func finished(_ result: TaskResult, of job: JobID, now: Instant) -> (
         took: Span?, actions: [Action]
     ) {
-        let took = shares[job]?.finished(result, now: now)
-        return (took ?? nil, fill(now))
+        let took = claimedWork[job]?.finished(result, now: now)
+        return (took ?? nil, startTasks(now))
     }
 
-    /// A task failed here, or its result found no room.
+    /// A task failed here, or its result found no disk space.
     mutating func failed(_ task: TaskID, of job: JobID, now: Instant) -> [Action] {
-        shares[job]?.lose(task)
-        return fill(now) + beat(job, now)
+        claimedWork[job]?.lose(task)
+        return startTasks(now) + beat(job, now)
     }
 
-    /// Whoever grants these: here they run in a child process.
+    /// Makes these tasks run in a child process here, whatever their grant says.
     mutating func isolate(_ tasks: TaskSet, of plan: Digest) {
-        if !tasks.isEmpty { deadly[plan] = tasks }
+        if !tasks.isEmpty { crashingTasks[plan] = tasks }
     }
 
     /// The blob of a finished task is gone here.
     mutating func lostBlob(_ task: TaskID, of job: JobID, plan: Digest) {
-        if shares[job]?.digest == plan { shares[job]?.lostBlob(task) }
+        if claimedWork[job]?.digest == plan { claimedWork[job]?.lostBlob(task) }
     }
 
     /// The coordinator answered.
     mutating func replied(_ reply: HeartbeatReply, of job: JobID, now: Instant) -> [Action] {
-        let stopped = shares[job]?.replied(reply) ?? []
-        if shares[job]?.isEmpty == true { beatAt[job] = nil }
-        return stopped.map { .stop(job, $0) } + fill(now)
+        let stopped = claimedWork[job]?.replied(reply) ?? []
+        if claimedWork[job]?.isEmpty == true { nextHeartbeats[job] = nil }
+        return stopped.map { .stop(job, $0) } + startTasks(now)
     }
 
-    /// A thief asks for work of `job`. Empty: nothing for it.
+    /// Answers an idle node's request for tasks of `job`. `given` is empty if there are none to give.
     mutating func asked(
         _ ask: AskForWork, of job: JobID, by thief: NodeID, over link: LinkMeasure,
         assemblesHere: Bool = false, now: Instant
     ) -> (given: TaskSet, actions: [Action]) {
         let given =
-            shares[job]?.asked(
+            claimedWork[job]?.asked(
                 ask, by: thief, slots: slots, over: link, assemblesHere: assemblesHere, now: now) ?? TaskSet()
         return (given, given.isEmpty ? [] : beat(job, now))
     }
 
     /// The job ended, or another run of it began.
     mutating func end(_ job: JobID) -> [Action] {
-        beatAt[job] = nil
-        return shares.removeValue(forKey: job)?.running.keys.sorted().map { .stop(job, $0) } ?? []
+        nextHeartbeats[job] = nil
+        return claimedWork.removeValue(forKey: job)?.running.keys.sorted().map { .stop(job, $0) } ?? []
     }
 
-    /// Another coordinator: tell it what we own, at once.
+    /// Reports the claimed tasks to a new coordinator at once.
     mutating func coordinatorChanged(_ job: JobID, now: Instant) -> [Action] {
-        shares[job]?.isEmpty == false ? beat(job, now) : []
+        claimedWork[job]?.isEmpty == false ? beat(job, now) : []
     }
 
-    /// The shell measured that our link is full, or not any more.
+    /// Records whether this node's link is saturated, as the runtime measures it.
     mutating func saturated(_ isSaturated: Bool) {
         self.isSaturated = isSaturated
-        for job in shares.keys.sorted() { shares[job]?.isSaturated = isSaturated }
+        for job in claimedWork.keys.sorted() { claimedWork[job]?.isSaturated = isSaturated }
     }
 
-    /// The configuration or the disk changed. Without room nothing is claimed that has not started.
+    /// The configuration or the disk changed. Without disk space nothing is claimed that has not started.
     mutating func resized(slots: Int, memory: Int, hasRoom: Bool, now: Instant) -> [Action] {
         let lostRoom = self.hasRoom && !hasRoom
         (self.slots, self.memory, self.hasRoom) = (max(0, slots), max(0, memory), hasRoom)
-        guard lostRoom else { return fill(now) }
-        for job in shares.keys.sorted() { shares[job]?.loseQueue() }
-        return shares.keys.sorted().flatMap { beat($0, now) }
+        guard lostRoom else { return startTasks(now) }
+        for job in claimedWork.keys.sorted() { claimedWork[job]?.loseQueue() }
+        return claimedWork.keys.sorted().flatMap { beat($0, now) }
     }
 
-    /// Heartbeats that are due. A task that hangs is stopped and counts as failed here: elsewhere it runs as
-    /// a copy by now, and a task that hangs everywhere must not keep its job from ending.
+    /// Sends the heartbeats that are due, and stops hanging tasks, which count as failed here. A copy runs
+    /// elsewhere by now, and a task that hangs everywhere must not keep its job from ending.
     mutating func advance(now: Instant) -> [Action] {
         var actions: [Action] = []
-        for job in shares.keys.sorted() {
-            guard let share = shares[job], let due = share.hangs, due <= now else { continue }
+        for job in claimedWork.keys.sorted() {
+            guard let share = claimedWork[job], let due = share.hangDeadline, due <= now else { continue }
             for task in share.hanging(now: now) {
-                shares[job]?.lose(task)
+                claimedWork[job]?.lose(task)
                 actions.append(.stop(job, task))
                 let wait = share.running[task]?.wait
                 // A lack of memory is no failed attempt; the coordinator just grants the task again.
                 guard wait?.code != .waitingForMemory else { continue }
                 let text =
                     wait.map { "gave up \($0)" }
-                    ?? "it made no progress for over \(Int(Share.hangsAfter.seconds)) s"
+                    ?? "it made no progress for over \(Int(ClaimedWork.hangsAfter.seconds)) s"
                 actions.append(.failed(job, task, plan: share.digest, reason: JobReason(text, code: .hung)))
             }
-            actions += fill(now) + beat(job, now)
+            actions += startTasks(now) + beat(job, now)
         }
-        let due = beatAt.filter { $0.value <= now }.keys.sorted()
+        let due = nextHeartbeats.filter { $0.value <= now }.keys.sorted()
         return actions + due.flatMap { beat($0, now) }
     }
 
-    /// Our own stall is no task's fault.
+    /// Extends the deadlines by the time for which this process was paused.
     mutating func stalled(_ length: Span) {
-        for job in shares.keys.sorted() { shares[job]?.stalled(length) }
+        for job in claimedWork.keys.sorted() { claimedWork[job]?.stalled(length) }
     }
 
     /// The heartbeat that `.beat` asks for.
     mutating func heartbeat(of job: JobID, start: UInt64, holdSequence: UInt64, now: Instant) -> Heartbeat? {
         sequence += 1
-        var beat = shares[job]?.heartbeat(
+        var beat = claimedWork[job]?.heartbeat(
             start: start, sequence: sequence, holdSequence: holdSequence, now: now)
-        beat?.wait = shares[job].flatMap { wait(of: $0, now: now) } ?? .none
+        beat?.wait = claimedWork[job].flatMap { wait(of: $0, now: now) } ?? .none
         return beat
     }
 
-    private func wait(of share: Share, now: Instant) -> JobReason? {
+    private func wait(of share: ClaimedWork, now: Instant) -> JobReason? {
         guard let since = share.starvedSince, now - since >= Self.starvedAfter, !share.queue.isEmpty else {
             return share.wait
         }
         if isStalled(share.job) {
-            return shares.sorted { $0.key < $1.key }.lazy.compactMap {
+            return claimedWork.sorted { $0.key < $1.key }.lazy.compactMap {
                 $1.owner == share.owner ? $1.wait : nil
             }.first
         }
@@ -249,39 +250,43 @@ public struct Worker: Sendable {
 
     // MARK: Helpers
 
-    /// Starts what slots and memory allow; the owner with the fewest running tasks goes first, of equals the
-    /// one who has had the least time, and then that owner's job with the fewest. A task that needs
-    /// more than what is free waits until others are done; alone it always starts.
-    private mutating func fill(_ now: Instant) -> [Action] {
+    /// Starts as many tasks as slots and memory allow. The owner with the fewest running tasks goes first, or
+    /// in a tie the one with the least slot time, and then that owner's job with the fewest running tasks. A
+    /// task that needs more memory than is free waits for others to finish, but always starts when alone.
+    private mutating func startTasks(_ now: Instant) -> [Action] {
         var actions: [Action] = []
         var blocked: Set<JobID> = []
-        account(now)
-        defer { account(now) }
+        updateSlotTime(now)
+        defer { updateSlotTime(now) }
         while idleSlots > 0 {
-            let candidates = shares.values.filter {
+            let candidates = claimedWork.values.filter {
                 !$0.queue.isEmpty && !blocked.contains($0.job) && !isStalled($0.job)
             }
             let (running, slotTime) = (running, slotTime)
-            func place(_ share: Share) -> (Int, Double, Int, JobID) {
+            func priority(_ share: ClaimedWork) -> (Int, Double, Int, JobID) {
                 (
-                    running[share.owner] ?? 0, slotTime[share.owner], share.running.count,
-                    share.job
+                    running[share.owner] ?? 0, slotTime[share.owner], share.running.count, share.job
                 )
             }
-            guard let (job, owner) = candidates.min(by: { place($0) < place($1) }).map({ ($0.job, $0.owner) })
+            guard
+                let (job, owner) = candidates.min(by: { priority($0) < priority($1) }).map({
+                    ($0.job, $0.owner)
+                })
             else { break }
-            let used = shares.values.reduce(0) { $0 + $1.memory }
+            let used = claimedWork.values.reduce(0) { $0 + $1.memory }
             let limit = memory
-            guard let task = shares[job]?.next(slots: slots, fits: { used == 0 || $0 <= limit - used })
+            guard let task = claimedWork[job]?.next(slots: slots, fits: { used == 0 || $0 <= limit - used })
             else {
                 blocked.insert(job)
-                // Other owners would take the memory again and again.
-                if shares[job]?.plan != nil, running[owner] == 0, used > 0 {
+                // Other owners have to wait too, or they would keep taking the memory that this task needs.
+                if claimedWork[job]?.plan != nil, running[owner] == 0, used > 0 {
                     blocked.formUnion(candidates.filter { $0.owner != owner }.map(\.job))
                 }
                 continue
             }
-            guard let digest = shares[job]?.digest, let isolated = shares[job]?.start(task, now: now) else {
+            guard let digest = claimedWork[job]?.digest,
+                let isolated = claimedWork[job]?.start(task, now: now)
+            else {
                 break
             }
             actions.append(.start(job, task, plan: digest, isolated: isolated))
@@ -289,21 +294,21 @@ public struct Worker: Sendable {
         return actions
     }
 
-    private mutating func account(_ now: Instant) {
+    private mutating func updateSlotTime(_ now: Instant) {
         var uses: [String: SlotTime.Use] = [:]
-        for (job, share) in shares {
+        for (job, share) in claimedWork {
             let hasQueue = !share.queue.isEmpty && share.plan != nil
             uses[share.owner, default: .init()].running += share.active.values.map(\.since)
             if hasQueue, !isStalled(job) { uses[share.owner]?.hasQueue = true }
             let since = hasQueue && share.running.isEmpty ? share.starvedSince ?? now : nil
-            if since != share.starvedSince { shares[job]?.starvedSince = since }
+            if since != share.starvedSince { claimedWork[job]?.starvedSince = since }
         }
         slotTime.update(uses, now: now)
     }
 
     private mutating func beat(_ job: JobID, _ now: Instant) -> [Action] {
-        guard let share = shares[job] else { return [] }
-        beatAt[job] = share.isEmpty ? nil : now + Self.heartbeatEvery
+        guard let share = claimedWork[job] else { return [] }
+        nextHeartbeats[job] = share.isEmpty ? nil : now + Self.heartbeatEvery
         return [.beat(job)]
     }
 }
