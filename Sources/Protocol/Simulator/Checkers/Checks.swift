@@ -1,26 +1,26 @@
 public import Cluster
 
-/// An invariant of Invariants.md that did not hold.
+/// A violation of one of the protocol's invariants, which Invariants.md lists.
 public struct Violation: Equatable, Sendable {
-    /// "S1"…"S14" or "L1"…"L7".
+    /// The invariant's label: "S1" and up for safety, "L1" and up for liveness.
     public let invariant: String
     public let what: String
-    /// Since the start of the run.
+    /// The virtual time since the start of the run.
     public let at: Span
 }
 
-/// What the checkers remember of a run. Each event is checked on the node that it changed; a sweep each
-/// virtual second looks at whole tables (Invariants.md).
+/// Checks the protocol's invariants (Invariants.md) during a simulation. Each event is checked on the node
+/// that it changed, and a sweep each virtual second checks whole tables.
 final class Checks {
-    /// The last belief that an observer published about a subject.
-    struct Belief {
+    /// The membership status that one node last published about another.
+    struct PublishedStatus {
         var version = Version(epoch: 0, incarnation: 0)
-        var standing = Standing.left
+        var status = MemberStatus.left
         var isKnown = false
     }
 
-    /// A node that fell silent, and who still believes in it.
-    struct Watch {
+    /// Tracks the detection of a node's failure: `remaining` nodes still consider it alive.
+    struct FailureDetection {
         let subject: Int
         let since: Int64
         let kind: String
@@ -28,8 +28,8 @@ final class Checks {
         var knownToAll: Int64?
     }
 
-    /// One line of a node's recent history.
-    struct Memory {
+    /// One input to a node, logged for the failure report.
+    struct LoggedInput {
         let time: Int64
         let machine: Int
         let input: Input
@@ -37,47 +37,48 @@ final class Checks {
 
     let options: RunOptions
     var violation: Violation?
-    var secrets: [NodeID: Machine.Identity] = [:]
-    /// By machine, by identity.
-    var beliefs: [[Belief]] = []
+    var identities: [NodeID: Machine.Identity] = [:]
+    /// Each machine's view of each member, indexed by machine and then by identity.
+    var publishedStatuses: [[PublishedStatus]] = []
+    /// The highest version that each identity has signed.
     var highestSigned: [Version] = []
-    /// Which start used an epoch of an identity.
+    /// The process start that used each epoch of each identity.
     var epochs: [Int: [UInt32: StartID]] = [:]
-    /// Identities that were cloned or rolled back: two starts may meet in one epoch.
+    /// The identities that were cloned or rolled back, so that two processes may share an epoch.
     var disturbedIdentities: Set<Int> = []
-    /// Decisions about the key in use, each once.
+    /// The distinct decisions so far about which cluster key is in use.
     var usesSeen: [KeyTable.Use] = []
-    /// The members that the first to retire a key knew then: itself, and none that had left or was removed.
+    /// For each key, the first node to retire it and the members it knew then, without those that had left.
     var knownAtRetirement: [KeyID: Set<NodeID>] = [:]
-    /// Where the process of an identity runs, if it does and is counted on; nil otherwise.
+    /// The machine that runs each identity (nil if it is down or leaving), and the ID of that process.
     var runningAt: [Int?] = []
     var startOf: [StartID] = []
     /// When a process last ended.
     var lastDeath: Int64 = 0
-    var watches: [Watch] = []
-    var watchOf: [Int: Int] = [:]
+    var failureDetections: [FailureDetection] = []
+    /// The position in `failureDetections` of each identity's latest failure.
+    var detectionIndex: [Int: Int] = [:]
     var falseDeaths = 0
     private var falselyDead: Set<UInt64> = []
-    /// Machines whose process must not run any more: moved away, gave way, left, denied.
-    var finished: Set<Int> = []
-    /// Nodes that an operator shut out.
-    var denied: Set<NodeID> = []
-    /// Identities whose operator took them out.
-    var gone: Set<Int> = []
-    /// By task key: the one digest that it may have (S6).
-    var facts: [Digest: Digest] = [:]
+    /// The machines whose process must not run any more: it was moved or banned, left, or yielded to a clone.
+    var retiredMachines: Set<Int> = []
+    /// Nodes that an operator banned.
+    var bannedNodes: Set<NodeID> = []
+    /// Identities that an operator removed from the cluster.
+    var removedIdentities: Set<Int> = []
+    /// The only digest that each task key may have (S6).
+    var digestsByTaskKey: [Digest: Digest] = [:]
     /// The highest state of each job that each machine's process published (S7).
     var jobStates: [Int: [JobID: RunState]] = [:]
-    /// Jobs that were acknowledged with so many copies.
-    var acknowledged: [JobID: Int] = [:]
-    /// Task runs, and when each job was first seen complete.
+    /// The number of replicas with which each job was acknowledged.
+    var acknowledgedReplicas: [JobID: Int] = [:]
+    /// The number of task starts, and the time when each job was first seen complete.
     var taskRuns = 0
     var completedAt: [JobID: Int64] = [:]
-    /// What the checks of jobs remember.
-    var watch = JobObserver()
-    private var memories: [Memory] = []
-    private var memoryAt = 0
-    private var replayState = (probes: 0, health: 0)
+    var observed = JobObserver()
+    private var inputLog: [LoggedInput] = []
+    private var oldestInput = 0
+    private var beforeReplay = (probes: 0, health: 0)
     private var lastTimer = (time: Int64.min, machine: 0, count: 0)
     var sweeps = 0
 
@@ -90,120 +91,127 @@ final class Checks {
 
     // MARK: What happens to machines
 
-    func known(_ identity: Machine.Identity) {
-        secrets[identity.id] = identity
+    func recordIdentity(_ identity: Machine.Identity) {
+        identities[identity.id] = identity
         highestSigned.append(Version(epoch: 0, incarnation: 0))
         runningAt.append(nil)
         startOf.append(StartID(bits: 0))
     }
 
-    func added(_ machine: Machine) {
-        while beliefs.count <= machine.index { beliefs.append([]) }
+    func recordMachine(_ machine: Machine) {
+        while publishedStatuses.count <= machine.index { publishedStatuses.append([]) }
     }
 
-    func started(_ machine: Machine, _ time: Int64) {
-        added(machine)
-        watch.disturbed = time
+    func recordProcessStart(_ machine: Machine, _ time: Int64) {
+        recordMachine(machine)
+        observed.lastDisturbance = time
         jobStates[machine.index] = [:]
-        watch.restarted(machine.index)
+        observed.restarted(machine.index)
         let identity = machine.identity.number
-        beliefs[machine.index] = Array(repeating: Belief(), count: highestSigned.count)
-        if let watch = watchOf.removeValue(forKey: identity) { watches[watch].remaining = 0 }
+        publishedStatuses[machine.index] = Array(repeating: PublishedStatus(), count: highestSigned.count)
+        if let detection = detectionIndex.removeValue(forKey: identity) {
+            failureDetections[detection].remaining = 0
+        }
         if runningAt[identity] == nil {
             runningAt[identity] = machine.index
             startOf[identity] = machine.start
         }
     }
 
-    func stopped(_ machine: Machine, _ time: Int64) {
+    func recordProcessEnd(_ machine: Machine, _ time: Int64) {
         lastDeath = time
         let identity = machine.identity.number
-        runsEnded(machine, time)
-        watch.disturbed = time
-        for position in watches.indices where watches[position].remaining > 0 {
-            if belief(machine.index, watches[position].subject).standing.isPresent {
-                lessRemaining(position, time)
+        endTaskRuns(machine, time)
+        observed.lastDisturbance = time
+        for position in failureDetections.indices where failureDetections[position].remaining > 0 {
+            if publishedStatus(machine.index, failureDetections[position].subject).status.isPresent {
+                countDetection(position, time)
             }
         }
-        if machine.index < beliefs.count { beliefs[machine.index] = [] }
+        if machine.index < publishedStatuses.count { publishedStatuses[machine.index] = [] }
         guard runningAt[identity] == machine.index else { return }
         runningAt[identity] = nil
-        watch(identity, machine.hostIsUp ? "kill" : "crash", time)
+        trackDetection(identity, machine.hostIsUp ? "kill" : "crash", time)
     }
 
-    private func watch(_ identity: Int, _ kind: String, _ time: Int64) {
-        let believers = beliefs.indices.count { belief($0, identity).standing.isPresent }
-        watchOf[identity] = watches.count
-        watches.append(Watch(subject: identity, since: time, kind: kind, remaining: believers))
+    private func trackDetection(_ identity: Int, _ kind: String, _ time: Int64) {
+        let unawareNodes = publishedStatuses.indices.count {
+            publishedStatus($0, identity).status.isPresent
+        }
+        detectionIndex[identity] = failureDetections.count
+        failureDetections.append(
+            FailureDetection(subject: identity, since: time, kind: kind, remaining: unawareNodes))
     }
 
-    func leaving(_ machine: Machine, _ farewell: Farewell) {
+    func recordFarewell(_ machine: Machine, _ farewell: Farewell) {
         if farewell == .left {
-            finished.insert(machine.index)
-            gone.insert(machine.identity.number)
+            retiredMachines.insert(machine.index)
+            removedIdentities.insert(machine.identity.number)
         }
         if runningAt[machine.identity.number] == machine.index { runningAt[machine.identity.number] = nil }
     }
 
-    func exited(_ machine: Machine, _ reason: ExitReason) {
-        if reason != .farewellSaid { finished.insert(machine.index) }
+    func recordExit(_ machine: Machine, _ reason: ExitReason) {
+        if reason != .farewellSaid { retiredMachines.insert(machine.index) }
     }
 
-    func disturbed(_ identity: Machine.Identity) { disturbedIdentities.insert(identity.number) }
-    func abandoned(_ identity: Machine.Identity) { gone.insert(identity.number) }
-    func retired(_ machine: Machine) { finished.insert(machine.index) }
+    func recordCloneOrRollback(_ identity: Machine.Identity) { disturbedIdentities.insert(identity.number) }
+    func recordRemoval(_ identity: Machine.Identity) { removedIdentities.insert(identity.number) }
+    func recordMove(_ machine: Machine) { retiredMachines.insert(machine.index) }
 
-    func struck(_ fault: Fault, _ time: Int64) { watch.disturbed = time }
+    func faultInjected(_ fault: Fault, _ time: Int64) { observed.lastDisturbance = time }
 
-    func belief(_ machine: Int, _ identity: Int) -> Belief {
-        guard machine < beliefs.count, identity < beliefs[machine].count else { return Belief() }
-        return beliefs[machine][identity]
+    func publishedStatus(_ machine: Int, _ identity: Int) -> PublishedStatus {
+        guard machine < publishedStatuses.count, identity < publishedStatuses[machine].count else {
+            return PublishedStatus()
+        }
+        return publishedStatuses[machine][identity]
     }
 
     // MARK: Views
 
-    /// S1, S2, S3, detection times and false deaths, on one change.
-    func published(_ change: MemberChange, by machine: Machine, _ world: World) {
-        guard let subject = secrets[change.id]?.number else {
+    /// Checks S1, S2 and S3 on a membership change, and records detection times and false deaths.
+    func checkPublished(_ change: MemberChange, by machine: Machine, _ world: World) {
+        guard let subject = identities[change.id]?.number else {
             return fail(
                 "S2", "node \(machine.identity.id) knows a member \(change.id) that nobody is", world.time)
         }
-        if beliefs[machine.index].count <= subject {
-            let missing = highestSigned.count - beliefs[machine.index].count
-            beliefs[machine.index] += Array(repeating: Belief(), count: missing)
+        if publishedStatuses[machine.index].count <= subject {
+            let missing = highestSigned.count - publishedStatuses[machine.index].count
+            publishedStatuses[machine.index] += Array(repeating: PublishedStatus(), count: missing)
         }
-        let before = beliefs[machine.index][subject]
-        beliefs[machine.index][subject] = Belief(
-            version: change.version, standing: change.standing, isKnown: true)
+        let before = publishedStatuses[machine.index][subject]
+        publishedStatuses[machine.index][subject] = PublishedStatus(
+            version: change.version, status: change.status, isKnown: true)
         if options.checks {
             checkChange(change, subject, before, machine, world)
         }
-        if before.isKnown && before.standing.isPresent != change.standing.isPresent
-            || !before.isKnown && change.standing.isPresent
+        if before.isKnown && before.status.isPresent != change.status.isPresent
+            || !before.isKnown && change.status.isPresent
         {
-            countWatch(subject, present: change.standing.isPresent, world.time)
+            updateDetection(subject, present: change.status.isPresent, world.time)
         }
-        if change.standing == .dead { countFalseDeath(change, subject, world) }
+        if change.status == .dead { countFalseDeath(change, subject, world) }
     }
 
     private func checkChange(
-        _ change: MemberChange, _ subject: Int, _ before: Belief, _ machine: Machine, _ world: World
+        _ change: MemberChange, _ subject: Int, _ before: PublishedStatus, _ machine: Machine, _ world: World
     ) {
         func who() -> String { "node \(machine.identity.id) about \(change.id)" }
         if before.isKnown, change.version < before.version {
             fail("S1", "\(who()): \(before.version) fell to \(change.version)", world.time)
         }
-        if before.isKnown, !before.standing.isPresent, change.standing.isPresent,
+        if before.isKnown, !before.status.isPresent, change.status.isPresent,
             change.version <= before.version
         {
             fail(
-                "S3", "\(who()): \(before.standing) \(before.version) came back at \(change.version)",
+                "S3", "\(who()): \(before.status) \(before.version) came back at \(change.version)",
                 world.time)
         }
-        if change.standing == .left, !gone.contains(subject), !denied.contains(change.id) {
+        if change.status == .left, !removedIdentities.contains(subject), !bannedNodes.contains(change.id) {
             fail("S2", "\(who()): believes that it left, which it never said", world.time)
         }
-        if change.standing.isPresent, machine.node.membership.keys.table.isDenied(change.id) {
+        if change.status.isPresent, machine.node.membership.keys.table.isDenied(change.id) {
             fail("S12", "\(who()): takes in a node that it denied", world.time)
         }
         guard let row = machine.node.membership.table[change.id] else {
@@ -213,10 +221,10 @@ final class Checks {
         if row.id == machine.identity.id { fail("S2", "\(who()): holds itself as a member", world.time) }
     }
 
-    /// S2: the record bears its subject's seal, and the subject has signed so far.
+    /// S2: the record was signed by its subject, at a version that the subject has reached.
     func checkRecord(_ row: Member, by machine: Machine, _ time: Int64) {
         func who() -> String { "node \(machine.identity.id) about \(row.id)" }
-        guard let identity = secrets[row.id] else { return fail("S2", "\(who()): unknown subject", time) }
+        guard let identity = identities[row.id] else { return fail("S2", "\(who()): unknown subject", time) }
         if row.record.sealed != Machine.seal(row.record.claim, secret: identity.secret) {
             fail("S2", "\(who()): holds a record \(row.record.version) that its subject never signed", time)
         }
@@ -225,19 +233,19 @@ final class Checks {
         }
     }
 
-    private func countWatch(_ subject: Int, present: Bool, _ time: Int64) {
-        guard let watch = watchOf[subject] else { return }
-        if present { watches[watch].remaining += 1 } else { lessRemaining(watch, time) }
+    private func updateDetection(_ subject: Int, present: Bool, _ time: Int64) {
+        guard let detection = detectionIndex[subject] else { return }
+        if present { failureDetections[detection].remaining += 1 } else { countDetection(detection, time) }
     }
 
-    private func lessRemaining(_ watch: Int, _ time: Int64) {
-        watches[watch].remaining -= 1
-        if watches[watch].remaining == 0, watches[watch].knownToAll == nil {
-            watches[watch].knownToAll = time
+    private func countDetection(_ detection: Int, _ time: Int64) {
+        failureDetections[detection].remaining -= 1
+        if failureDetections[detection].remaining == 0, failureDetections[detection].knownToAll == nil {
+            failureDetections[detection].knownToAll = time
         }
     }
 
-    /// A death is false if the process runs, answers to that start, and was never stalled or cut off.
+    /// Counts a false death: the process that was declared dead still runs, and was never stalled or cut off.
     private func countFalseDeath(_ change: MemberChange, _ subject: Int, _ world: World) {
         guard let index = runningAt[subject], startOf[subject] == change.start else { return }
         guard !world.machines[index].wasDisturbed else { return }
@@ -248,7 +256,7 @@ final class Checks {
     // MARK: Signing
 
     /// S1: an epoch belongs to one start; it is on disk before it is signed.
-    func signed(_ record: AliveRecord, by machine: Machine, _ world: World) {
+    func checkSigned(_ record: AliveRecord, by machine: Machine, _ world: World) {
         let identity = machine.identity.number
         highestSigned[identity] = max(highestSigned[identity], record.version)
         guard options.checks else { return }
@@ -257,8 +265,8 @@ final class Checks {
                 "S1", "node \(record.id) signs \(record.version), its disk has \(machine.disk.epoch)",
                 world.time)
         }
-        let owner = epochs[identity, default: [:]][record.version.epoch]
-        if let owner, owner != record.start, !disturbedIdentities.contains(identity) {
+        let firstStart = epochs[identity, default: [:]][record.version.epoch]
+        if let firstStart, firstStart != record.start, !disturbedIdentities.contains(identity) {
             fail("S1", "node \(record.id): two starts use epoch \(record.version.epoch)", world.time)
         }
         epochs[identity, default: [:]][record.version.epoch] = record.start
@@ -266,38 +274,38 @@ final class Checks {
 
     // MARK: Replay
 
-    func replaying(_ machine: Machine) {
-        replayState = (machine.node.membership.probesInFlight, machine.node.membership.health.score)
+    func prepareReplayCheck(_ machine: Machine) {
+        beforeReplay = (machine.node.membership.probesInFlight, machine.node.membership.health.score)
     }
 
     /// S12: a datagram that was delivered before answers no probe.
-    func replayed(_ machine: Machine, _ world: World) {
+    func checkReplay(_ machine: Machine, _ world: World) {
         guard machine.isRunning else { return }
         let membership = machine.node.membership
-        if membership.probesInFlight < replayState.probes || membership.health.score < replayState.health {
+        if membership.probesInFlight < beforeReplay.probes || membership.health.score < beforeReplay.health {
             fail("S12", "node \(machine.identity.id): a replayed datagram answered a probe", world.time)
         }
     }
 
-    // MARK: Memory
+    // MARK: Input log
 
-    /// By machine: what its process was handed in this virtual second.
-    private var inputsNow: (second: Int64, counts: [Int: Int]) = (0, [:])
-    /// In a large cluster a coordinator hears so much from each node, once: a thousand that join its job in
-    /// the same half second send some twenty frames each.
+    /// The number of inputs to each machine in the current virtual second.
+    private var inputsThisSecond: (second: Int64, counts: [Int: Int]) = (0, [:])
+    /// The limit grows with the cluster: a thousand nodes that join a job in the same half second send its
+    /// coordinator some twenty frames each.
     private var maxInputs: Int { max(20_000, 64 * options.nodes) }
 
-    /// S11: a node that never comes to rest works without end, at no virtual time at all or nearly.
+    /// S11: detects a livelock, in which a node handles inputs endlessly while virtual time hardly moves.
     private func countInput(_ time: Int64, _ machine: Int) {
         let second = time / 1_000_000_000
-        if inputsNow.second != second { inputsNow = (second, [:]) }
-        inputsNow.counts[machine, default: 0] += 1
-        if inputsNow.counts[machine] == maxInputs {
+        if inputsThisSecond.second != second { inputsThisSecond = (second, [:]) }
+        inputsThisSecond.counts[machine, default: 0] += 1
+        if inputsThisSecond.counts[machine] == maxInputs {
             fail("S11", "machine \(machine) has \(maxInputs) inputs in a second", time)
         }
     }
 
-    func remember(_ time: Int64, _ machine: Int, _ input: Input) {
+    func recordInput(_ time: Int64, _ machine: Int, _ input: Input) {
         countInput(time, machine)
         if case .timer = input {
             if lastTimer.time == time, lastTimer.machine == machine {
@@ -309,22 +317,22 @@ final class Checks {
                 lastTimer = (time, machine, 1)
             }
         }
-        guard options.remembers else { return }
-        let memory = Memory(time: time, machine: machine, input: input)
-        if memories.count < 4096 {
-            memories.append(memory)
+        guard options.logsInputs else { return }
+        let entry = LoggedInput(time: time, machine: machine, input: input)
+        if inputLog.count < 4096 {
+            inputLog.append(entry)
         } else {
-            memories[memoryAt] = memory
-            memoryAt = (memoryAt + 1) % memories.count
+            inputLog[oldestInput] = entry
+            oldestInput = (oldestInput + 1) % inputLog.count
         }
     }
 
-    /// The last inputs of the nodes that the violation names, oldest first; of all when it names none.
-    func recent(_ machines: [Machine]) -> [String] {
+    /// Returns the last inputs of the nodes that the violation names, or else of all nodes, oldest first.
+    func recentInputs(_ machines: [Machine]) -> [String] {
         let what = violation?.what ?? ""
         let named = machines.filter { what.contains($0.identity.id.description) }
-        let lines = (memories[memoryAt...] + memories[..<memoryAt]).filter { memory in
-            named.isEmpty || named.contains { $0.index == memory.machine }
+        let lines = (inputLog[oldestInput...] + inputLog[..<oldestInput]).filter { entry in
+            named.isEmpty || named.contains { $0.index == entry.machine }
         }
         return named.map { "n\($0.index) is node \($0.identity.id)" }
             + lines.suffix(60).map {

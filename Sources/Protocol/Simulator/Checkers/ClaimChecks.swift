@@ -1,40 +1,41 @@
 import Cluster
 
-// S4, S5 and S13, judged once a virtual second at each job's leader: the process whose term is the highest
-// that is on a disk.
+// Checks that no task is forgotten (S4), no result is lost (S5) and speculative execution is bounded (S13);
+// see Invariants.md. The checks run each virtual second at each job's leader: the coordinator with the
+// highest persisted term.
 
 extension Checks {
-    /// Three seconds of a claim and one heartbeat.
+    /// The nanoseconds for which a claim on a task lasts: three seconds, plus one heartbeat interval.
     private static let claimSpan: Int64 = 4_000_000_000
     private static let recomputeSpan: Int64 = 5_000_000_000
 
-    /// Finds the leader of each job, and judges it. A node that is shut out of the cluster may take a job
-    /// over for itself: its term is no concern of the others, who do not hear it.
+    /// Finds and checks the leader of each job. Nodes that are locked out of the cluster are ignored: they
+    /// may take a job over, but no other node hears them.
     func sweepLeaders(_ world: World) {
-        let members = counted(world)
+        let members = admittedMachines(world)
         for id in jobIDs {
             guard let (machine, coordinator) = leader(of: id, among: members) else {
-                watch.leaders[id] = nil
-                watch.unheld[id] = nil
+                observed.leaders[id] = nil
+                observed.blobMissingSince[id] = nil
                 continue
             }
-            follow(machine, coordinator, world)
+            updateLeader(machine, coordinator, world)
             if let flaw = coordinator.flaw {
                 return fail("S4", "node \(machine.identity.id), job \(id): \(flaw)", world.time)
             }
             guard world.time >= machine.stalledUntil else { continue }
-            if let leader = watch.leaders[id] {
+            if let leader = observed.leaders[id] {
                 checkClaims(leader, coordinator, machine, world)
-                checkHolders(leader, coordinator, machine, world)
-                checkCopies(coordinator, machine, world)
+                checkResultsAreStored(leader, coordinator, machine, world)
+                checkSpeculativeCopies(coordinator, machine, world)
             }
         }
-        for machine in watch.receipts.keys {
-            watch.receipts[machine]?.removeAll { world.time - $0.time > 2 * Checks.claimSpan }
+        for machine in observed.observedClaims.keys {
+            observed.observedClaims[machine]?.removeAll { world.time - $0.time > 2 * Checks.claimSpan }
         }
     }
 
-    /// The running process with the highest term of a job that is on its disk.
+    /// Returns the running coordinator with the highest persisted term of a job.
     func leader(of id: JobID, among machines: [Machine]) -> (Machine, Coordinator)? {
         var best: (Machine, Coordinator)?
         for machine in machines {
@@ -48,40 +49,43 @@ extension Checks {
         return best
     }
 
-    private func follow(_ machine: Machine, _ coordinator: Coordinator, _ world: World) {
+    private func updateLeader(_ machine: Machine, _ coordinator: Coordinator, _ world: World) {
         let (time, nodes) = (world.time, world.machines.map(\.identity.id))
         let header = coordinator.header
         var leader = JobObserver.Leader(
             machine: machine.index, generation: machine.generation, term: header.term, run: header.state.run)
-        if let known = watch.leaders[header.id], known.isSame(as: leader) {
+        if let known = observed.leaders[header.id], known.isSame(as: leader) {
             leader = known
         } else {
-            watch.unheld[header.id] = nil
+            observed.blobMissingSince[header.id] = nil
         }
-        // It cannot stop copies of its predecessors, nor of a node whose heartbeats do not arrive, nor any
-        // while the answers are lost. What arrived the messages tell, not what it remembers.
-        let isMute = world.spoiled[.reply] == .dropped
-        disown(time) { key, term, index in
-            guard key.job == header.id, term == header.term, !isMute else { return key.job == header.id }
-            let pair = JobObserver.Pair(job: header.id, node: nodes[index])
-            let heard = watch.beats[machine.index]?[pair]?.heard ?? 0
-            return index != machine.index && time - heard > Checks.claimSpan
+        // A coordinator cannot stop speculative copies of earlier terms, on nodes whose heartbeats are lost,
+        // or while its replies are lost. Heartbeats count as the simulator saw them arrive.
+        let areRepliesDropped = world.messageFaults[.reply] == .dropped
+        endSpeculation(time) { key, term, index in
+            guard key.job == header.id, term == header.term, !areRepliesDropped else {
+                return key.job == header.id
+            }
+            let pair = JobObserver.JobAndNode(job: header.id, node: nodes[index])
+            let lastHeartbeat = observed.beats[machine.index]?[pair]?.receivedAt ?? 0
+            return index != machine.index && time - lastHeartbeat > Checks.claimSpan
         }
         let (gathering, running) = (leader.gathering ?? time, leader.running ?? time)
         leader.gathering = coordinator.isGathering ? gathering : nil
         leader.running = coordinator.isGranting ? running : nil
-        watch.leaders[header.id] = leader
-        claimed(
-            machine.node.jobs?.worker.owned(of: header.id) ?? TaskSet(), of: header.id, at: machine, time)
+        observed.leaders[header.id] = leader
+        recordClaim(
+            machine.node.jobs?.worker.claimedTasks(of: header.id) ?? TaskSet(), of: header.id, at: machine,
+            time)
     }
 
-    /// S4: every undone task is claimed, or the coordinator's within three seconds and a heartbeat of the
-    /// last claim; a coordinator that took over stops waiting for reports in that time.
+    /// S4: every unfinished task is claimed, or returns to the coordinator within three seconds and a
+    /// heartbeat of the last claim. A new coordinator stops waiting for reports within the same time.
     private func checkClaims(
         _ leader: JobObserver.Leader, _ coordinator: Coordinator, _ machine: Machine, _ world: World
     ) {
         func who() -> String { "node \(machine.identity.id), job \(coordinator.job)" }
-        let limit = Checks.claimSpan + JobObserver.sampling
+        let limit = Checks.claimSpan + JobObserver.samplingInterval
         if let since = leader.gathering, world.time - max(since, machine.stalledUntil) > limit {
             return fail("S4", "\(who()): still waits for reports", world.time)
         }
@@ -89,126 +93,128 @@ extension Checks {
             return
         }
         guard world.time - max(since, machine.stalledUntil) > limit else { return }
-        let known = done.done.union(claims.open).union(coordinator.failures.poison)
+        let tracked = done.done.union(claims.open).union(coordinator.failures.poison)
             .union(coordinator.failures.waiting).union(coordinator.assembledTasks)
-        if let nobodys = TaskSet(0, done.count).subtracting(known).first {
-            return fail("S4", "\(who()): \(nobodys) is neither done nor to be done", world.time)
+        if let untracked = TaskSet(0, done.count).subtracting(tracked).first {
+            return fail("S4", "\(who()): \(untracked) is neither done nor to be done", world.time)
         }
-        let held = claims.open.subtracting(claims.free)
-        guard !held.isEmpty else { return }
-        let fresh = (watch.receipts[machine.index] ?? []).filter {
+        let granted = claims.open.subtracting(claims.free)
+        guard !granted.isEmpty else { return }
+        let recentlyClaimed = (observed.observedClaims[machine.index] ?? []).filter {
             $0.job == coordinator.job && world.time - $0.time <= limit
         }.reduce(TaskSet()) { $0.union($1.tasks) }
-        if let lost = held.subtracting(fresh).first {
+        if let lost = granted.subtracting(recentlyClaimed).first {
             fail("S4", "\(who()): \(lost) is claimed by nobody and not the coordinator's", world.time)
         }
     }
 
-    /// S5: a done task is on the disk of a live node, or the coordinator has it recomputed within 5 s of
-    /// learning that it is not. A node is live until the coordinator's membership calls it dead, and of rot
-    /// the coordinator learns when it reads the blob, or when it is told by who did.
-    private func checkHolders(
+    /// S5: a finished task's blob is on a live node, or is recomputed within 5 s of the coordinator learning
+    /// otherwise. A node is live until the coordinator considers it dead. The coordinator learns of
+    /// corruption when it reads the blob, or from a node that did.
+    private func checkResultsAreStored(
         _ leader: JobObserver.Leader, _ coordinator: Coordinator, _ machine: Machine, _ world: World
     ) {
         let id = coordinator.job
         guard leader.running != nil, let claims = coordinator.claims, let done = coordinator.done else {
-            watch.unheld[id] = nil
+            observed.blobMissingSince[id] = nil
             return
         }
         let table = machine.node.membership.table
         let live = world.machines.filter { other in
-            other.isRunning || table[other.identity.id]?.standing.isPresent == true
+            other.isRunning || table[other.identity.id]?.status.isPresent == true
         }
-        let settled = done.done.subtracting(claims.open).subtracting(coordinator.failures.poison)
+        let finishedTasks = done.done.subtracting(claims.open).subtracting(coordinator.failures.poison)
             .subtracting(coordinator.failures.waiting).subtracting(coordinator.assembledTasks)
-        var unheld: [TaskID: Int64] = [:]
+        var missingSince: [TaskID: Int64] = [:]
         func holds(_ disk: WorkDisk, _ task: TaskID) -> Bool {
             guard let digest = disk.blobs[done.plan]?[task]?.digest else { return false }
-            return digest == done[task] && disk.knownRotten[digest]?.contains(machine.identity.id) != true
+            return digest == done[task] && disk.knownCorrupt[digest]?.contains(machine.identity.id) != true
         }
-        for task in settled.tasks where !holds(machine.work, task) {
+        for task in finishedTasks.tasks where !holds(machine.work, task) {
             guard !live.contains(where: { holds($0.work, task) }) else { continue }
-            let since = watch.unheld[id]?[task] ?? world.time
-            unheld[task] = since
-            if world.time - max(since, machine.stalledUntil) > Checks.recomputeSpan + JobObserver.sampling {
+            let since = observed.blobMissingSince[id]?[task] ?? world.time
+            missingSince[task] = since
+            if world.time - max(since, machine.stalledUntil) > Checks.recomputeSpan
+                + JobObserver.samplingInterval
+            {
                 fail(
                     "S5",
                     "node \(machine.identity.id), job \(id): \(task) is done, no live node holds its "
                         + "blob, and it is not recomputed", world.time)
             }
         }
-        watch.unheld[id] = unheld.isEmpty ? nil : unheld
+        observed.blobMissingSince[id] = missingSince.isEmpty ? nil : missingSince
     }
 
     // MARK: S13
 
     /// S13: at most two speculative copies of a task among the nodes that the coordinator believes alive.
-    private func checkCopies(_ coordinator: Coordinator, _ machine: Machine, _ world: World) {
+    private func checkSpeculativeCopies(_ coordinator: Coordinator, _ machine: Machine, _ world: World) {
         guard let view = machine.node.jobs?.view, let open = coordinator.claims?.open else { return }
-        for task in coordinator.copies.raced.intersection(open).tasks {
-            let racers = coordinator.copies.racers(of: task).filter(view.isAlive)
-            if racers.count > Copies.maxPerTask {
+        for task in coordinator.taskCopies.raced.intersection(open).tasks {
+            let copyNodes = coordinator.taskCopies.speculatingNodes(of: task).filter(view.isAlive)
+            if copyNodes.count > TaskCopies.maxPerTask {
                 fail(
                     "S13",
-                    "node \(machine.identity.id), job \(coordinator.job): \(racers.count) speculative "
+                    "node \(machine.identity.id), job \(coordinator.job): \(copyNodes.count) speculative "
                         + "copies of \(task)", world.time)
             }
         }
     }
 
-    /// A task begins to run: a copy is granted only while speculation is within its share.
-    func began(_ id: JobID, _ task: TaskID, _ machine: Machine, _ world: World) {
+    /// Records the start of a task, and checks that a speculative copy is within the CPU budget.
+    func recordTaskStart(_ id: JobID, _ task: TaskID, _ machine: Machine, _ world: World) {
         let time = world.time
-        watch.slotsChanged[machine.index] = time
-        claimed(TaskSet([task]), of: id, at: machine, time)
-        var processor = watch.processors[id] ?? JobObserver.Processor()
+        observed.slotsChanged[machine.index] = time
+        recordClaim(TaskSet([task]), of: id, at: machine, time)
+        var usage = observed.cpuUsage[id] ?? JobObserver.CPUUsage()
         let copy = speculation(of: id, task, on: machine, world)
-        // The first that was granted, which need not be the first that begins; and one only.
-        let isFirst = copy.map { $0.isFree && processor.firsts.insert($0.granter).inserted } ?? false
+        // Only the first copy granted is exempt from the budget. It need not be the first to start.
+        let isFirst = copy.map { $0.isFree && usage.firsts.insert($0.granter).inserted } ?? false
         if let copy, !isFirst {
-            processor.copies += 1
-            // A coordinator does not know what its predecessors gave to copies.
-            let (spent, all) = seconds(of: id, by: copy.granter, world)
-            if spent > all * Copies.share {
+            usage.copies += 1
+            // A coordinator does not know what its predecessors spent on speculation.
+            let (spent, all) = cpuTime(of: id, by: copy.granter, world)
+            if spent > all * TaskCopies.budgetFraction {
                 fail(
                     "S13",
                     "job \(id): a copy of \(task) begins when speculation took "
                         + "\(spent.seconds) s of \(all.seconds) s", time)
             }
         }
-        watch.processors[id] = processor
-        watch.runs[machine.index, default: [:]][JobObserver.RunKey(job: id, task: task)] = JobObserver.Run(
+        observed.cpuUsage[id] = usage
+        observed.runs[machine.index, default: [:]][JobObserver.RunKey(job: id, task: task)] = JobObserver.Run(
             since: time, speculative: copy?.granter, isFirst: isFirst)
     }
 
-    /// The term under which the task was granted to `machine` as a speculative copy, and whether as the one
-    /// that is always allowed.
+    /// Returns the term that granted the task to `machine` as a speculative copy, and whether the copy is
+    /// exempt from the budget.
     ///
-    /// A coordinator that another replaced may still think of copies at a process that died meanwhile.
+    /// A replaced coordinator is ignored, because it may still list copies on a process that has died.
     private func speculation(of id: JobID, _ task: TaskID, on machine: Machine, _ world: World)
         -> (granter: Term, isFree: Bool)?
     {
         let node = machine.identity.id
-        let term = machine.node.jobs?.book[id]?.term
+        let term = machine.node.jobs?.jobTable[id]?.term
         for other in world.machines where other.isRunning {
             guard let coordinator = other.node.jobs?.coordinators[id], coordinator.header.term == term,
-                coordinator.copies.racers(of: task).contains(node)
+                coordinator.taskCopies.speculatingNodes(of: task).contains(node)
             else { continue }
-            return (coordinator.header.term, coordinator.copies.isFree(task, at: node))
+            return (coordinator.header.term, coordinator.taskCopies.isFree(task, at: node))
         }
         return nil
     }
 
-    /// CPU time of speculative copies beyond the first of each term, or of this term, and of everything, so
-    /// far.
-    private func seconds(of id: JobID, by term: Term? = nil, _ world: World) -> (speculative: Span, all: Span)
+    /// Returns the CPU time of speculative copies, in `term` or in all terms, and of all tasks. The first
+    /// copy of each term does not count as speculative.
+    private func cpuTime(of id: JobID, by term: Term? = nil, _ world: World) -> (speculative: Span, all: Span)
     {
-        let processor = watch.processors[id] ?? JobObserver.Processor()
-        var all = processor.all
-        var spent = processor.speculative.reduce(0) { sum, entry in
+        let usage = observed.cpuUsage[id] ?? JobObserver.CPUUsage()
+        var all = usage.all
+        var spent = usage.speculative.reduce(0) { sum, entry in
             term == nil || term == entry.key ? sum + entry.value : sum
         }
-        for runs in watch.runs.values {
+        for runs in observed.runs.values {
             for (key, run) in runs where key.job == id {
                 all += run.spent(at: world.time)
                 guard let granter = run.speculative, !run.isFirst, term == nil || term == granter else {
@@ -220,16 +226,16 @@ extension Checks {
         return (Span(nanoseconds: spent), Span(nanoseconds: all))
     }
 
-    /// What a shell tells: runs that end, headers that are on disk, users who cancel.
-    func heard(_ event: JobEvent, _ machine: Machine, _ time: Int64) {
+    /// Records the job events that checks need: ended tasks, persisted headers and user requests.
+    func recordEvent(_ event: JobEvent, _ machine: Machine, _ time: Int64) {
         switch event {
-        case .persisted(let header, _): stored(header, on: machine)
+        case .persisted(let header, _): recordStoredHeader(header, on: machine)
         case .request(.cancel, let id, let run, _):
-            watch.cancels.insert(JobObserver.Cancel(job: id, run: run))
-        case .delete(let id, _, _): watch.deletions.insert(id)
-        case .finished(let id, _, let result): ended(id, result.task, machine, time, isDone: true)
-        case .failed(let id, _, let task, _): ended(id, task, machine, time)
-        case .foundNoRoom(let id, let task): ended(id, task, machine, time)
+            observed.cancels.insert(JobObserver.Cancel(job: id, run: run))
+        case .delete(let id, _, _): observed.deletions.insert(id)
+        case .finished(let id, _, let result): recordTaskEnd(id, result.task, machine, time, isDone: true)
+        case .failed(let id, _, let task, _): recordTaskEnd(id, task, machine, time)
+        case .foundNoRoom(let id, let task): recordTaskEnd(id, task, machine, time)
         case .submit, .request(.resume, _, _, _), .keepEnded, .drain, .contentsKept, .sheetPrepared, .restore,
             .died, .persistFailed, .planned,
             .planWaits, .taskWaits, .planNeedsMemory, .childDied,
@@ -240,65 +246,67 @@ extension Checks {
         }
     }
 
-    /// A run ends: it finished, failed or was stopped. Until now its own node claimed it, also between two
-    /// samples.
-    func ended(_ id: JobID, _ task: TaskID, _ machine: Machine, _ time: Int64, isDone: Bool = false) {
+    /// Records that a task finished, failed or was stopped. It counts as claimed by its node until now, even
+    /// if no sample saw it.
+    func recordTaskEnd(_ id: JobID, _ task: TaskID, _ machine: Machine, _ time: Int64, isDone: Bool = false) {
         let key = JobObserver.RunKey(job: id, task: task)
-        guard let run = watch.runs[machine.index]?.removeValue(forKey: key) else { return }
-        claimed(TaskSet([task]), of: id, at: machine, time)
-        watch.slotsChanged[machine.index] = time
+        guard let run = observed.runs[machine.index]?.removeValue(forKey: key) else { return }
+        recordClaim(TaskSet([task]), of: id, at: machine, time)
+        observed.slotsChanged[machine.index] = time
         charge(run, id, time)
-        if !isDone { left(alone: key, by: run, time) }
+        if !isDone { promoteLastCopy(of: key, after: run, time) }
     }
 
-    /// Copies that nobody can stop any more are speculation up to here: their coordinator died or was
-    /// replaced (until there is a successor: seed 700002135), and that knows two claims, not a copy.
-    private func disown(_ time: Int64, _ isOrphan: (JobObserver.RunKey, Term, _ machine: Int) -> Bool) {
-        for (index, runs) in watch.runs {
+    /// Stops counting copies as speculative once nobody can stop them: their coordinator died (seed
+    /// 700002135), or was replaced by one that sees two ordinary claims.
+    private func endSpeculation(_ time: Int64, _ isOrphan: (JobObserver.RunKey, Term, _ machine: Int) -> Bool)
+    {
+        for (index, runs) in observed.runs {
             for (key, run) in runs where run.speculative.map({ isOrphan(key, $0, index) }) ?? false {
                 charge(run, key.job, time)
-                watch.runs[index]?[key] = JobObserver.Run(since: time, speculative: nil, isFirst: false)
+                observed.runs[index]?[key] = JobObserver.Run(since: time, speculative: nil, isFirst: false)
             }
         }
     }
 
-    /// A copy whose original failed, was stopped, or died with its process, is no copy any more.
-    private func left(alone key: JobObserver.RunKey, by run: JobObserver.Run, _ time: Int64) {
-        let left = watch.runs.filter { $0.value[key] != nil }
-        guard run.speculative == nil, left.count == 1, let (index, runs) = left.first, let copy = runs[key]
+    /// Stops counting a copy as speculative when its original failed, was stopped or died with its process.
+    private func promoteLastCopy(of key: JobObserver.RunKey, after run: JobObserver.Run, _ time: Int64) {
+        let remaining = observed.runs.filter { $0.value[key] != nil }
+        guard run.speculative == nil, remaining.count == 1, let (index, runs) = remaining.first,
+            let copy = runs[key]
         else { return }
         charge(copy, key.job, time)
-        watch.runs[index]?[key] = JobObserver.Run(since: time, speculative: nil, isFirst: false)
+        observed.runs[index]?[key] = JobObserver.Run(since: time, speculative: nil, isFirst: false)
     }
 
-    /// The process ends, and all its runs with it.
-    func runsEnded(_ machine: Machine, _ time: Int64) {
-        disown(time) { _, term, _ in term.start == machine.start.bits }
-        for (key, run) in (watch.runs.removeValue(forKey: machine.index) ?? [:]) {
+    /// Ends all task runs of a process that has ended.
+    func endTaskRuns(_ machine: Machine, _ time: Int64) {
+        endSpeculation(time) { _, term, _ in term.start == machine.start.bits }
+        for (key, run) in (observed.runs.removeValue(forKey: machine.index) ?? [:]) {
             charge(run, key.job, time)
-            left(alone: key, by: run, time)
+            promoteLastCopy(of: key, after: run, time)
         }
     }
 
-    /// A machine stands still for so long.
-    func stalled(_ machine: Machine, for span: Int64) {
-        for key in (watch.runs[machine.index] ?? [:]).keys {
-            watch.runs[machine.index]?[key]?.stalled += span
+    /// Excludes a machine's stall from the CPU time of its tasks.
+    func recordStall(_ machine: Machine, for span: Int64) {
+        for key in (observed.runs[machine.index] ?? [:]).keys {
+            observed.runs[machine.index]?[key]?.stalled += span
         }
     }
 
     private func charge(_ run: JobObserver.Run, _ id: JobID, _ time: Int64) {
-        watch.processors[id, default: JobObserver.Processor()].all += run.spent(at: time)
+        observed.cpuUsage[id, default: JobObserver.CPUUsage()].all += run.spent(at: time)
         guard let granter = run.speculative, !run.isFirst else { return }
-        watch.processors[id]?.speculative[granter, default: 0] += run.spent(at: time)
+        observed.cpuUsage[id]?.speculative[granter, default: 0] += run.spent(at: time)
     }
 
-    /// S13 when a job has ended: each copy beyond the first may have gone on for a heartbeat and its answer
-    /// after the share was used up.
+    /// Checks S13 at the end of a job. Each copy but the first may exceed the budget by a heartbeat and its
+    /// reply.
     func checkSpeculation(_ id: JobID, _ world: World) {
-        guard let processor = watch.processors[id] else { return }
-        let (spent, all) = seconds(of: id, world)
-        if spent > all * Copies.share + Span.seconds(2) * processor.copies {
+        guard let usage = observed.cpuUsage[id] else { return }
+        let (spent, all) = cpuTime(of: id, world)
+        if spent > all * TaskCopies.budgetFraction + Span.seconds(2) * usage.copies {
             fail("S13", "job \(id): speculation took \(spent.seconds) s of \(all.seconds) s", world.time)
         }
     }

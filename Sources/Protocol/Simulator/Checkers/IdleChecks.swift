@@ -1,109 +1,110 @@
 import Cluster
 
-// L7: nobody idles over a second beside profitable work.
+// Checks that no node idles for over a second while there is work worth taking (L7 in Invariants.md).
 //
-// A node idles when for a second it has had a free slot and an empty queue, and nothing has begun or ended on
-// its slots. Work is profitable for it when it knows the job as running, has its engine and room, and either
-// the job's leader has tasks that nobody claims and that this node may run, or a worker would give it a part
-// of its queue by the rule of Stealing.md: half of what is left, if that ends both sooner by more than twice
-// the round trip and the transfer over the link as it is now, shared with what already flows. Copies of
-// running tasks are never counted: whether they gain is a guess.
+// A node is idle if for a second it has had a free slot and an empty queue, and no task has started or ended.
+// It can work on a job that it knows to be running, if it has the job's engine version and free space. Work
+// is worth taking if the coordinator has unclaimed tasks that the node may run, or if a steal pays
+// (Stealing.md): taking half of a worker's queue saves more than twice the round trip and the transfer over
+// the link at its current load. Speculative copies never count, because their gain is a guess.
 
 extension Checks {
-    private static let timeout: Int64 = 1_000_000_000
-    /// Faults have stopped for so long that views may be expected to agree.
-    private static let calm: Int64 = 10_000_000_000
+    private static let maxIdleTime: Int64 = 1_000_000_000
+    /// Membership views should agree this many nanoseconds after the last fault.
+    private static let settlingTime: Int64 = 10_000_000_000
 
-    private static let merging: Int64 = 20_000_000_000
+    private static let mergeTimeout: Int64 = 20_000_000_000
 
-    /// Every pair of machines that are up hears each other, both ways, and none is stalled.
+    /// Returns whether all running machines reach each other in both directions and none is stalled.
     func isConnected(_ world: World, loss: Double) -> Bool {
         world.network.conditions.loss <= loss
             && world.network.ports.allSatisfy { $0 == VirtualNetwork.Port() }
             && world.machines.allSatisfy { !$0.isRunning || world.time >= $0.stalledUntil }
     }
 
-    /// What must hold once faults have stopped, every pair hears each other and views agree, in clusters of
-    /// up to 64 nodes: with every sweep.
-    func checkWhenCalm(_ world: World) {
-        guard world.time - watch.disturbed > Checks.calm, isConnected(world, loss: 0.05),
-            world.machines.count <= 64, unrest(world) == nil
+    /// Runs the checks that apply only to a healed, converged cluster of up to 64 nodes.
+    func checkWhenConverged(_ world: World) {
+        guard world.time - observed.lastDisturbance > Checks.settlingTime, isConnected(world, loss: 0.05),
+            world.machines.count <= 64, divergence(world) == nil
         else {
-            (watch.idle, watch.rivals) = ([:], [:])
+            (observed.idleSince, observed.rivalsSince) = ([:], [:])
             return
         }
         checkIdling(world)
-        checkRivals(world)
+        checkSingleCoordinator(world)
     }
 
-    /// L2: two coordinators of a job find out within two comparisons of their books.
-    private func checkRivals(_ world: World) {
-        let running = counted(world)
+    /// L2: two coordinators of one job discover each other within two comparisons of their job tables.
+    private func checkSingleCoordinator(_ world: World) {
+        let running = admittedMachines(world)
         for id in jobIDs {
             let rivals = running.filter { $0.node.jobs?.coordinators[id]?.isOver == false }
             guard rivals.count > 1 else {
-                watch.rivals[id] = nil
+                observed.rivalsSince[id] = nil
                 continue
             }
-            let since = watch.rivals[id] ?? world.time
-            watch.rivals[id] = since
-            if world.time - since > Checks.merging {
+            let since = observed.rivalsSince[id] ?? world.time
+            observed.rivalsSince[id] = since
+            if world.time - since > Checks.mergeTimeout {
                 let names = rivals.map(\.identity.id)
                 fail(
-                    "L2", "\(names) all coordinate job \(id), \(Checks.merging / 1_000_000_000) s on",
+                    "L2", "\(names) all coordinate job \(id), \(Checks.mergeTimeout / 1_000_000_000) s on",
                     world.time)
             }
         }
     }
 
-    /// L7.
     private func checkIdling(_ world: World) {
-        let members = counted(world)
+        let members = admittedMachines(world)
         for machine in members {
-            guard let jobs = machine.node.jobs, jobs.worker.isDry,
-                world.time - (watch.slotsChanged[machine.index] ?? 0) >= Checks.timeout,
-                let work = profitable(for: machine, jobs, among: members, world)
+            guard let jobs = machine.node.jobs, jobs.worker.needsWork,
+                world.time - (observed.slotsChanged[machine.index] ?? 0) >= Checks.maxIdleTime,
+                let work = workWorthTaking(for: machine, jobs, among: members, world)
             else {
-                watch.idle[machine.index] = nil
+                observed.idleSince[machine.index] = nil
                 continue
             }
-            let since = watch.idle[machine.index] ?? world.time
-            watch.idle[machine.index] = since
-            if world.time - since > Checks.timeout {
+            let since = observed.idleSince[machine.index] ?? world.time
+            observed.idleSince[machine.index] = since
+            if world.time - since > Checks.maxIdleTime {
                 fail("L7", "node \(machine.identity.id) idles beside \(work)", world.time)
             }
         }
     }
 
-    /// Work for `machine`. Who is locked out has none for it: a copy of a machine that slept through a change
-    /// of keys works on, and its twin is the one that answers to their name.
-    private func profitable(
+    /// Describes work that `machine` should take. Locked-out nodes offer none: a clone that missed a key
+    /// rotation keeps working, but only its twin can be reached under their shared ID.
+    private func workWorthTaking(
         for machine: Machine, _ jobs: NodeJobs, among members: [Machine], _ world: World
     ) -> String? {
-        let own = jobs.view.own
+        let localNode = jobs.view.localPeer
         for id in jobIDs {
-            guard let leader = watch.leaders[id], leader.running != nil, let header = jobs.book[id],
-                header.isLive, header.reign.fingerprint == own.fingerprint, own.hasRoom,
+            guard let leader = observed.leaders[id], leader.running != nil, let header = jobs.jobTable[id],
+                header.isLive, header.termState.fingerprint == localNode.fingerprint, localNode.hasRoom,
                 !jobs.isBusyAtHome(with: header), !jobs.worker.isStalled(id)
             else { continue }
-            // Beside other nodes, an engine that only guests have counts as missing.
-            if own.onlyRenders, header.reign.phase == .waitingForEngine { continue }
+            // While regular nodes are alive, an engine that only guests have counts as missing.
+            if localNode.isRenderOnlyGuest, header.termState.phase == .waitingForEngine { continue }
             let host = world.machines[leader.machine]
-            var ask = jobs.question(about: id, now: machine.local(world.time))
-            if let lead = host.node.jobs, let coordinator = lead.coordinators[id], lead.view.own.hasRoom {
+            var ask = jobs.question(about: id, now: machine.localTime(world.time))
+            if let leaderJobs = host.node.jobs, let coordinator = leaderJobs.coordinators[id],
+                leaderJobs.view.localPeer.hasRoom
+            {
                 let free = coordinator.grantable(
-                    to: machine.identity.id, ask, lead.view, now: host.local(world.time))
+                    to: machine.identity.id, ask, leaderJobs.view, now: host.localTime(world.time))
                 if !free.isEmpty { return "\(free) of job \(id), which nobody claims" }
             }
             for other in members where other !== machine {
                 guard let victim = other.node.jobs, jobs.view.isAlive(other.identity.id) else { continue }
-                // Nodes know their links only from the last transfers: what pays at half the speed counts.
+                // Nodes only estimate bandwidth from past transfers, so a steal must pay at half the speed.
                 var link = world.link(from: other, to: machine)
                 link.bytesPerSecond /= 2
                 ask.bytesPerSecond = link.bytesPerSecond
-                let given = victim.wouldGive(
-                    ask, of: id, to: machine.identity.id, over: link, now: other.local(world.time))
-                if !given.isEmpty { return "\(given) of job \(id) in the queue of \(other.identity.id)" }
+                let stealable = victim.wouldGive(
+                    ask, of: id, to: machine.identity.id, over: link, now: other.localTime(world.time))
+                if !stealable.isEmpty {
+                    return "\(stealable) of job \(id) in the queue of \(other.identity.id)"
+                }
             }
         }
         return nil

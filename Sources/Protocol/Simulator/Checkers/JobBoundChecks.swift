@@ -1,23 +1,24 @@
 import Cluster
 
-// S11 on what the job machines hold, and the sweep that judges jobs each virtual second.
+// Runs the periodic checks of jobs, and checks that a node's job state is bounded (S11 in Invariants.md).
 
 extension Checks {
-    /// All that is judged of jobs each virtual second.
+    /// Runs all job checks. It is called each virtual second.
     func sweepJobs(_ world: World) {
         guard options.checks, !options.jobs.isEmpty else { return }
         for machine in world.machines where machine.isRunning && machine.node.jobs != nil {
+            // In large clusters, each sweep covers a sixteenth of the nodes.
             if world.machines.count > 64, machine.index % 16 != sweeps % 16 { continue }
             for id in jobIDs { checkLog(of: id, machine, world) }
             checkJobBounds(machine, world)
         }
         sweepLeaders(world)
         checkRecords(world)
-        checkOutputCopies(world)
-        checkWhenCalm(world)
+        checkOutputReplicas(world)
+        checkWhenConverged(world)
     }
 
-    /// S11 when a coordinator asks for one more blob.
+    /// Checks a coordinator's size limits when it fetches another blob.
     func checkBounds(of id: JobID, _ machine: Machine, _ world: World) {
         guard let jobs = machine.node.jobs, let coordinator = jobs.coordinators[id] else { return }
         check(coordinator.bounds(jobs.view), machine, world)
@@ -33,7 +34,7 @@ extension Checks {
 
     private func checkJobBounds(_ machine: Machine, _ world: World) {
         check(machine.node.jobBounds, machine, world)
-        for header in machine.node.jobs?.book.all ?? [] {
+        for header in machine.node.jobs?.jobTable.all ?? [] {
             if let flaw = header.flaw {
                 fail("S11", "node \(machine.identity.id) holds a header with \(flaw)", world.time)
             }

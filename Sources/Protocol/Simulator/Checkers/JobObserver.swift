@@ -1,18 +1,18 @@
 import Cluster
 
-/// What the checks remember of jobs. Most of it is kept per job at its *leader*: the process that holds the
-/// highest term on its disk, because what a coordinator of a lower term believes is no concern of anybody.
+/// The history of jobs that the simulator's invariant checks need. Most of it concerns a job's leader, the
+/// coordinator with the highest persisted term, because nodes ignore coordinators of lower terms.
 struct JobObserver {
-    /// Sampling once a second sees a change up to so late.
-    static let sampling: Int64 = 1_000_000_000
+    /// The interval between checks in nanoseconds, and thus the longest delay in seeing a change.
+    static let samplingInterval: Int64 = 1_000_000_000
 
-    /// The process that leads a job, and since when it does.
+    /// The process that leads a job.
     struct Leader {
         let machine: Int
         let generation: Int
         let term: Term
         let run: RunID
-        /// First seen to wait for reports, to grant tasks.
+        /// The times when the leader was first seen waiting for workers' reports, and granting tasks.
         var gathering: Int64?
         var running: Int64?
 
@@ -21,14 +21,14 @@ struct JobObserver {
         }
     }
 
-    /// A claim of which a coordinator heard, or which it made.
-    struct Receipt {
+    /// A claim on tasks that a coordinator received or granted.
+    struct ObservedClaim {
         let time: Int64
         let job: JobID
         let tasks: TaskSet
     }
 
-    /// A run of a task on a machine.
+    /// Identifies one execution of a task on a machine.
     struct RunKey: Hashable {
         let job: JobID
         let task: TaskID
@@ -36,11 +36,11 @@ struct JobObserver {
 
     struct Run {
         let since: Int64
-        /// The term whose coordinator granted it as a speculative copy.
+        /// The term whose coordinator granted the task as a speculative copy, or nil for an ordinary run.
         let speculative: Term?
-        /// One copy of a term is always allowed.
+        /// The first speculative copy of a term is exempt from the budget.
         let isFirst: Bool
-        /// How long its machine stood still meanwhile, and took no processor time.
+        /// The time for which the task's machine was stalled, and used no CPU time.
         var stalled: Int64 = 0
 
         /// The processor time up to a moment.
@@ -48,60 +48,61 @@ struct JobObserver {
     }
 
     /// CPU nanoseconds that the ended runs of a job took.
-    struct Processor {
+    struct CPUUsage {
         var all: Int64 = 0
-        /// Of the speculative copies of each term that were not its first.
+        /// The time that each term spent on speculative copies other than its first.
         var speculative: [Term: Int64] = [:]
         var copies = 0
         var firsts: Set<Term> = []
     }
 
-    /// A heartbeat, and the claims that heard it.
+    /// A heartbeat, with the term and run of the coordinator that received it.
     struct Beat {
         let term: Term
         let run: RunID
         let start: UInt64
         let sequence: UInt64
-        /// When it came, in virtual nanoseconds.
-        let heard: Int64
+        /// The time of its arrival, in virtual nanoseconds.
+        let receivedAt: Int64
 
-        /// The same or an earlier one of the same start, to the same claims.
+        /// Returns whether `other` repeats or precedes this heartbeat, for the same process, term and run.
         func covers(_ other: Beat) -> Bool {
             (term, run, start) == (other.term, other.run, other.start) && sequence >= other.sequence
         }
     }
 
-    struct Pair: Hashable {
+    struct JobAndNode: Hashable {
         let job: JobID
         let node: NodeID
     }
 
     var leaders: [JobID: Leader] = [:]
-    /// By machine.
-    var receipts: [Int: [Receipt]] = [:]
+    /// This dictionary and the next four are keyed by machine index.
+    var observedClaims: [Int: [ObservedClaim]] = [:]
     var runs: [Int: [RunKey: Run]] = [:]
-    var asked: [Int: [UInt64: Int64]] = [:]
-    var beats: [Int: [Pair: Beat]] = [:]
+    /// The time at which each request for work was sent, by the request's number.
+    var workRequestTimes: [Int: [UInt64: Int64]] = [:]
+    var beats: [Int: [JobAndNode: Beat]] = [:]
     var logs: [Int: [JobID: DoneLog]] = [:]
     /// When something last began or ended on a machine's slots.
     var slotsChanged: [Int: Int64] = [:]
     /// Since when a machine has been seen idle beside profitable work.
-    var idle: [Int: Int64] = [:]
+    var idleSince: [Int: Int64] = [:]
     /// Since when a job has had two coordinators, though views agree.
-    var rivals: [JobID: Int64] = [:]
-    var processors: [JobID: Processor] = [:]
-    /// Done tasks of which no live holder was seen since then.
-    var unheld: [JobID: [TaskID: Int64]] = [:]
+    var rivalsSince: [JobID: Int64] = [:]
+    var cpuUsage: [JobID: CPUUsage] = [:]
+    /// The time since which each finished task's blob has been on no live node.
+    var blobMissingSince: [JobID: [TaskID: Int64]] = [:]
     /// What each set of outputs was made of, by its digest.
     var outputs: [Digest: Outputs] = [:]
-    /// Jobs whose record was on fewer than two live disks since then, though a second node was there.
-    var thin: [JobID: Int64] = [:]
-    /// Jobs whose finished outputs have been on one live disk since then, though a second node was there.
-    var single: [JobID: Int64] = [:]
-    /// Jobs whose last live disk with the whole record went down, until there is one again.
-    var lost: Set<JobID> = []
-    /// Nodes whose disks ever took the header of a job.
-    var stored: [JobID: Set<NodeID>] = [:]
+    /// The time since which each job's record has lacked a replica, although a second node was available.
+    var recordUnreplicatedSince: [JobID: Int64] = [:]
+    /// The time since which each job's outputs have lacked a replica, although a second node was available.
+    var outputsUnreplicatedSince: [JobID: Int64] = [:]
+    /// The jobs whose complete record is currently on no live disk.
+    var lostJobs: Set<JobID> = []
+    /// The nodes that have ever persisted the header of each job.
+    var headerNodes: [JobID: Set<NodeID>] = [:]
     /// Runs that a user asked to cancel.
     var cancels: Set<Cancel> = []
     /// Jobs that a user deleted.
@@ -110,19 +111,19 @@ struct JobObserver {
     var sheets: [JobID] = []
     /// The keys of the sheets that were complete at some time.
     var completeSheets: Set<Digest> = []
-    /// Nodes that have handed everything on.
+    /// Nodes that have finished draining.
     var drained: Set<NodeID> = []
-    /// When a disk that nobody had drained was last lost.
-    var diskLost: Int64?
+    /// The time when an undrained disk was last lost, or a replica was damaged.
+    var lastDiskLoss: Int64?
     /// When a process last started or ended, or a fault struck.
-    var disturbed: Int64 = 0
+    var lastDisturbance: Int64 = 0
 
     struct Cancel: Hashable {
         let job: JobID
         let run: RunID
     }
 
-    /// How some outputs came about.
+    /// The inputs from which a set of outputs was assembled.
     struct Outputs {
         let plan: Digest
         let missing: TaskSet
@@ -135,9 +136,11 @@ struct JobObserver {
         var children: [Digest] = []
     }
 
-    /// A new process knows nothing.
+    /// Forgets what was recorded about a machine's previous process.
     mutating func restarted(_ machine: Int) {
-        (receipts[machine], asked[machine], beats[machine], logs[machine]) = (nil, nil, nil, nil)
-        (runs[machine], slotsChanged[machine], idle[machine]) = (nil, nil, nil)
+        (observedClaims[machine], workRequestTimes[machine], beats[machine], logs[machine]) = (
+            nil, nil, nil, nil
+        )
+        (runs[machine], slotsChanged[machine], idleSince[machine]) = (nil, nil, nil)
     }
 }

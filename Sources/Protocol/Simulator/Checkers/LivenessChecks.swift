@@ -1,16 +1,16 @@
 import Cluster
 
-// Once the faults stop and the machines hear each other, the cluster must come to rest: L1, L4, L5, L6.
+// Checks that membership and cluster keys converge once the faults stop (L1 and L4 to L6 in Invariants.md).
 
 extension Checks {
-    /// What still keeps the cluster from rest; nil when views agree with the truth.
-    func unrest(_ world: World) -> (invariant: String, what: String)? {
-        let running = counted(world)
+    /// Returns why the cluster has not converged, or nil if every node's view is correct.
+    func divergence(_ world: World) -> (invariant: String, what: String)? {
+        let running = admittedMachines(world)
         for machine in running where machine.node.membership.table.count(.alive) != running.count - 1 {
-            return explain(machine, running)
+            return viewError(machine, running)
         }
         for machine in running {
-            if let found = explain(machine, running) { return found }
+            if let found = viewError(machine, running) { return found }
         }
         let keys = running.first?.node.membership.keys.table
         for machine in running where machine.node.membership.keys.table != keys {
@@ -19,55 +19,59 @@ extension Checks {
         return nil
     }
 
-    /// The machines whose processes have to agree.
-    func counted(_ world: World) -> [Machine] {
+    /// Returns the running machines that are neither banned nor locked out. Their views must agree.
+    func admittedMachines(_ world: World) -> [Machine] {
         let all = world.machines.filter { $0.isRunning }
         // The usual case: with the same keys everywhere nobody is locked out.
         let keys = all.first?.node.membership.keys.table
-        if denied.isEmpty, all.allSatisfy({ $0.node.membership.keys.table == keys }) { return all }
+        if bannedNodes.isEmpty, all.allSatisfy({ $0.node.membership.keys.table == keys }) { return all }
         let admitted = all.filter { !isLockedOut($0, all) }
         return admitted.filter { !isDenied($0, admitted) }
     }
 
-    /// A denial that died with the node that was told of it, or that is locked out with it, never was.
+    /// A ban counts only if an admitted node knows it: the node that received it may be dead or locked out.
     private func isDenied(_ machine: Machine, _ all: [Machine]) -> Bool {
         let id = machine.identity.id
-        return denied.contains(id) && all.contains { $0.node.membership.keys.table.isDenied(id) }
+        return bannedNodes.contains(id) && all.contains { $0.node.membership.keys.table.isDenied(id) }
     }
 
-    /// A copy that slept while its twin took part in a key rotation, nodes that nobody with the new key met
-    /// before the rotation, one that was removed, or forgotten with a disk that was rolled back, hold only
-    /// keys that are retired, or that admit members alone; or that they made up since. No protocol can let
-    /// them in.
+    /// Returns whether a node holds only keys that are retired, restricted to members, or unknown to the
+    /// others. No protocol can admit it. This happens to a clone that slept through a key rotation, and to a
+    /// node that was unknown during one, was removed, or was forgotten in a disk rollback.
     private func isLockedOut(_ machine: Machine, _ all: [Machine]) -> Bool {
-        let held = machine.node.membership.keys.table.held
+        let ownKeys = machine.node.membership.keys.table.held
         let others = all.filter { other in
-            other !== machine && !other.node.membership.keys.table.held.allSatisfy(held.contains)
+            other !== machine && !other.node.membership.keys.table.held.allSatisfy(ownKeys.contains)
         }
-        let isStranger = !others.contains { $0.node.membership.table[machine.identity.id] != nil }
-        // Those who met it may hear of the retirement too late: only who retires a key asks whom it knows.
-        let isUnmet = held.contains { knownAtRetirement[$0]?.contains(machine.identity.id) == false }
-        guard isStranger || isUnmet || !disturbedIdentities.isEmpty else { return false }
-        let isAlone = !all.contains { $0 !== machine && canTalk(machine, $0) }
-        let isDisturbed = disturbedIdentities.contains(machine.identity.number)
+        let isUnknownToOthers = !others.contains { $0.node.membership.table[machine.identity.id] != nil }
+        // Only the node that retires a key checks that its members have the new one. Other nodes that knew
+        // this machine may learn of the retirement too late.
+        let wasUnknownAtRetirement = ownKeys.contains {
+            knownAtRetirement[$0]?.contains(machine.identity.id) == false
+        }
+        guard isUnknownToOthers || wasUnknownAtRetirement || !disturbedIdentities.isEmpty else {
+            return false
+        }
+        let isAlone = !all.contains { $0 !== machine && haveCommonKey(machine, $0) }
+        let isClonedOrRolledBack = disturbedIdentities.contains(machine.identity.number)
         return others.contains { other in
             let keys = other.node.membership.keys.table
-            let neverMet = isStranger && machine.node.membership.table[other.identity.id] == nil
-            return held.allSatisfy { key in
+            let neverMet = isUnknownToOthers && machine.node.membership.table[other.identity.id] == nil
+            return ownKeys.allSatisfy { key in
                 guard let stage = keys[key]?.stage else {
-                    return isUnmet || isAlone && (isDisturbed || neverMet)
+                    return wasUnknownAtRetirement || isAlone && (isClonedOrRolledBack || neverMet)
                 }
-                return stage == .retired || (isStranger && stage == .narrowed)
+                return stage == .retired || (isUnknownToOthers && stage == .narrowed)
             }
         }
     }
 
-    private func canTalk(_ a: Machine, _ b: Machine) -> Bool {
+    private func haveCommonKey(_ a: Machine, _ b: Machine) -> Bool {
         let theirs = b.node.membership.keys.table.held
         return a.node.membership.keys.table.held.contains { theirs.contains($0) }
     }
 
-    private func explain(_ machine: Machine, _ running: [Machine]) -> (invariant: String, what: String)? {
+    private func viewError(_ machine: Machine, _ running: [Machine]) -> (invariant: String, what: String)? {
         func who() -> String { "node \(machine.identity.id)" }
         let table = machine.node.membership.table
         for other in running where other !== machine {
@@ -75,22 +79,22 @@ extension Checks {
                 return ("L1", "\(who()) runs twice, on machines \(machine.index) and \(other.index)")
             }
             guard let row = table[other.identity.id] else {
-                let keys = canTalk(machine, other) ? "" : " and has no key in common with it"
+                let keys = haveCommonKey(machine, other) ? "" : " and has no key in common with it"
                 return (keys.isEmpty ? "L6" : "L5", "\(who()) does not know \(other.identity.id)\(keys)")
             }
-            switch row.standing {
+            switch row.status {
             case .alive: break
             case .suspect: return ("L4", "\(who()) still suspects \(row.id), which runs")
-            case .dead where !canTalk(machine, other):
+            case .dead where !haveCommonKey(machine, other):
                 return ("L5", "\(who()) and \(row.id) have no key in common")
             case .dead: return ("L6", "\(who()) holds \(row.id) dead, which runs")
             case .left: return ("L1", "\(who()) believes that \(row.id) left, which runs")
             }
             if row.start != other.start { return ("L1", "\(who()) knows \(row.id) by an earlier start") }
         }
-        for row in table.rows where row.standing.isPresent {
+        for row in table.rows where row.status.isPresent {
             if !running.contains(where: { $0.identity.id == row.id }) {
-                return ("L1", "\(who()) holds \(row.id) \(row.standing), which does not run")
+                return ("L1", "\(who()) holds \(row.id) \(row.status), which does not run")
             }
         }
         return nil

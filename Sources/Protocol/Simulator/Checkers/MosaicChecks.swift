@@ -1,75 +1,83 @@
 import Cluster
 
-// S15, L9, L10 and L11: what is finished stays whole, and what is deleted goes.
+// Checks that finished mosaics stay complete, deleted jobs are erased, and drained nodes leave without data
+// loss (S15 and L9 to L11 in Invariants.md).
 
 extension Checks {
-    /// The jobs of users, and those that make their sheets.
-    var jobIDs: [JobID] { options.jobs.indices.map(Workload.id) + watch.sheets }
+    /// The IDs of submitted jobs and of the child jobs that render their sheets.
+    var jobIDs: [JobID] { options.jobs.indices.map(Workload.id) + observed.sheets }
 
-    /// S15: a node that leaves was not the last with anything. Disks that were lost or rolled back a moment
-    /// ago may have taken a promise with them.
+    /// S15: a leaving node does not have the last replica of any file. The check is skipped after a rollback
+    /// or a recent disk loss, which may have destroyed a confirmed replica.
     func checkLeaving(_ machine: Machine, _ world: World) {
         guard disturbedIdentities.isEmpty, let jobs = machine.node.jobs else { return }
-        let others = world.machines.filter { $0 !== machine && !watch.drained.contains($0.identity.id) }
-        watch.drained.insert(machine.identity.id)
-        guard watch.diskLost.map({ world.time - $0 > 60_000_000_000 }) ?? true else { return }
-        for header in jobs.book.all {
+        let others = world.machines.filter { $0 !== machine && !observed.drained.contains($0.identity.id) }
+        observed.drained.insert(machine.identity.id)
+        guard observed.lastDiskLoss.map({ world.time - $0 > 60_000_000_000 }) ?? true else { return }
+        for header in jobs.jobTable.all {
             guard let files = header.files, let outputs = files.outputs, machine.work.hasOutputs(outputs),
-                !watch.deletions.contains(header.sheet?.whole ?? header.id),
+                !observed.deletions.contains(header.sheet?.whole ?? header.id),
                 !others.contains(where: { $0.work.isDeleted(header.id) })
             else { continue }
-            let own = files.contents.filter(machine.work.has)
-            if !others.contains(where: { $0.work.hasOutputs(outputs) && own.allSatisfy($0.work.has) }) {
+            let storedContents = files.contents.filter(machine.work.has)
+            if !others.contains(where: {
+                $0.work.hasOutputs(outputs) && storedContents.allSatisfy($0.work.has)
+            }) {
                 fail("S15", "node \(machine.identity.id) leaves with the mosaic of \(header.id)", world.time)
             }
         }
     }
 
-    /// What still keeps finished jobs from being whole, deleted ones from being gone, or a node from leaving.
-    func unsettledFiles(_ world: World) -> (invariant: String, what: String)? {
-        let running = counted(world)
+    /// Returns the unmet invariant if a finished job lacks files, a deleted job has some, or a drain is
+    /// stuck.
+    func unmetFileInvariant(_ world: World) -> (invariant: String, what: String)? {
+        let running = admittedMachines(world)
         for machine in running {
             guard let jobs = machine.node.jobs else { continue }
-            for header in jobs.book.all {
-                if let what = remains(of: header, on: machine, jobs.book) {
+            for header in jobs.jobTable.all {
+                if let what = leftovers(of: header, on: machine, jobs.jobTable) {
                     return ("L10", "node \(machine.identity.id) keeps \(what) of deleted job \(header.id)")
                 }
-                if let what = lack(of: header, on: machine, running, world) {
+                if let what = missingPart(of: header, on: machine, running, world) {
                     return ("L9", "node \(machine.identity.id), job \(header.id): \(what)")
                 }
             }
         }
-        guard let leaver = running.first(where: \.node.isDraining),
+        guard let drainingMachine = running.first(where: \.node.isDraining),
             running.contains(where: { !$0.node.isDraining && !$0.isGuest })
         else { return nil }
-        let duties = leaver.node.jobs?.duties(now: leaver.local(world.time))
-        return ("L11", "node \(leaver.identity.id) does not leave: \(duties.map { "\($0)" } ?? "")")
+        let duties = drainingMachine.node.jobs?.duties(now: drainingMachine.localTime(world.time))
+        return ("L11", "node \(drainingMachine.identity.id) does not leave: \(duties.map { "\($0)" } ?? "")")
     }
 
-    private func remains(of header: JobHeader, on machine: Machine, _ book: JobTable) -> String? {
+    private func leftovers(of header: JobHeader, on machine: Machine, _ jobTable: JobTable) -> String? {
         guard header.isDeleted else { return nil }
-        if !book.sheets(of: header.id).isEmpty { return "sheets" }
+        if !jobTable.sheets(of: header.id).isEmpty { return "sheets" }
         return machine.work.outputsByJob[header.id] == nil ? nil : "outputs"
     }
 
-    /// Why a holder could not serve a job whole. What no running machine has, nobody can mend.
-    private func lack(of header: JobHeader, on machine: Machine, _ running: [Machine], _ world: World)
+    /// Returns what a replica node lacks of a job. Files that no running machine has cannot be repaired.
+    private func missingPart(of header: JobHeader, on machine: Machine, _ running: [Machine], _ world: World)
         -> String?
     {
-        guard let files = header.files, header.outputHolders.contains(machine.identity.id) else { return nil }
+        guard let files = header.files, header.outputReplicas.contains(machine.identity.id) else {
+            return nil
+        }
         let lacking = files.contents.first { content in
             !machine.work.has(content) && running.contains { $0.work.has(content) }
         }
         if let lacking { return "it lacks content \(lacking)" }
         guard header.isComplete, header.sheet == nil, let plan = files.plan.flatMap({ world.plans[$0] }),
-            let book = machine.node.jobs?.book, header.state.author == header.term
+            let jobTable = machine.node.jobs?.jobTable, header.state.author == header.term
         else { return nil }
-        let sheets = book.sheets(of: header.id)
+        let sheets = jobTable.sheets(of: header.id)
         for sheet in plan.sheets
         where !sheets.contains(where: { $0.isComplete && $0.sheet?.key == sheet.key }) {
-            // Its header may be on disks that are down, or were.
+            // The sheet's header may be on disks that are or were down.
             let isKnown = sheets.contains { $0.sheet?.key == sheet.key }
-            if isKnown && !watch.completeSheets.contains(sheet.key) || watch.lost.isEmpty && !isKnown {
+            if isKnown && !observed.completeSheets.contains(sheet.key)
+                || observed.lostJobs.isEmpty && !isKnown
+            {
                 return "it is complete without sheet \(sheet.number)"
             }
         }
