@@ -1,10 +1,10 @@
 import Cluster
 
-// Users are part of the cluster too: what they ask is answered, whatever dies meanwhile.
+// Checks that user requests, such as cancelling a job, are answered even when other nodes fail.
 
 extension Checks {
-    /// L3 for users: a node that stays up answers a request within half a minute, with "nobody answers" at
-    /// worst.
+    /// A node that stays up must answer within half a minute, if only with an error (L3 in Invariants.md).
+    /// The check fails after 40 s.
     func checkRequests(_ world: World) {
         for (_, asked) in world.requests.open.sorted(by: { $0.key < $1.key }) {
             let machine = world.machines[asked.machine]

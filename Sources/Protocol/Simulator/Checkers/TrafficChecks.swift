@@ -1,11 +1,11 @@
 import Cluster
 
-// S11 and S12 on what is sent: sizes, whom a rumour reaches, and the bounds on what a node holds.
+// Checks the sizes and recipients of messages, and the bounds on a node's state (S11, S12 in Invariants.md).
 
 extension Checks {
-    /// S11: a datagram fits, and gossip tells nobody what it said itself. (An answer to an earlier start of
-    /// the receiver carries the newer record on purpose.)
-    func sent(_ datagram: Datagram, _ size: Int, by machine: Machine, _ world: World) {
+    /// S11: a datagram is within the size limit, and gossip never returns a node's alive record to it. A
+    /// reply to an earlier process of the receiver carries the newer record on purpose.
+    func checkSent(_ datagram: Datagram, _ size: Int, by machine: Machine, _ world: World) {
         guard options.checks else { return }
         let limit = world.configuration.datagramLimit
         if size > limit {
@@ -16,7 +16,7 @@ extension Checks {
         guard datagram.message == .gossip else { return }
         for rumour in datagram.rumours where rumour.subject == datagram.target {
             guard case .alive(let record) = rumour, datagram.target != machine.identity.id else { continue }
-            let receiver = runningAt[secrets[datagram.target]?.number ?? 0] ?? nil
+            let receiver = runningAt[identities[datagram.target]?.number ?? 0] ?? nil
             if let receiver, world.machines[receiver].start == record.start {
                 fail(
                     "S11", "node \(machine.identity.id) sends \(datagram.target) its own alive rumour",
@@ -25,27 +25,27 @@ extension Checks {
         }
     }
 
-    /// S11: control frames hold at most 1 MiB and one bucket. S12: no frame goes to whom the sender denied.
-    func sent(_ frame: Frame, _ size: Int, by machine: Machine, to peer: NodeID, _ world: World) {
+    /// S11: a control frame holds at most 1 MiB plus one table bucket. S12: no frame goes to a banned node.
+    func checkSent(_ frame: Frame, _ size: Int, by machine: Machine, to peer: NodeID, _ world: World) {
         guard options.checks else { return }
         if size > world.configuration.chunkLimit * 2 {
             fail("S11", "node \(machine.identity.id) sends a frame of \(size) bytes", world.time)
         }
-        if case .job(let message) = frame { sent(message, by: machine, world) }
+        if case .job(let message) = frame { checkSent(message, by: machine, world) }
         if machine.node.membership.keys.table.isDenied(peer), machine.isRunning {
             fail("S12", "node \(machine.identity.id) sends a frame to \(peer), which it denied", world.time)
         }
     }
 
-    /// S11 after each step, as far as it is cheap.
-    func stepped(_ machine: Machine, _ world: World) {
+    /// Checks the bounds of S11 that are cheap enough to check after each step.
+    func checkAfterStep(_ machine: Machine, _ world: World) {
         let relayed = machine.node.membership.relayedProbes
         if relayed > world.configuration.maxRelayed {
             fail("S11", "node \(machine.identity.id) relays \(relayed) probes", world.time)
         }
     }
 
-    /// S11: what a node holds for others is bounded.
+    /// S11: a node's gossip queue, member table and suspicions are bounded.
     func checkBounds(_ machine: Machine, _ world: World) {
         let membership = machine.node.membership
         let configuration = world.configuration
@@ -63,8 +63,8 @@ extension Checks {
         }
     }
 
-    /// The sweep of each virtual second: whole tables against what was published. In large clusters a
-    /// sixteenth of the nodes each second.
+    /// Compares member tables with the published changes each virtual second. In large clusters, each sweep
+    /// covers a sixteenth of the nodes.
     func sweep(_ world: World) {
         guard options.checks else { return }
         sweeps += 1
@@ -75,11 +75,11 @@ extension Checks {
             checkRequests(world)
             for row in machine.node.membership.table.rows {
                 func who() -> String { "node \(machine.identity.id) about \(row.id)" }
-                guard let subject = secrets[row.id]?.number else {
+                guard let subject = identities[row.id]?.number else {
                     return fail("S2", "\(who()): nobody", world.time)
                 }
-                let last = belief(machine.index, subject)
-                if last.standing != row.standing || last.version != row.version {
+                let last = publishedStatus(machine.index, subject)
+                if last.status != row.status || last.version != row.version {
                     fail("S1", "\(who()): the row changed without being published", world.time)
                 }
                 if row.record.version > row.version {
@@ -89,22 +89,22 @@ extension Checks {
         }
     }
 
-    /// L5 as safety: when a key comes into use, every live node that the user sees holds it.
-    func keysUsed(_ keys: KeyTable, by machine: Machine, _ world: World) {
+    /// L5 as a safety check: when a node puts a key into use, every member that it considers alive has it.
+    func checkKeyChange(_ keys: KeyTable, by machine: Machine, _ world: World) {
         guard options.checks else { return }
         for key in keys.keys where key.stage == .retired && knownAtRetirement[key.id] == nil {
             let table = machine.node.membership.table
-            let members = table.rows.filter { $0.standing != .left }.map(\.id)
+            let members = table.rows.filter { $0.status != .left }.map(\.id)
             knownAtRetirement[key.id] = Set(members + [machine.identity.id])
         }
-        // The first time that a decision is seen: whose disk was rolled back hears of its own from others.
+        // A decision is checked once, because a rolled-back node learns its own decisions again from others.
         let isNew = !usesSeen.contains(keys.use)
         if isNew { usesSeen.append(keys.use) }
         guard isNew, keys.use.author == machine.identity.id, keys.use.key != machine.keys.use.key else {
             return
         }
         guard keys.denied == machine.keys.denied else { return }
-        for row in machine.node.membership.table.rows where row.standing == .alive {
+        for row in machine.node.membership.table.rows where row.status == .alive {
             if !row.record.keys.contains(keys.use.key) {
                 fail("L5", "key \(keys.use.key) comes into use and \(row.id) lacks it", world.time)
             }

@@ -1,83 +1,84 @@
 public import Cluster
 
-/// One thing that goes wrong, or that an operator does, at one moment. Machines are named by their index.
+/// A failure or an operator action that the simulator injects. Machines are identified by their index.
 public enum Fault: Equatable, Sendable {
     case network(NetworkConditions)
-    /// The host falls silent.
+    /// The host goes down without closing its connections.
     case crash(Int)
     /// The process dies, its host stays up.
     case kill(Int)
-    /// The process dies when so many more effects were carried out: between any two of them.
+    /// The machine's process dies after a number of further effects (sends, writes), even within a step.
     case killAfterEffects(Int, Int)
     /// The host boots if it is down, and a process starts if none runs.
     case start(Int)
     case farewell(Int, Farewell)
-    /// The process does not run for so long; its clock goes on.
+    /// The process is paused for this time while its clock keeps running.
     case stall(Int, Span)
-    /// Machines of different groups do not hear each other; -1 hears and is heard by all. Empty heals.
+    /// Assigns each machine to an isolated group. Group -1 reaches all, and an empty list heals the network.
     case partition([Int])
+    /// A mute machine cannot send, and a deaf one cannot receive.
     case oneWay(Int, mute: Bool, deaf: Bool)
     case block(Int, udp: Bool, tcp: Bool)
-    /// A copy of the machine, disk and key, starts beside it.
+    /// A copy of the machine, with the same disk and node key, starts in addition to it.
     case clone(Int)
     /// The machine's disk starts in another machine, with another address.
     case move(Int)
     /// The machine starts again with a new key.
     case newKey(Int)
-    case takeImage(Int)
-    /// The process dies, the disk goes back to the image, a process starts.
+    case takeSnapshot(Int)
+    /// The process restarts with the disk restored from its snapshot.
     case rollBack(Int)
     case diskFull(Int, Bool)
-    /// Ahead or behind by so much for every second; only at the start of a run.
+    /// The clock gains or loses this fraction of each second. It may be set only at the start of a run.
     case drift(Int, Double)
     case keys(Int, KeyRequest)
-    /// `by` denies the node of another machine and brings a new key into use.
+    /// Machine `by` bans the node of another machine and puts a new cluster key into use.
     case deny(Int, by: Int, KeyID)
     /// An authenticated but hostile member sends absurd messages to this machine.
     case hostile(Int, seed: UInt64)
-    /// The same about jobs: absurd sizes, terms, runs and sets of tasks.
+    /// A hostile member sends job messages with invalid sizes, terms, runs and task sets.
     case hostileJobs(Int, seed: UInt64)
-    /// Strangers shake hands by the hundred, and records come that their subjects never signed.
+    /// Hundreds of unknown nodes connect, and forged membership records arrive.
     case flood(Int, seed: UInt64)
-    /// The whole machine sleeps: nothing arrives, its clock goes on.
+    /// The whole machine sleeps: nothing arrives, but its clock keeps running.
     case suspend(Int, Span)
-    /// The next process on the machine finds its clock so far ahead.
+    /// The clock jumps ahead by this time when the next process starts.
     case clock(Int, Span)
-    /// Tasks take so many times as long.
+    /// Tasks take longer by this factor.
     case slow(Int, Double)
-    /// Whatever the process does takes so many times as long, because others use the processor; 1 ends it.
-    /// Only where steps take time (`StepCosts`).
+    /// CPU contention slows the process by this factor, and 1 ends it. It needs `StepCosts` to have an
+    /// effect.
     case starve(Int, Double)
     /// The machine starts again with another engine: other libraries, or another processor.
     case engine(Int, Int)
-    /// The machine speaks this version of the protocol; versions that are not neighbours do not talk.
+    /// The machine uses this protocol version. Versions more than one apart cannot communicate.
     case release(Int, Int)
-    /// Messages of a kind are lost or doubled from now on; nil: no longer.
-    case spoil(MessageKind, Spoiling?)
-    case trouble(job: Int, task: Int, TaskTrouble)
-    /// Whoever bears this part for the job now: its process dies, or with `crash` its host. It comes back.
-    case endBearer(job: Int, Bearer, crash: Bool, back: Span)
-    /// Two machines that hold one of the job's results fall silent, one `gap` after the other.
-    case endHolders(job: Int, pick: UInt64, gap: Span, back: Span)
+    /// Messages of a kind are dropped or duplicated from now on. Nil ends the fault.
+    case messageFault(MessageKind, MessageFault?)
+    case taskFault(job: Int, task: Int, TaskFault)
+    /// The process with this role in the job dies, or with `crash` its host. It restarts after `back`.
+    case killRole(job: Int, JobRole, crash: Bool, back: Span)
+    /// Two hosts that store the result chosen by `pick` crash, `gap` apart. Each restarts after `back`.
+    case crashReplicaNodes(job: Int, pick: UInt64, gap: Span, back: Span)
     /// A user asks this machine to cancel or resume the run that it knows.
     case ask(job: Int, Int, UserRequest)
-    /// The same at the moment when the outputs of the job are next laid out, and a little later.
-    case ambush(job: Int, Int, UserRequest, after: Span)
-    /// The client hands the same job to this machine too.
+    /// A user sends that request shortly after the job's next assembly begins.
+    case askDuringAssembly(job: Int, Int, UserRequest, after: Span)
+    /// The client submits the same job to this machine too.
     case submitAgain(job: Int, Int)
     /// A user deletes the job at this machine, whether it runs or not.
     case delete(job: Int, Int)
     /// An operator drains the node; when it has left, an empty machine may take its place.
     case drain(Int, isReplaced: Bool)
-    /// The operator calls that off.
+    /// The operator cancels the drain.
     case undrain(Int)
     /// The machine is gone with its disk, and an empty one takes its address.
     case replace(Int)
-    /// An operator removes the node of this machine at that of `by`, if it is dead there.
+    /// An operator tells machine `by` to remove this machine's node, if `by` considers it dead.
     case remove(Int, by: Int)
-    /// All running machines are off for so many days.
+    /// All running machines are off for this many days.
     case days(Int)
-    /// This machine finds its copy of the job's outputs damaged.
+    /// This machine finds its replica of the job's outputs damaged.
     case damage(job: Int, Int)
 }
 

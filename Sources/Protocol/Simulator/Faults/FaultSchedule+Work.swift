@@ -1,11 +1,11 @@
 import Cluster
 
-// The draws of the schedules that meet jobs, clocks and messages.
+// Generates the random faults that affect jobs, clocks and messages, with one method per `ScheduleKind`.
 
-extension Draw {
+extension FaultGenerator {
     private mutating func job() -> Int { chance.below(max(1, jobs.count)) }
 
-    /// A moment at which a job is probably at work.
+    /// Returns a random time at which the job is probably running.
     private mutating func moment(of job: Int) -> Span {
         let at = jobs.indices.contains(job) ? jobs[job].at : .zero
         return at + chance.span(from: .milliseconds(10), to: .seconds(chance.chance(0.5) ? 3 : 40))
@@ -17,29 +17,29 @@ extension Draw {
             add(.zero, .drift(index, (chance.unit() - 0.5) * 0.04))
         }
         for _ in 0..<chance.below(3) {
-            let long = chance.chance(0.3) ? 3600 : 90
-            add(moment(), .suspend(machine(), chance.span(from: .seconds(1), to: .seconds(long))))
+            let maxSeconds = chance.chance(0.3) ? 3600 : 90
+            add(moment(), .suspend(machine(), chance.span(from: .seconds(1), to: .seconds(maxSeconds))))
         }
     }
 
-    mutating func bearers() {
+    mutating func roleFailures() {
         for _ in 0..<1 + chance.below(3) {
             let job = job()
             var at = moment(of: job)
-            for bearer in Bearer.allCases.shuffled(using: &chance).prefix(1 + chance.below(3)) {
+            for role in JobRole.allCases.shuffled(using: &chance).prefix(1 + chance.below(3)) {
                 let back = chance.span(from: .milliseconds(100), to: .seconds(60))
-                add(at, .endBearer(job: job, bearer, crash: chance.chance(0.5), back: back))
+                add(at, .killRole(job: job, role, crash: chance.chance(0.5), back: back))
                 at = at + chance.span(from: .zero, to: .seconds(8))
             }
         }
     }
 
-    mutating func holders() {
+    mutating func replicaFailures() {
         for _ in 0..<1 + chance.below(3) {
             let job = job()
             let gap = chance.chance(0.5) ? Span.zero : chance.span(from: .zero, to: .seconds(6))
             let back = chance.span(from: .seconds(1), to: .seconds(90))
-            add(moment(of: job), .endHolders(job: job, pick: chance.next(), gap: gap, back: back))
+            add(moment(of: job), .crashReplicaNodes(job: job, pick: chance.next(), gap: gap, back: back))
         }
     }
 
@@ -49,16 +49,16 @@ extension Draw {
         }
         for (number, job) in jobs.enumerated() {
             for _ in 0..<1 + chance.below(4) {
-                let trouble: TaskTrouble =
+                let fault: TaskFault =
                     switch chance.below(7) {
                     case 0, 1: .hangs(1 + chance.below(3))
                     case 2: .isPoison
                     case 3: .failsOn(machine())
                     case 4: .crashes(chance.chance(0.3) ? 100 : 1 + chance.below(3))
-                    case 5: .rots(1 + chance.below(3))
+                    case 5: .corruptsBlob(1 + chance.below(3))
                     default: .lacksInput(until: job.at + chance.span(from: .seconds(1), to: .seconds(90)))
                     }
-                add(.zero, .trouble(job: number, task: chance.below(job.tasks.count), trouble))
+                add(.zero, .taskFault(job: number, task: chance.below(job.tasks.count), fault))
             }
         }
     }
@@ -66,12 +66,12 @@ extension Draw {
     mutating func deadlyJobs() {
         for (number, job) in jobs.enumerated() {
             let until = job.at + chance.span(from: .seconds(1), to: .seconds(60))
-            add(.zero, .trouble(job: number, task: chance.below(job.tasks.count), .blocks(until: until)))
+            add(.zero, .taskFault(job: number, task: chance.below(job.tasks.count), .blocks(until: until)))
             // One or two deaths are like machines that are lost by chance, and the job survives them.
             let times = chance.chance(0.5) ? 1000 : 1 + chance.below(2)
             add(
                 .zero,
-                .trouble(
+                .taskFault(
                     job: number, task: 0, chance.chance(0.5) ? .killsPlanning(times) : .killsAssembly(times)))
         }
     }
@@ -81,8 +81,8 @@ extension Draw {
         var at = chance.span(from: .zero, to: .seconds(5))
         for kind in kinds {
             let end = at + chance.span(from: .seconds(2), to: .seconds(12))
-            add(at, .spoil(kind, chance.chance(0.6) ? .dropped : .doubled))
-            add(end, .spoil(kind, nil))
+            add(at, .messageFault(kind, chance.chance(0.6) ? .dropped : .doubled))
+            add(end, .messageFault(kind, nil))
             at = chance.chance(0.3) ? at : end
             if at >= span { return }
         }
@@ -92,22 +92,21 @@ extension Draw {
         for index in 0..<nodes where chance.chance(0.4) { add(.zero, .engine(index, 2)) }
         for _ in 0..<chance.below(4) { add(moment(), .engine(machine(), 1 + chance.below(3))) }
         guard chance.chance(0.5) else { return }
-        // Half of the nodes is one version ahead; one of them then goes two ahead, and talks to that half
-        // only.
+        // Half of the nodes are one version ahead. One node then goes two ahead, and reaches only that half.
         for index in 0..<nodes where chance.chance(0.5) { add(.zero, .release(index, 2)) }
         let (index, at) = (machine(), moment())
         add(at, .release(index, 3))
         add(at + chance.span(from: .seconds(1), to: .seconds(60)), .release(index, 2))
     }
 
-    /// A node is away when the job is deleted, or the deletion meets whatever else goes on.
+    /// Deletes a job while a node is down, or concurrently with other requests.
     mutating func deletions() {
         let job = job()
         let at = moment(of: job)
         if chance.chance(0.5) {
-            let away = machine()
-            add(at, .crash(away))
-            add(at + chance.span(from: .seconds(5), to: .seconds(60)), .start(away))
+            let downMachine = machine()
+            add(at, .crash(downMachine))
+            add(at + chance.span(from: .seconds(5), to: .seconds(60)), .start(downMachine))
         }
         add(at + chance.span(from: .zero, to: .seconds(5)), .delete(job: job, machine()))
         if chance.chance(0.5) {
@@ -118,13 +117,13 @@ extension Draw {
         }
     }
 
-    /// Some or all nodes at one moment or nearly, while a job works or after it.
+    /// Drains some or all nodes at nearly the same time, during or after a job.
     mutating func drains() {
         let at = chance.chance(0.5) ? moment(of: job()) : moment()
         let spread = [Span.zero, .milliseconds(50), .seconds(5)][chance.below(3)]
         for index in (0..<nodes).shuffled(using: &chance).prefix(1 + chance.below(min(nodes, 8))) {
             let begin = at + chance.span(from: .zero, to: spread + .milliseconds(1))
-            // Seeds come back, or those that start later would find nobody.
+            // Seed nodes are replaced, or nodes that start later could not join.
             add(begin, .drain(index, isReplaced: index < 3 || chance.chance(0.5)))
             if chance.chance(0.25) { add(begin + chance.span(from: .zero, to: .seconds(4)), .undrain(index)) }
         }
@@ -134,7 +133,7 @@ extension Draw {
         add(death + .seconds(15), .remove(dead, by: machine()))
     }
 
-    /// One machine after the other, as many as fit into the run.
+    /// Replaces one machine after another, as many as fit into the run.
     mutating func replacements() {
         var at = moment(of: job())
         for index in (0..<nodes).shuffled(using: &chance) where nodes > 1 && at < span {
@@ -143,30 +142,30 @@ extension Draw {
         }
     }
 
-    /// How many machines are no guests where the schedule has some.
+    /// Returns the number of regular nodes in a run with guests.
     static func hosts(among nodes: Int) -> Int { max(1, nodes / 3) }
 
-    /// An allocation ends: with a farewell, with a kill, or with the machines.
+    /// Ends all guests at once, as a batch allocation does: by a clean shutdown, a kill or a crash.
     mutating func guests() {
         for _ in 0..<1 + chance.below(2) {
             let (at, end) = (chance.chance(0.7) ? moment(of: job()) : moment(), chance.below(3))
             for index in Self.hosts(among: nodes)..<nodes {
                 add(at, [.farewell(index, .left), .kill(index), .crash(index)][end])
-                // Seeds come back, or those that start later would find nobody.
+                // Seed nodes are replaced, or nodes that start later could not join.
                 let back = min(span, at + chance.span(from: .seconds(1), to: .seconds(40)))
                 if index < 3 || chance.chance(0.5) { add(back, .replace(index)) }
             }
         }
     }
 
-    /// The cluster is off for months or years, some machines for longer; copies go bad now and then.
+    /// Turns the cluster off for months or years, some machines for longer, and damages some replicas.
     mutating func years() {
         for _ in 0..<1 + chance.below(2) {
             let at = chance.span(from: span * 0.3, to: span)
             if chance.chance(0.5) {
-                let away = machine()
-                add(at * chance.unit(), .crash(away))
-                add(at + chance.span(from: .seconds(1), to: .seconds(30)), .start(away))
+                let downMachine = machine()
+                add(at * chance.unit(), .crash(downMachine))
+                add(at + chance.span(from: .seconds(1), to: .seconds(30)), .start(downMachine))
             }
             add(at, .days(91 + chance.below(3000)))
         }
@@ -181,7 +180,7 @@ extension Draw {
             case 0: add(moment(of: job), .submitAgain(job: job, machine()))
             case 1:
                 let after = chance.span(from: .zero, to: .milliseconds(400))
-                add(moment(of: job), .ambush(job: job, machine(), .cancel, after: after))
+                add(moment(of: job), .askDuringAssembly(job: job, machine(), .cancel, after: after))
             case 2:
                 let (at, here) = (moment(of: job), machine())
                 add(at, .ask(job: job, here, .cancel))
@@ -194,8 +193,7 @@ extension Draw {
 }
 
 extension Workload {
-    /// What users hand in during a run of this seed: none to three jobs, of one to a hundred tasks whose
-    /// costs are equal, spread, or rarely very costly.
+    /// Generates up to three jobs of 1 to 100 tasks, whose costs are equal, spread, or have rare outliers.
     static func drawn(nodes: Int, span: Span, isEarly: Bool, seed: UInt64) -> [Workload] {
         var chance = SeededGenerator(seed: seed ^ 0x6A6F_6273)
         let count = [0, 1, 1, 1, 2, 2, 3][chance.below(7)]

@@ -1,24 +1,23 @@
 import Cluster
 
-/// The kinds of trouble that a seed mixes. Each draws from its own stream of chance, so leaving one out does
-/// not change the others: that is how a failed run is made small. A new kind goes last, because the position
-/// chooses the stream.
+/// The categories of faults that a simulation mixes. Each has its own random stream, so a failing run can be
+/// shrunk by omitting one without changing the others. Add new cases last: the position selects the stream.
 public enum ScheduleKind: String, CaseIterable, Sendable {
-    /// Loss, duplicates, reordering, replay, jitter.
+    /// Packets are lost, duplicated, reordered, replayed and delayed.
     case network
-    /// A kill between any two effects.
+    /// A process is killed between two effects, such as a write and a send.
     case effectKills
     /// Silent crashes and killed processes, most of which come back.
     case crashes
-    /// Full, rolling and quick restarts, farewells.
+    /// Nodes restart all at once, in turn or quickly, or shut down cleanly.
     case restarts
-    /// Same name with a new key, same key at a new address, cloned machines.
+    /// A node gets a new key, moves to a new address, or is cloned.
     case identities
     /// A disk rolled back, torn writes, full disks.
     case disks
-    /// Stalls of 0.3–32 s, stops past every deadline.
+    /// Processes pause for 0.3–32 s, which can exceed every timeout.
     case stalls
-    /// Halves, bridge, one-way, one node, flapping.
+    /// The network splits in halves, with a bridge node, in one direction, around one node, or repeatedly.
     case partitions
     /// UDP blocked with TCP open, and the reverse.
     case blocks
@@ -26,11 +25,11 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case clocks
     /// A key rotation while nodes come and go.
     case keys
-    /// Hostile lengths and counters.
+    /// A hostile member sends invalid lengths and counters.
     case hostile
-    /// A job's coordinator, then each keeper, in either order.
+    /// A job's coordinator and the replica nodes of its record die in random order.
     case bearers
-    /// Both holders of a result.
+    /// Both nodes that store a task's result crash.
     case holders
     /// Slow nodes; tasks that hang, fail, crash, wait for input or give blobs that do not match.
     case tasks
@@ -40,78 +39,83 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
     case engines
     /// Absurd messages about jobs, a flood of handshakes, forged records.
     case floods
-    /// Users who cancel, resume and hand in again, at the wrong moment.
+    /// Users cancel, resume and resubmit jobs at awkward moments.
     case requests
-    /// The nodes start in any order while jobs are handed in.
+    /// The nodes start in any order while jobs are submitted.
     case firstMinutes
     /// Users who delete jobs, while nodes are away and after.
     case deletions
     /// Operators who drain nodes, several at once, call that off, and remove dead members.
     case drains
-    /// Every machine in turn gives way to an empty one, drained or dead.
+    /// Every machine in turn is drained or dies, and an empty one replaces it.
     case replacements
-    /// The jobs are cut into sheets.
+    /// The jobs are split into sheets (sub-jobs).
     case sheets
     /// Two thirds of the machines are guests, which vanish all at once and come back empty.
     case guests
-    /// Years pass, and copies of mosaics decay.
+    /// Years pass, and replicas of mosaics become corrupt.
     case years
     /// The files of jobs are assembled in partitions, on several nodes.
     case homes
     /// Jobs kill the processes that plan or assemble them, and reads hang.
     case deadlyJobs
 
-    /// What is deleted is looked at no longer, and the others change the whole run: these happen less often.
+    /// These kinds are drawn less often: a deleted job escapes the checks, and the others change the whole
+    /// run.
     private static let rare: [ScheduleKind] = [
         .deletions, .drains, .replacements, .sheets, .guests, .years, .homes, .deadlyJobs,
     ]
 
-    /// These change how the run is set up, which no list of faults can say.
-    static let shaping: [ScheduleKind] = [.firstMinutes, .sheets, .guests, .homes]
+    /// These kinds change the setup of the run, which a list of faults cannot express.
+    static let setupKinds: [ScheduleKind] = [.firstMinutes, .sheets, .guests, .homes]
 
     /// Faults of this kind for `nodes` machines within `span`.
     func faults(nodes: Int, span: Span, jobs: [Workload], seed: UInt64) -> [ScheduledFault] {
         let position = UInt64(ScheduleKind.allCases.firstIndex(of: self) ?? 0)
-        var draw = Draw(
+        var generator = FaultGenerator(
             nodes: nodes, span: span, jobs: jobs, chance: SeededGenerator(seed: seed ^ (position + 1) << 56))
         switch self {
-        case .network: draw.network()
-        case .effectKills: draw.effectKills()
-        case .crashes: draw.crashes()
-        case .restarts: draw.restarts()
-        case .identities: draw.identities()
-        case .disks: draw.disks()
-        case .stalls: draw.stalls()
-        case .partitions: draw.partitions()
-        case .blocks: draw.blocks()
-        case .clocks: draw.clocks()
-        case .keys: draw.keys()
+        case .network: generator.network()
+        case .effectKills: generator.effectKills()
+        case .crashes: generator.crashes()
+        case .restarts: generator.restarts()
+        case .identities: generator.identities()
+        case .disks: generator.disks()
+        case .stalls: generator.stalls()
+        case .partitions: generator.partitions()
+        case .blocks: generator.blocks()
+        case .clocks: generator.clocks()
+        case .keys: generator.keys()
         case .hostile:
-            for _ in 0..<3 { draw.add(draw.moment(), .hostile(draw.machine(), seed: draw.chance.next())) }
-        case .bearers: draw.bearers()
-        case .holders: draw.holders()
-        case .tasks: draw.tasks()
-        case .messages: draw.messages()
-        case .engines: draw.engines()
+            for _ in 0..<3 {
+                generator.add(
+                    generator.moment(), .hostile(generator.machine(), seed: generator.chance.next()))
+            }
+        case .bearers: generator.roleFailures()
+        case .holders: generator.replicaFailures()
+        case .tasks: generator.tasks()
+        case .messages: generator.messages()
+        case .engines: generator.engines()
         case .floods:
             for _ in 0..<2 {
-                draw.add(draw.moment(), .hostileJobs(draw.machine(), seed: draw.chance.next()))
-                draw.add(draw.moment(), .flood(draw.machine(), seed: draw.chance.next()))
+                generator.add(
+                    generator.moment(), .hostileJobs(generator.machine(), seed: generator.chance.next()))
+                generator.add(generator.moment(), .flood(generator.machine(), seed: generator.chance.next()))
             }
-        case .requests: draw.requests()
-        case .firstMinutes: break  // the moments of the starts: `Simulation.strike`
-        case .deletions: draw.deletions()
-        case .drains: draw.drains()
-        case .replacements: draw.replacements()
-        case .sheets, .homes: break  // `RunOptions.cut`
-        case .guests: draw.guests()
-        case .years: draw.years()
-        case .deadlyJobs: draw.deadlyJobs()
+        case .requests: generator.requests()
+        case .firstMinutes: break  // `Simulation.runFaults` draws the start times.
+        case .deletions: generator.deletions()
+        case .drains: generator.drains()
+        case .replacements: generator.replacements()
+        case .sheets, .homes: break  // `RunOptions.withScheduledSetup` splits the jobs.
+        case .guests: generator.guests()
+        case .years: generator.years()
+        case .deadlyJobs: generator.deadlyJobs()
         }
-        return draw.faults
+        return generator.faults
     }
 
-    /// The kinds that a seed mixes: each with one chance in three, at least one.
+    /// Draws the kinds for a seed: at least one, and each common kind with a probability of one third.
     static func mixed(seed: UInt64) -> [ScheduleKind] {
         var chance = SeededGenerator(seed: seed ^ 0x6B69_6E64_73)
         let others = allCases.filter { !rare.contains($0) }
@@ -122,7 +126,7 @@ public enum ScheduleKind: String, CaseIterable, Sendable {
 }
 
 /// Draws the faults of one kind.
-struct Draw {
+struct FaultGenerator {
     let nodes: Int
     let span: Span
     let jobs: [Workload]
@@ -140,7 +144,7 @@ struct Draw {
     mutating func machine() -> Int { chance.below(nodes) }
     mutating func moment() -> Span { chance.span(from: .zero, to: span) }
 
-    /// How many times something happens: one and more, growing slowly with the cluster.
+    /// Draws a number of occurrences: at least one, and slowly more in larger clusters.
     mutating func count() -> Int { 1 + chance.below(2 + nodes / 8) }
 
     mutating func network() {
@@ -205,7 +209,7 @@ struct Draw {
     mutating func disks() {
         let index = machine()
         let at = chance.span(from: .zero, to: span * 0.5)
-        add(at, .takeImage(index))
+        add(at, .takeSnapshot(index))
         if chance.chance(0.7) {
             for _ in 0..<1 + chance.below(3) {
                 add(at + chance.span(from: .seconds(1), to: span * 0.3), .kill(index))
@@ -223,8 +227,8 @@ struct Draw {
     }
 
     mutating func stalls() {
-        let share = 0.05 + 0.2 * chance.unit()
-        for index in 0..<nodes where nodes < 4 || chance.chance(share) {
+        let stalledFraction = 0.05 + 0.2 * chance.unit()
+        for index in 0..<nodes where nodes < 4 || chance.chance(stalledFraction) {
             for _ in 0..<1 + chance.below(6) {
                 add(moment(), .stall(index, chance.span(from: .milliseconds(300), to: .seconds(32))))
             }
@@ -251,7 +255,7 @@ struct Draw {
                 add(at, .partition(groups))
                 add(end, .partition([]))
             default:
-                // Flapping, in halves or one node.
+                // The network splits and heals repeatedly, in halves or around one node.
                 var groups = (0..<nodes).map { _ in chance.below(2) }
                 if chance.chance(0.3) { groups = groups.indices.map { $0 == groups.count / 2 ? 1 : 0 } }
                 for turn in 0..<5 {
@@ -262,8 +266,7 @@ struct Draw {
         }
     }
 
-    /// From a second to two days, short ones as likely as long ones; what is longer than the run ends with
-    /// it.
+    /// Draws a duration from a second to two days on a logarithmic scale. The end of the run cuts it short.
     private mutating func length() -> Span {
         var length = Span.seconds(1 + chance.unit())
         while length < .seconds(2 * 24 * 3600), chance.chance(0.85) { length = length * 2 }

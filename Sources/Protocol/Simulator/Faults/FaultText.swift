@@ -1,23 +1,24 @@
 import Cluster
 
-// Faults as words, for the command that repeats a run: a name and its numbers with strokes between them;
-// spans in milliseconds. `crash/3` silences machine 3; `stall/0/1500` stops its process for 1.5 s.
+// Formats and parses faults for `arbutus simulate --extra`. A fault is a name and its arguments, separated by
+// slashes, with times in ms: `crash/3` crashes machine 3, and `stall/0/1500` pauses machine 0 for 1.5 s.
 
 extension ScheduledFault {
-    /// The moment in milliseconds, a stroke, the fault.
+    /// The time in milliseconds and the fault, such as `13000/crash/0`.
     var text: String { "\(at.text)/\(fault.text)" }
 
-    /// Nil for what `text` never gives.
+    /// Parses the format of `text`, or returns nil if it is invalid.
     init?(text: String) {
-        let words = text.split(separator: "/").map(String.init)
-        guard words.count >= 2, let at = Span(text: words[0]), let fault = Fault(words: Array(words[1...]))
+        let tokens = text.split(separator: "/").map(String.init)
+        guard tokens.count >= 2, let at = Span(text: tokens[0]),
+            let fault = Fault(tokens: Array(tokens[1...]))
         else { return nil }
         self.init(at: at, fault)
     }
 }
 
 extension Span {
-    /// Milliseconds, with as many decimals as it takes to name the nanosecond.
+    /// The duration in milliseconds, exact to the nanosecond.
     fileprivate var text: String {
         nanoseconds % 1_000_000 == 0 ? "\(nanoseconds / 1_000_000)" : "\(Double(nanoseconds) / 1e6)"
     }
@@ -29,10 +30,10 @@ extension Span {
 }
 
 extension Fault {
-    /// The name and the numbers.
-    var text: String { words.joined(separator: "/") }
+    /// The fault's name and arguments, separated by slashes.
+    var text: String { tokens.joined(separator: "/") }
 
-    private var words: [String] {
+    private var tokens: [String] {
         switch self {
         case .network(let c):
             ["network", c.latency.text, c.jitter.text, "\(c.loss)", "\(c.duplicates)", "\(c.reordered)"]
@@ -51,7 +52,7 @@ extension Fault {
         case .clone(let index): ["clone", "\(index)"]
         case .move(let index): ["move", "\(index)"]
         case .newKey(let index): ["newKey", "\(index)"]
-        case .takeImage(let index): ["takeImage", "\(index)"]
+        case .takeSnapshot(let index): ["takeImage", "\(index)"]
         case .rollBack(let index): ["rollBack", "\(index)"]
         case .diskFull(let index, let full): ["diskFull", "\(index)", full ? "1" : "0"]
         case .drift(let index, let share): ["drift", "\(index)", "\(share)"]
@@ -64,11 +65,11 @@ extension Fault {
         case .keys(let index, .deny): ["deny", "\(index)", "\(index)", "0"]
         case .deny(let index, let by, let key): ["deny", "\(index)", "\(by)", "\(key.bits)"]
         case .hostile(let index, let seed): ["hostile", "\(index)", "\(seed)"]
-        default: workWords
+        default: jobFaultTokens
         }
     }
 
-    private var workWords: [String] {
+    private var jobFaultTokens: [String] {
         switch self {
         case .hostileJobs(let index, let seed): ["hostileJobs", "\(index)", "\(seed)"]
         case .flood(let index, let seed): ["flood", "\(index)", "\(seed)"]
@@ -77,14 +78,14 @@ extension Fault {
         case .slow(let index, let factor): ["slow", "\(index)", "\(factor)"]
         case .engine(let index, let engine): ["engine", "\(index)", "\(engine)"]
         case .release(let index, let release): ["release", "\(index)", "\(release)"]
-        case .spoil(let kind, let spoiling): ["spoil", kind.rawValue, spoiling?.rawValue ?? "healed"]
-        case .trouble(let job, let task, let trouble): ["trouble", "\(job)", "\(task)"] + trouble.words
-        case .endBearer(let job, let bearer, let crash, let back):
-            ["endBearer", "\(job)", bearer.rawValue, crash ? "1" : "0", back.text]
-        case .endHolders(let job, let pick, let gap, let back):
+        case .messageFault(let kind, let fault): ["spoil", kind.rawValue, fault?.rawValue ?? "healed"]
+        case .taskFault(let job, let task, let fault): ["trouble", "\(job)", "\(task)"] + fault.tokens
+        case .killRole(let job, let role, let crash, let back):
+            ["endBearer", "\(job)", role.rawValue, crash ? "1" : "0", back.text]
+        case .crashReplicaNodes(let job, let pick, let gap, let back):
             ["endHolders", "\(job)", "\(pick)", gap.text, back.text]
         case .ask(let job, let index, let kind): ["ask", "\(job)", "\(index)", "\(kind.rawValue)"]
-        case .ambush(let job, let index, let kind, let after):
+        case .askDuringAssembly(let job, let index, let kind, let after):
             ["ambush", "\(job)", "\(index)", "\(kind.rawValue)", after.text]
         case .submitAgain(let job, let index): ["submitAgain", "\(job)", "\(index)"]
         case .delete(let job, let index): ["delete", "\(job)", "\(index)"]
@@ -98,33 +99,35 @@ extension Fault {
         }
     }
 
-    init?(words: [String]) {
-        guard let name = words.first, words.count <= 5001 else { return nil }
-        let numbers = words.dropFirst().map { Int($0) ?? -9 }
+    fileprivate init?(tokens: [String]) {
+        guard let name = tokens.first, tokens.count <= 5001 else { return nil }
+        // A partition has one token for each of up to 5000 machines. Invalid tokens become group -9.
+        let numbers = tokens.dropFirst().map { Int($0) ?? -9 }
         if name == "partition" {
             self = .partition(numbers)
             return
         }
-        let reading = Reading(name: name, words: Array(words.dropFirst()))
-        guard let fault = reading.process ?? reading.machine ?? reading.work else { return nil }
+        let parser = FaultParser(name: name, tokens: Array(tokens.dropFirst()))
+        guard let fault = parser.process ?? parser.machine ?? parser.work else { return nil }
         self = fault
     }
 }
 
-/// Reads the words of one fault.
-private struct Reading {
+/// Parses the name and arguments of one fault.
+private struct FaultParser {
     let name: String
-    let words: [String]
+    let tokens: [String]
 
-    private func number(_ at: Int) -> Int? { at < words.count ? Int(words[at]) : nil }
-    private func real(_ at: Int) -> Double? { at < words.count ? Double(words[at]) : nil }
-    private func bits(_ at: Int) -> UInt64? { at < words.count ? UInt64(words[at]) : nil }
+    private func number(_ at: Int) -> Int? { at < tokens.count ? Int(tokens[at]) : nil }
+    private func machineIndex(_ at: Int) -> Int? { number(at).flatMap { $0 < 0 ? nil : $0 } }
+    private func real(_ at: Int) -> Double? { at < tokens.count ? Double(tokens[at]) : nil }
+    private func bits(_ at: Int) -> UInt64? { at < tokens.count ? UInt64(tokens[at]) : nil }
     private func flag(_ at: Int) -> Bool { number(at) == 1 }
-    private func span(_ at: Int) -> Span? { at < words.count ? Span(text: words[at]) : nil }
+    private func span(_ at: Int) -> Span? { at < tokens.count ? Span(text: tokens[at]) : nil }
     private func key(_ at: Int) -> KeyID { KeyID(bits: UInt32(truncatingIfNeeded: number(at) ?? 0)) }
     private func secret(_ key: KeyID) -> [UInt8] { [UInt8(truncatingIfNeeded: key.bits)] }
 
-    /// About one machine, by its index alone or with one more number.
+    /// The fault, if it takes a machine index and at most one more number.
     var process: Fault? {
         guard let index = number(0), index >= 0 else { return nil }
         switch name {
@@ -138,7 +141,7 @@ private struct Reading {
         case "clone": return .clone(index)
         case "move": return .move(index)
         case "newKey": return .newKey(index)
-        case "takeImage": return .takeImage(index)
+        case "takeImage": return .takeSnapshot(index)
         case "rollBack": return .rollBack(index)
         case "suspend": return span(1).map { .suspend(index, $0) }
         case "clock": return span(1).map { .clock(index, $0) }
@@ -148,15 +151,15 @@ private struct Reading {
         case "days": return .days(index)
         case "undrain": return .undrain(index)
         case "replace": return .replace(index)
-        case "remove": return number(1).flatMap { $0 < 0 ? nil : .remove(index, by: $0) }
+        case "remove": return machineIndex(1).map { .remove(index, by: $0) }
         case "release": return number(1).map { .release(index, $0) }
         default: return nil
         }
     }
 
-    /// About a machine's network, disk, clock, keys and enemies.
+    /// The fault, if it concerns a machine's network, disk, clock, keys or hostile peers.
     var machine: Fault? {
-        if name == "network", words.count == 6, let latency = span(0), let jitter = span(1),
+        if name == "network", tokens.count == 6, let latency = span(0), let jitter = span(1),
             let loss = real(2),
             let duplicates = real(3), let reordered = real(4), let replayed = real(5)
         {
@@ -176,7 +179,7 @@ private struct Reading {
         case "install": return .keys(index, .install(key(1), secret: secret(key(1))))
         case "use": return .keys(index, .use(key(1)))
         case "retire": return .keys(index, .retire(key(1), forced: flag(2)))
-        case "deny": return number(1).map { .deny(index, by: $0, key(2)) }
+        case "deny": return machineIndex(1).map { .deny(index, by: $0, key(2)) }
         case "hostile": return bits(1).map { .hostile(index, seed: $0) }
         case "hostileJobs": return bits(1).map { .hostileJobs(index, seed: $0) }
         case "flood": return bits(1).map { .flood(index, seed: $0) }
@@ -184,47 +187,47 @@ private struct Reading {
         }
     }
 
-    /// About jobs and messages.
+    /// The fault, if it concerns jobs or messages.
     var work: Fault? {
-        if name == "spoil", words.count == 2, let kind = MessageKind(rawValue: words[0]) {
-            return .spoil(kind, Spoiling(rawValue: words[1]))
+        if name == "spoil", tokens.count == 2, let kind = MessageKind(rawValue: tokens[0]) {
+            return .messageFault(kind, MessageFault(rawValue: tokens[1]))
         }
         guard let job = number(0) else { return nil }
         let request = number(2).flatMap { UserRequest(rawValue: UInt8(truncatingIfNeeded: $0)) }
         switch name {
         case "trouble":
-            guard let task = number(1), words.count == 4 else { return nil }
-            return TaskTrouble(name: words[2], words[3]).map { .trouble(job: job, task: task, $0) }
+            guard let task = number(1), tokens.count == 4 else { return nil }
+            return TaskFault(name: tokens[2], tokens[3]).map { .taskFault(job: job, task: task, $0) }
         case "endBearer":
-            guard words.count == 4, let bearer = Bearer(rawValue: words[1]), let back = span(3) else {
+            guard tokens.count == 4, let role = JobRole(rawValue: tokens[1]), let back = span(3) else {
                 return nil
             }
-            return .endBearer(job: job, bearer, crash: flag(2), back: back)
+            return .killRole(job: job, role, crash: flag(2), back: back)
         case "endHolders":
             guard let pick = bits(1), let gap = span(2), let back = span(3) else { return nil }
-            return .endHolders(job: job, pick: pick, gap: gap, back: back)
+            return .crashReplicaNodes(job: job, pick: pick, gap: gap, back: back)
         case "ask":
-            guard let index = number(1), let request else { return nil }
+            guard let index = machineIndex(1), let request else { return nil }
             return .ask(job: job, index, request)
         case "ambush":
-            guard let index = number(1), let request, let after = span(3) else { return nil }
-            return .ambush(job: job, index, request, after: after)
-        case "submitAgain": return number(1).map { .submitAgain(job: job, $0) }
-        case "damage": return number(1).map { .damage(job: job, $0) }
-        case "delete": return number(1).map { .delete(job: job, $0) }
+            guard let index = machineIndex(1), let request, let after = span(3) else { return nil }
+            return .askDuringAssembly(job: job, index, request, after: after)
+        case "submitAgain": return machineIndex(1).map { .submitAgain(job: job, $0) }
+        case "damage": return machineIndex(1).map { .damage(job: job, $0) }
+        case "delete": return machineIndex(1).map { .delete(job: job, $0) }
         default: return nil
         }
     }
 }
 
-extension TaskTrouble {
-    fileprivate var words: [String] {
+extension TaskFault {
+    fileprivate var tokens: [String] {
         switch self {
         case .hangs(let times): ["hangs", "\(times)"]
         case .isPoison: ["isPoison", "0"]
         case .failsOn(let index): ["failsOn", "\(index)"]
         case .crashes(let times): ["crashes", "\(times)"]
-        case .rots(let times): ["rots", "\(times)"]
+        case .corruptsBlob(let times): ["rots", "\(times)"]
         case .lacksInput(let until): ["lacksInput", until.text]
         case .blocks(let until): ["blocks", until.text]
         case .killsPlanning(let times): ["killsPlanning", "\(times)"]
@@ -243,7 +246,7 @@ extension TaskTrouble {
         case "isPoison": self = .isPoison
         case "failsOn": self = .failsOn(count)
         case "crashes": self = .crashes(count)
-        case "rots": self = .rots(count)
+        case "rots": self = .corruptsBlob(count)
         case "killsPlanning": self = .killsPlanning(count)
         case "killsAssembly": self = .killsAssembly(count)
         default: return nil
@@ -252,22 +255,22 @@ extension TaskTrouble {
 }
 
 extension Fault {
-    /// The highest index of a machine that it names; -1 for none.
+    /// The highest machine index in the fault, or -1 if it names no machine.
     var highestMachine: Int {
         switch self {
         case .crash(let index), .kill(let index), .killAfterEffects(let index, _), .start(let index),
             .farewell(let index, _), .stall(let index, _), .starve(let index, _), .oneWay(let index, _, _),
             .block(let index, _, _),
-            .clone(let index), .move(let index), .newKey(let index), .takeImage(let index),
+            .clone(let index), .move(let index), .newKey(let index), .takeSnapshot(let index),
             .rollBack(let index), .diskFull(let index, _), .drift(let index, _), .keys(let index, _),
             .hostile(let index, _), .hostileJobs(let index, _), .flood(let index, _), .suspend(let index, _),
             .clock(let index, _), .slow(let index, _), .engine(let index, _), .release(let index, _),
-            .ask(_, let index, _), .ambush(_, let index, _, _), .submitAgain(_, let index),
+            .ask(_, let index, _), .askDuringAssembly(_, let index, _, _), .submitAgain(_, let index),
             .damage(_, let index), .delete(_, let index), .drain(let index, _), .undrain(let index),
             .replace(let index):
             index
         case .deny(let index, let by, _), .remove(let index, let by): max(index, by)
-        case .network, .partition, .spoil, .trouble, .endBearer, .endHolders, .days: -1
+        case .network, .partition, .messageFault, .taskFault, .killRole, .crashReplicaNodes, .days: -1
         }
     }
 }

@@ -1,10 +1,10 @@
 import Cluster
 
-// Every kind of message that nodes send, by name: each is dropped or doubled in its turn
-// (`ScheduleKind.messages`). The switches are exhaustive, so a new message is a new kind or does not compile.
+// Names every kind of message, so that the simulator can drop or duplicate each in turn
+// (`ScheduleKind.messages`). The switches are exhaustive, so a new message without a kind does not compile.
 
-/// What becomes of a kind of message.
-public enum Spoiling: String, CaseIterable, Sendable { case dropped, doubled }
+/// The fault that is applied to all messages of one kind.
+public enum MessageFault: String, CaseIterable, Sendable { case dropped, doubled }
 
 /// A kind of message between nodes.
 public enum MessageKind: String, CaseIterable, Sendable {
@@ -13,8 +13,9 @@ public enum MessageKind: String, CaseIterable, Sendable {
     case jobRumour, aliveRumour, suspectRumour, deadRumour, leftRumour
     // Frames.
     case hello, packet, buckets, entries, keys
+    // Frames that synchronise job tables. The wire format calls a job table a book.
     case bookRoot, bookBuckets, bookHeaders, bookWant
-    // About one job.
+    // Messages about one job.
     case keep, kept, notKept, beat, header, handOver, probe, coordinating, results, knows, wantResults
     case heartbeat, reply, ask, victim, grant, nothing, finished, failed, holdings, holdingsSeen, assemble
     case damaged, keepOutputs, outputsKept, request, answer, takeSheet, leaving, staying, partition
@@ -55,10 +56,10 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .buckets: .buckets
             case .entries: .entries
             case .keys: .keys
-            case .book(.root): .bookRoot
-            case .book(.buckets), .book(.slices): .bookBuckets
-            case .book(.headers): .bookHeaders
-            case .book(.want): .bookWant
+            case .jobTable(.root): .bookRoot
+            case .jobTable(.buckets), .jobTable(.slices): .bookBuckets
+            case .jobTable(.headers): .bookHeaders
+            case .jobTable(.want): .bookWant
             case .job(let message): MessageKind(message.body)
             }
     }
@@ -70,19 +71,19 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .report(.kept): .kept
             case .report(.notKept): .notKept
             case .order(.beat): .beat
-            case .talk(.header): .header
+            case .peer(.header): .header
             case .order(.handOver): .handOver
-            case .talk(.probe): .probe
-            case .talk(.coordinating): .coordinating
-            case .talk(.results): .results
+            case .peer(.probe): .probe
+            case .peer(.coordinating): .coordinating
+            case .peer(.results): .results
             case .report(.knows): .knows
             case .order(.wantResults): .wantResults
             case .report(.heartbeat): .heartbeat
             case .order(.reply): .reply
-            case .talk(.ask): .ask
+            case .peer(.ask): .ask
             case .order(.victim): .victim
             case .order(.grant): .grant
-            case .talk(.nothing): .nothing
+            case .peer(.nothing): .nothing
             case .report(.finished): .finished
             case .report(.failed): .failed
             case .report(.holdings): .holdings
@@ -92,11 +93,11 @@ public enum MessageKind: String, CaseIterable, Sendable {
             case .order(.damaged): .damaged
             case .order(.keepOutputs): .keepOutputs
             case .report(.outputsKept): .outputsKept
-            case .talk(.request): .request
-            case .talk(.answer): .answer
+            case .peer(.request): .request
+            case .peer(.answer): .answer
             case .order(.takeSheet): .takeSheet
-            case .talk(.leaving): .leaving
-            case .talk(.staying): .staying
+            case .peer(.leaving): .leaving
+            case .peer(.staying): .staying
             }
     }
 }

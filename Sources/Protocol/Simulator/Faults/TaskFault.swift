@@ -1,49 +1,46 @@
 public import Cluster
 
-// Faults that meet jobs: who bears one dies, tasks that do not work, engines that differ, users who change
-// their minds, and machines that sleep.
-
-/// What is wrong with a task.
-public enum TaskTrouble: Equatable, Sendable {
-    /// The first so many runs of it never end.
+/// A fault that the simulator injects into one task of a job.
+public enum TaskFault: Equatable, Sendable {
+    /// The task hangs on this many attempts.
     case hangs(Int)
-    /// It fails wherever it runs.
+    /// The task fails on every machine.
     case isPoison
-    /// It fails on this machine.
+    /// The task fails on this machine.
     case failsOn(Int)
-    /// The first so many processes that run it die of it; in a child process it is a failure.
+    /// The task kills its process on this many attempts. In a child process, that is an ordinary failure.
     case crashes(Int)
-    /// The first so many blobs of it do not match their digest.
-    case rots(Int)
-    /// Its input cannot be had before this moment of the run.
+    /// The task's blob is corrupt on this many attempts.
+    case corruptsBlob(Int)
+    /// The task's input is unavailable until this time.
     case lacksInput(until: Span)
-    /// Its read does not return before this moment of the run.
+    /// A read of the task blocks until this time.
     case blocks(until: Span)
-    /// So many processes die when they plan its job. Only the trouble of task 0 counts.
+    /// Planning the job kills this many processes. The fault must be set on task 0.
     case killsPlanning(Int)
-    /// So many processes die when they assemble its job. Only the trouble of task 0 counts.
+    /// Assembling the job kills this many processes. The fault must be set on task 0.
     case killsAssembly(Int)
 }
 
-/// A part in a job.
-public enum Bearer: String, CaseIterable, Sendable { case coordinator, firstKeeper, secondKeeper }
+/// A node's role in a job: its coordinator, or one of the two nodes (keepers) that replicate its record.
+public enum JobRole: String, CaseIterable, Sendable { case coordinator, firstKeeper, secondKeeper }
 
-/// A task by the numbers of its job and of itself.
+/// Identifies a task by its job's index and its index in that job.
 struct TaskName: Hashable {
     let job: Int
     let task: Int
 }
 
-/// A user who waits for the end of a job to ask for something.
-struct Ambush {
+/// A user request that is held back until the job's assembly begins.
+struct DeferredRequest {
     let machine: Int
     let kind: UserRequest
     let after: Span
 }
 
-/// Users' requests, until they are answered.
+/// Tracks the user requests that have not been answered.
 struct UserRequests {
-    /// Where it was asked, of which process, and when.
+    /// The process that received a request, and the time.
     struct Asked {
         let machine: Int
         let generation: Int

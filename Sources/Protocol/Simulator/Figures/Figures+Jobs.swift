@@ -1,30 +1,30 @@
 public import Cluster
 
-// The rows of `scripts/bench protocol` about stealing: how well a job fills the machines.
+// Measures for `scripts/bench protocol` how well work stealing keeps simulated machines busy.
 
 extension Figures {
-    /// A cluster and a job for it.
+    /// The cluster and the job of one benchmark.
     public struct JobCase: Sendable {
         public var nodes = 4
         public var tasksPerNode = 64
         public var costs = TaskCosts()
         public var speeds = [1.0]
-        /// Tasks a node runs at a time, and how many of them compute.
+        /// The number of tasks that a node runs at a time, and the number that compute at a time.
         public var slots = 1
         public var cores = 1
         public var link: LinkCapacity?
-        /// The machine with the scenes; nil: each node has them.
+        /// The index of the machine that stores the scenes, or nil if every node has them.
         public var inputsAt: Int?
         public var loss = 0.0
         public var extra: [ScheduledFault] = []
-        /// The most virtual time from the submission to the end.
+        /// The virtual time that the job may take.
         public var limit = Span.seconds(3600)
 
         public init() {}
 
-        /// The run that measures it. A quiet LAN: one way 0.1 ms and an exponential 0.05 ms.
+        /// Returns the run's options. The network is a quiet LAN with 0.1 ms latency and 0.05 ms mean jitter.
         func options(seed: UInt64) -> RunOptions {
-            var options = Figures.calm(nodes, loss, seed)
+            var options = Figures.faultFreeOptions(nodes, loss, seed)
             options.network.latency = .milliseconds(1) * 0.1
             options.network.jitter = .milliseconds(1) * 0.05
             options.faultSpan = .seconds(2)
@@ -41,7 +41,7 @@ extension Figures {
         }
     }
 
-    /// How a job went, seed by seed.
+    /// Simulates the job with one seed and returns its measurements.
     public static func job(_ job: JobCase, seed: UInt64) -> JobOutcome {
         Simulation.runJob(job.options(seed: seed), limit: job.limit)
     }

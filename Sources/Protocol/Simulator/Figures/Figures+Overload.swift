@@ -1,48 +1,48 @@
 public import Cluster
 
-// Nodes that get too little of the processor must not make work for each other that outlasts it.
+// Measures how a simulated cluster recovers from CPU starvation. Overloaded nodes must not create work for
+// each other that sustains the overload.
 
 extension Figures {
-    /// Many nodes on few cores, to which many small jobs come at once.
-    public struct Crowd: Sendable {
+    /// A scenario in which many nodes share few cores and receive many small jobs at once.
+    public struct OverloadCase: Sendable {
         public var nodes = 20
         public var jobs = 200
         public var tasksPerJob = 3
-        /// Where the nodes' steps take time.
+        /// The CPU cost of the nodes' protocol steps.
         public var costs = StepCosts()
-        /// So many times slower than usual is everything while the nodes are starved, and for how long.
-        public var hunger = 5.0
-        public var hungrySpan = Span.seconds(40)
-        /// The most virtual time from the first job to the last one's end.
+        /// The factor by which starved nodes slow down, and the duration of the starvation.
+        public var slowdown = 5.0
+        public var starvationSpan = Span.seconds(40)
+        /// The virtual time that all jobs together may take.
         public var limit = Span.seconds(1800)
 
         public init() { (costs.cores, costs.input, costs.effect) = (1, .seconds(0.0003), .seconds(0.00015)) }
     }
 
-    /// How a crowd got over its hunger.
+    /// The completion times with and without starvation.
     public struct Recovery: Sendable {
-        /// Until all jobs were complete, from the first of them, without hunger; infinite if they never were.
+        /// The seconds from the first submission until all jobs complete without starvation, or infinity.
         public var quiet = 0.0
-        /// The same from the end of the hunger.
+        /// The seconds from the end of the starvation until all jobs complete, or infinity.
         public var starved = 0.0
-        /// Coordinators that were replaced meanwhile. None of them was dead.
+        /// The number of coordinators that were replaced although they were alive.
         public var takeOvers = 0
     }
 
-    /// Has the same jobs made twice: by nodes that run undisturbed, and by nodes that are starved when the
-    /// jobs come.
-    public static func recovery(of crowd: Crowd, seed: UInt64) -> Recovery {
+    /// Runs the same jobs twice: on undisturbed nodes, and on nodes that are starved when the jobs arrive.
+    public static func recovery(of scenario: OverloadCase, seed: UInt64) -> Recovery {
         var recovery = Recovery()
-        (recovery.quiet, _) = crowd.run(isHungry: false, seed: seed)
-        (recovery.starved, recovery.takeOvers) = crowd.run(isHungry: true, seed: seed)
+        (recovery.quiet, _) = scenario.run(isStarved: false, seed: seed)
+        (recovery.starved, recovery.takeOvers) = scenario.run(isStarved: true, seed: seed)
         return recovery
     }
 }
 
-extension Figures.Crowd {
+extension Figures.OverloadCase {
     private static let begin = Span.seconds(15)
 
-    func run(isHungry: Bool, seed: UInt64) -> (seconds: Double, takeOvers: Int) {
+    func run(isStarved: Bool, seed: UInt64) -> (seconds: Double, takeOvers: Int) {
         var options = RunOptions()
         (options.nodes, options.seed, options.stepCosts) = (nodes, seed, costs)
         (options.slots, options.cores, options.checks) = (1, 1, false)
@@ -52,29 +52,34 @@ extension Figures.Crowd {
             let at = Self.begin + chance.span(from: .zero, to: .seconds(10))
             return Workload(at: at, machine: number % nodes, costs: tasks)
         }
-        let fed = Self.begin + (isHungry ? hungrySpan : .zero)
-        if isHungry {
+        let starvationEnd = Self.begin + (isStarved ? starvationSpan : .zero)
+        if isStarved {
             options.extra = (0..<nodes).flatMap { index in
                 [
-                    ScheduledFault(at: Self.begin, .starve(index, hunger)),
-                    ScheduledFault(at: fed, .starve(index, 1)),
+                    ScheduledFault(at: Self.begin, .starve(index, slowdown)),
+                    ScheduledFault(at: starvationEnd, .starve(index, 1)),
                 ]
             }
         }
-        options.faultSpan = fed
+        options.faultSpan = starvationEnd
         let simulation = Simulation(options)
-        simulation.strike()
+        simulation.runFaults()
         let world = simulation.world
         while world.checks.completedAt.count < jobs {
-            guard world.time < (fed + limit).nanoseconds else { return (.infinity, takeOvers(world)) }
-            simulation.go(on: .seconds(1))
+            guard world.time < (starvationEnd + limit).nanoseconds else {
+                return (.infinity, takeOvers(world))
+            }
+            simulation.run(for: .seconds(1))
         }
-        return (Double(world.time) / 1e9 - fed.seconds, takeOvers(world))
+        return (Double(world.time) / 1e9 - starvationEnd.seconds, takeOvers(world))
     }
 
+    /// Counts the changes of coordinator. A job starts in term 1, and each takeover adds one.
     private func takeOvers(_ world: World) -> Int {
         (0..<jobs).reduce(0) { sum, number in
-            let known = world.machines.compactMap { $0.node.jobs?.book[Workload.id(number)]?.term.counter }
+            let known = world.machines.compactMap {
+                $0.node.jobs?.jobTable[Workload.id(number)]?.term.counter
+            }
             return sum + Int(known.max() ?? 1) - 1
         }
     }
