@@ -1,50 +1,52 @@
 public import Cluster
 
-/// What a run is made of; equal options give equal runs (S14).
+/// The parameters of a simulation run. Equal options give identical runs (S14 in Invariants.md).
 public struct RunOptions: Sendable {
     public var nodes = 5
     public var seed: UInt64 = 1
-    /// How long faults strike.
+    /// The duration of the phase in which faults are injected.
     public var faultSpan = Span.seconds(120)
-    /// How long the healed cluster may take to come to rest.
-    public var restSpan = Span.seconds(180)
-    /// How long its jobs may take to end: inputs are waited for a quarter of an hour.
+    /// The time that the cluster may take to converge after the faults.
+    public var convergenceSpan = Span.seconds(180)
+    /// The time that jobs may take to end. It includes the 15 minutes that they wait for missing inputs.
     public var jobSpan = Span.seconds(1500)
-    /// The first so many machines are everybody's seeds.
+    /// The number of seed nodes, through which the others join. They are the first machines.
     public var seeds = 3
-    /// The machines after the first so many are guests; nil: none is, unless the schedule says so.
+    /// The number of regular nodes; the rest are guests. With nil, only a fault schedule adds guests.
     public var hosts: Int?
     /// Nodes start within this time.
     public var joinSpan = Span.seconds(2)
-    /// Whether the run starts with tables that are already complete, as after a long quiet time.
+    /// Whether all nodes know each other from the start.
     public var warm = false
     /// Kinds of faults that are mixed in.
     public var kinds: [ScheduleKind] = []
-    /// What users submit.
+    /// The jobs that users submit.
     public var jobs: [Workload] = []
-    /// Of each machine's processor; a shorter list is repeated.
+    /// The relative CPU speed of each machine. A shorter list is repeated.
     public var speeds = [1.0]
     /// Tasks that a node runs at a time, and how many of them compute at a time.
     public var slots = 2
     public var cores = 2
-    /// What steps cost the processors; nil: no time.
+    /// The Python environment of each machine that has one, by the machine's number.
+    public var pythons: [Int: UInt64] = [:]
+    /// The CPU cost of protocol steps, or nil if they take no time.
     public var stepCosts: StepCosts?
-    /// What planning, transfers and assembly cost the processors; nil: no time.
+    /// The CPU cost of planning, transfers and assembly, or nil if they take no time.
     public var dataCosts: DataCosts?
-    /// Each machine's link for bulk data; nil: it costs no time.
+    /// Each machine's bandwidth for bulk data, or nil if it is unlimited.
     public var link: LinkCapacity?
-    /// Faults beside the mixed ones.
+    /// Faults to inject in addition to the random ones.
     public var extra: [ScheduledFault] = []
     /// Faults and jobs that are left out.
     public var without: Set<Omission> = []
     public var network = NetworkConditions()
     public var configuration = Configuration()
-    /// A protocol fault that the run should find.
+    /// A deliberate bug in the protocol, which the checks should find.
     public var fault: DeliberateFault?
     /// Whether safety is checked after every event; figures of large clusters are measured without.
     public var checks = true
     /// Whether the last inputs are kept for the report.
-    public var remembers = false
+    public var logsInputs = false
 
     public init() {}
 
@@ -57,10 +59,10 @@ public struct RunOptions: Sendable {
         return configuration
     }
 
-    /// The same with guests, and with the jobs in sheets or partitions, where the schedule says so.
-    var cut: RunOptions {
+    /// These options with the guests, sheets and partitions that the fault schedules call for.
+    var withScheduledSetup: RunOptions {
         var (options, chance) = (self, SeededGenerator(seed: seed ^ 0x7368_6565_7473))
-        if kinds.contains(.guests) { options.hosts = hosts ?? Draw.hosts(among: nodes) }
+        if kinds.contains(.guests) { options.hosts = hosts ?? FaultGenerator.hosts(among: nodes) }
         for number in jobs.indices where kinds.contains(.homes) && !kinds.contains(.sheets) {
             options.jobs[number].periods = min(jobs[number].tasks.count, 1 + chance.below(6))
         }
@@ -71,8 +73,8 @@ public struct RunOptions: Sendable {
         return options
     }
 
-    /// What a seed of the mixed runs means: 1–64 nodes, half of the runs 1–5 (Simulation.md); with
-    /// the first minutes among the faults, two or three.
+    /// Draws the options for a seed: 1–64 nodes, and 1–5 in half of the runs (Simulation.md). Runs with the
+    /// schedule `firstMinutes` have two or three nodes.
     public static func mixed(seed: UInt64) -> RunOptions {
         var options = RunOptions()
         var chance = SeededGenerator(seed: seed ^ 0x6D69_7865_64)
@@ -91,12 +93,12 @@ public struct RunOptions: Sendable {
         return options
     }
 
-    /// What hanging tasks may cost, one after the other, each on a node ten times slower: a node gives
-    /// one up after twenty times what it should take there, and `Failures` may want the verdict of three.
+    /// The worst-case delay from hanging tasks, run in turn on a node ten times slower. A node abandons a
+    /// task after twenty times its expected duration, and `Failures` may need three nodes to do so.
     private var hangSpan: Span {
         guard kinds.contains(.tasks) else { return .zero }
         return faults(of: .tasks).reduce(.zero) { sum, scheduled in
-            guard case .trouble(let job, let task, .hangs(let times)) = scheduled.fault else {
+            guard case .taskFault(let job, let task, .hangs(let times)) = scheduled.fault else {
                 return sum
             }
             let seconds = jobs[job].tasks[task].predicted * 10 * 20
@@ -104,7 +106,7 @@ public struct RunOptions: Sendable {
         }
     }
 
-    /// Two minutes of faults; in small clusters sometimes an hour, seldom two days.
+    /// Draws the duration of the faults: two minutes, or in small clusters up to an hour, rarely two days.
     private static func span(seed: UInt64, nodes: Int) -> Span {
         var chance = SeededGenerator(seed: seed ^ 0x7370_616E)
         let draw = chance.unit()

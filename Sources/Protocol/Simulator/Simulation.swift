@@ -1,34 +1,34 @@
 public import Cluster
 
-/// A whole run: a cluster, a seed, what goes wrong, and what must hold (Simulation.md).
+/// A deterministic simulation of a cluster, with fault injection and invariant checks (Simulation.md).
 ///
-/// First the faults strike while safety is checked; then they stop, everything is healed, and the cluster
-/// must come to rest in time (liveness).
+/// First, faults are injected while safety is checked. Then they are healed, and the cluster must converge in
+/// time (liveness).
 public struct Simulation {
-    /// What a run is made of.
+    /// The parameters of a run.
     public typealias Options = RunOptions
 
-    /// What a run showed.
+    /// The results of a run.
     public struct Report: Sendable {
         public var options = Options()
         public var violation: Violation?
         /// The smallest command that still shows the violation; nil until `Simulation.shrunk` looked for it.
         public var command: String?
-        /// The last inputs of the nodes, when they were remembered.
+        /// The last inputs of the nodes, if the options ask to log them.
         public var recent: [String] = []
-        /// From the end of the faults to rest; nil if it never came, or was not waited for.
-        public var restedAfter: Span?
-        /// From a node's silence until every running node knew, by what ended it ("kill", "crash").
+        /// The time from the last fault to convergence, or nil if it was not reached or not awaited.
+        public var convergedAfter: Span?
+        /// The time until all running nodes detected each failure, with its kind ("kill" or "crash").
         public var detections: [(kind: String, span: Span)] = []
-        /// Deaths declared of nodes that ran undisturbed.
+        /// The number of times that a healthy node was declared dead.
         public var falseDeaths = 0
-        /// Jobs that some node saw complete, and how often tasks were started in all.
+        /// The number of jobs that any node saw complete, and the total number of task starts.
         public var completedJobs = 0
         public var taskRuns = 0
-        /// Sent bytes of datagrams and of frames, a node and second, headers included.
+        /// The bytes of datagrams and of frames sent per node and second, including headers.
         public var datagramRate = 0.0
         public var frameRate = 0.0
-        /// The hash of the whole run (S14).
+        /// A hash of all events, which shows whether two runs were identical.
         public var trace: UInt64 = 0
         public var events = 0
         public var span = Span.zero
@@ -41,16 +41,16 @@ public struct Simulation {
 
     public init(_ options: Options) {
         self.options = options
-        world = World(options: options.cut)
+        world = World(options: options.withScheduledSetup)
     }
 
     /// Runs to the end, or to the first violation.
     public static func run(_ options: Options) -> Report {
         let simulation = Simulation(options)
-        simulation.strike()
+        simulation.runFaults()
         simulation.heal()
         var report = simulation.report()
-        report.restedAfter = simulation.rest()
+        report.convergedAfter = simulation.awaitConvergence()
         let end = simulation.report()
         report.violation = end.violation
         report.completedJobs = end.completedJobs
@@ -63,9 +63,8 @@ public struct Simulation {
         return report
     }
 
-    /// Starts the nodes and runs through the faults; `stopWhenKnown` ends early, as soon as all know who fell
-    /// silent.
-    func strike(stopWhenKnown: Bool = false) {
+    /// Starts the nodes and injects the faults. `stopWhenKnown` stops once all detect the first failure.
+    func runFaults(stopWhenKnown: Bool = false) {
         var chance = SeededGenerator(seed: options.seed ^ 0x6A6F_696E)
         var schedule: [ScheduledFault] = []
         for index in 0..<options.nodes {
@@ -92,28 +91,29 @@ public struct Simulation {
         }
         while stopWhenKnown, world.time < options.faultSpan.nanoseconds, world.checks.violation == nil {
             world.run(until: world.time + 500_000_000)
-            if let watch = world.checks.watches.first, watch.knownToAll != nil { return }
+            if let detection = world.checks.failureDetections.first, detection.knownToAll != nil { return }
         }
         world.run(until: options.faultSpan.nanoseconds)
     }
 
-    /// Runs on without faults.
-    func go(on span: Span) { world.run(until: world.time + span.nanoseconds) }
+    /// Continues the simulation without injecting faults.
+    func run(for span: Span) { world.run(until: world.time + span.nanoseconds) }
 
-    /// Ends all faults. Machines that are down start again, three in four of them.
+    /// Ends all faults, and restarts three in four of the machines that are down.
     func heal() {
         guard world.checks.violation == nil else { return }
+        // Faults that are still queued cannot be removed, so they become harmless resets of the network.
         world.schedule = world.schedule.map { ScheduledFault(at: $0.at, .network(NetworkConditions())) }
         world.network.conditions = NetworkConditions()
         for index in world.network.ports.indices { world.network.ports[index] = VirtualNetwork.Port() }
         var chance = SeededGenerator(seed: options.seed ^ 0x6865_616C)
-        world.spoiled = [:]
+        world.messageFaults = [:]
         for machine in world.machines {
             world.setFull(machine, false)
             machine.killAfterEffects = nil
-            machine.turn.hunger = 1
+            machine.turn.slowdown = 1
             world.wakeUp(machine)
-            let isFinished = world.checks.finished.contains(machine.index)
+            let isFinished = world.checks.retiredMachines.contains(machine.index)
             if !machine.isRunning, !isFinished, chance.chance(0.75) {
                 machine.hostIsUp = true
                 world.startProcess(machine)
@@ -121,21 +121,22 @@ public struct Simulation {
         }
     }
 
-    /// Waits for rest, and says how long it took; nil, with a violation, if it did not come.
-    func rest(watching interval: Span = .seconds(1)) -> Span? {
+    /// Waits for convergence and returns how long it took. On a timeout it records a violation and returns
+    /// nil.
+    func awaitConvergence(watching interval: Span = .seconds(1)) -> Span? {
         let start = world.time
         while world.checks.violation == nil {
             world.run(until: world.time + interval.nanoseconds)
             guard world.checks.violation == nil else { return nil }
-            // When all nodes that run are drained, the operator calls it off.
-            let running = world.checks.counted(world)
+            // If all running nodes are draining, the operator cancels one drain.
+            let running = world.checks.admittedMachines(world)
             if running.allSatisfy(\.node.isDraining), let last = running.last { world.drain(last, .cancel) }
             let waited = Span(nanoseconds: world.time - start)
-            let unrest = world.checks.unrest(world)
-            guard let found = unrest ?? world.checks.unfinishedJob(world) else { return waited }
+            let divergence = world.checks.divergence(world)
+            guard let found = divergence ?? world.checks.unfinishedJob(world) else { return waited }
             // Tasks may end processes after the other faults have stopped.
-            let quiet = Span(nanoseconds: world.time - max(start, world.checks.lastDeath))
-            if waited >= options.jobSpan || unrest != nil && quiet >= options.restSpan {
+            let sinceLastDeath = Span(nanoseconds: world.time - max(start, world.checks.lastDeath))
+            if waited >= options.jobSpan || divergence != nil && sinceLastDeath >= options.convergenceSpan {
                 world.checks.fail(
                     found.invariant, "\(found.what), \(waited.seconds) s after the faults", world.time)
             }
@@ -147,16 +148,16 @@ public struct Simulation {
         var report = Report()
         report.options = options
         report.violation = world.checks.violation
-        report.recent = world.checks.violation == nil ? [] : world.checks.recent(world.machines)
+        report.recent = world.checks.violation == nil ? [] : world.checks.recentInputs(world.machines)
         report.falseDeaths = world.checks.falseDeaths
         report.completedJobs = world.checks.completedAt.count
         report.taskRuns = world.checks.taskRuns
         report.trace = world.trace
         report.events = world.events
         report.span = Span(nanoseconds: world.time)
-        for watch in world.checks.watches {
-            if let known = watch.knownToAll {
-                report.detections.append((watch.kind, Span(nanoseconds: known - watch.since)))
+        for detection in world.checks.failureDetections {
+            if let known = detection.knownToAll {
+                report.detections.append((detection.kind, Span(nanoseconds: known - detection.since)))
             }
         }
         let nodeSeconds = Double(options.nodes) * max(report.span.seconds, 1e-9)

@@ -1,6 +1,7 @@
 import Cluster
 
-/// The protocol's figures by name, one seed at a time; `scripts/bench protocol` prints them.
+/// The simulated protocol benchmarks that `scripts/bench protocol` prints. A number in a name is the cluster
+/// size, or after "loss" the packet loss in percent.
 public enum FigureRow: String, CaseIterable, Sendable {
     case silentSmall = "silent-small"
     case silent1000 = "silent-1000"
@@ -31,51 +32,52 @@ public enum FigureRow: String, CaseIterable, Sendable {
     case starved20 = "starved-20"
     case speed1000 = "speed-1000"
 
-    /// What one seed shows: numbers by name; a name may have many. Times are in seconds unless the name says
-    /// otherwise.
+    /// Runs the benchmark with one seed and returns the samples of each metric. Times are in seconds unless
+    /// the metric's name says otherwise.
     ///
-    /// - Parameter violated: told of an invariant that a job of the seed violates, in a sentence.
+    /// - Parameter violated: receives a message if a job violates an invariant.
     public func measure(seed: UInt64, violated: (String) -> Void = { _ in }) -> [String: [Double]] {
         var chance = SeededGenerator(seed: seed ^ 0x726F_77)
-        func seconds(_ nodes: Int, _ loss: Double, _ kind: String) -> [String: [Double]] {
+        func detection(_ nodes: Int, _ loss: Double, _ kind: String) -> [String: [Double]] {
             let found = Figures.detection(nodes: nodes, loss: loss, kind: kind, seeds: seed..<seed + 1)
             return ["seconds": found.values]
         }
         switch self {
-        case .silentSmall: return seconds(2 + Int(seed % 6), 0, "crash")
-        case .silent1000: return seconds(1000, 0, "crash")
-        case .silent1000Loss5: return seconds(1000, 0.05, "crash")
-        case .silent1000Loss20: return seconds(1000, 0.2, "crash")
-        case .killed64: return seconds(2 + chance.below(63), 0, "kill")
-        case .killed1000: return seconds(1000, 0, "kill")
-        case .falseDeaths1000: return quiet(1000, loss: 0.2, starved: 0, .seconds(40), seed)
-        case .falseDeathsStarved: return quiet(16, loss: 0, starved: 0.25, .seconds(1200), seed)
-        case .falseDeathsSmall: return quiet(3 + Int(seed % 6), loss: 0, starved: 0, .seconds(3600 * 9), seed)
-        case .gossip1000, .speed1000: return quiet(1000, loss: 0, starved: 0, .seconds(60), seed)
+        case .silentSmall: return detection(2 + Int(seed % 6), 0, "crash")
+        case .silent1000: return detection(1000, 0, "crash")
+        case .silent1000Loss5: return detection(1000, 0.05, "crash")
+        case .silent1000Loss20: return detection(1000, 0.2, "crash")
+        case .killed64: return detection(2 + chance.below(63), 0, "kill")
+        case .killed1000: return detection(1000, 0, "kill")
+        case .falseDeaths1000: return idleMetrics(1000, loss: 0.2, starved: 0, .seconds(40), seed)
+        case .falseDeathsStarved: return idleMetrics(16, loss: 0, starved: 0.25, .seconds(1200), seed)
+        case .falseDeathsSmall:
+            return idleMetrics(3 + Int(seed % 6), loss: 0, starved: 0, .seconds(3600 * 9), seed)
+        case .gossip1000, .speed1000: return idleMetrics(1000, loss: 0, starved: 0, .seconds(60), seed)
         case .merge64:
             return ["seconds": Figures.merging(nodes: 2 + chance.below(63), seeds: seed..<seed + 1).values]
         case .merge1000: return ["seconds": Figures.merging(nodes: 1000, seeds: seed..<seed + 1).values]
-        case .coordinatorKilled: return gone(Figures.coordinatorGone(.killed, seed: seed))
-        case .coordinatorSilent: return gone(Figures.coordinatorGone(.silent, seed: seed))
-        case .reissuedSilent: return ["seconds": [Figures.rangeReissued(.silent, seed: seed)]]
-        case .reissuedStopped: return ["seconds": [Figures.rangeReissued(.stopped, seed: seed)]]
+        case .coordinatorKilled: return failoverMetrics(Figures.coordinatorFailover(.killed, seed: seed))
+        case .coordinatorSilent: return failoverMetrics(Figures.coordinatorFailover(.silent, seed: seed))
+        case .reissuedSilent: return ["seconds": [Figures.taskReissueSeconds(.silent, seed: seed)]]
+        case .reissuedStopped: return ["seconds": [Figures.taskReissueSeconds(.stopped, seed: seed)]]
         case .stuck:
             let predicted = 0.5 + 4 * chance.unit()
-            return ["secondsOver": [Figures.stuckCopied(predicted: predicted, seed: seed)]]
+            return ["secondsOver": [Figures.stuckTaskCopyDelay(predicted: predicted, seed: seed)]]
         case .starved20:
-            let recovery = Figures.recovery(of: Figures.Crowd(), seed: seed)
+            let recovery = Figures.recovery(of: Figures.OverloadCase(), seed: seed)
             return [
                 "quiet": [recovery.quiet], "starved": [recovery.starved],
                 "takeOvers": [Double(recovery.takeOvers)],
             ]
-        default: return job(seed, violated)
+        default: return stealingMetrics(seed, violated)
         }
     }
 
-    private func quiet(
+    private func idleMetrics(
         _ nodes: Int, loss: Double, starved: Double, _ span: Span, _ seed: UInt64
     ) -> [String: [Double]] {
-        let quiet = Figures.quiet(nodes: nodes, loss: loss, starved: starved, span: span, seed: seed)
+        let quiet = Figures.idleCluster(nodes: nodes, loss: loss, starved: starved, span: span, seed: seed)
         return [
             "falseDeaths": [Double(quiet.falseDeaths)], "nodeHours": [quiet.nodeHours],
             "bytesPerSecond": [quiet.datagramRate + quiet.frameRate],
@@ -83,14 +85,14 @@ public enum FigureRow: String, CaseIterable, Sendable {
         ]
     }
 
-    private func gone(_ found: Figures.TakenOver) -> [String: [Double]] {
+    private func failoverMetrics(_ found: Figures.FailoverMeasurement) -> [String: [Double]] {
         [
-            "seconds": [found.atWork], "recomputed": [Double(found.recomputed)],
+            "seconds": [found.failoverSeconds], "recomputed": [Double(found.recomputed)],
             "durable": [Double(found.durable)],
         ]
     }
 
-    private func job(_ seed: UInt64, _ violated: (String) -> Void) -> [String: [Double]] {
+    private func stealingMetrics(_ seed: UInt64, _ violated: (String) -> Void) -> [String: [Double]] {
         let job = jobCase
         let outcome = Figures.job(job, seed: seed)
         if let found = outcome.violation {
@@ -133,18 +135,18 @@ public enum FigureRow: String, CaseIterable, Sendable {
 }
 
 extension Figures.JobCase {
-    /// No schedule computes the job faster: all cores busy, or the owner's link full with the inputs of what
-    /// it does not compute itself, or the coordinator's with the blobs, or the longest task. Seconds.
+    /// Returns a lower bound on the job's seconds. The limit is the cores, the provider's link for inputs,
+    /// the coordinator's link for blobs, or the longest task.
     func networkBound(_ outcome: JobOutcome) -> Double {
         let computing = max(outcome.work / outcome.speed, outcome.longestTask.seconds)
         guard let link, inputsAt != nil, outcome.tasks > 0, outcome.work > 0 else { return computing }
         let seconds = outcome.work / Double(outcome.tasks)
-        let own = Double(min(cores, slots)) * (speeds.first ?? 1) / seconds
+        let localTaskRate = Double(min(cores, slots)) * (speeds.first ?? 1) / seconds
         let tasks = Double(outcome.tasks)
-        // What the owner computes itself goes up as a blob, not as inputs.
-        let saved = own * max(0, Double(costs.inputBytes - costs.resultBytes))
+        // For tasks that the provider computes itself, it uploads the blob instead of the inputs.
+        let saved = localTaskRate * max(0, Double(costs.inputBytes - costs.resultBytes))
         let inputs = tasks * Double(costs.inputBytes) / (link.up + saved)
-        let blobs = tasks / (link.down / Double(costs.resultBytes) + own)
+        let blobs = tasks / (link.down / Double(costs.resultBytes) + localTaskRate)
         return max(computing, max(inputs, blobs))
     }
 }

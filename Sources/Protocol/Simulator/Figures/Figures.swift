@@ -1,9 +1,9 @@
 public import Cluster
 
-/// The protocol's figures that membership decides, measured by simulation. A figure is the
-/// distribution over seeds; what is assumed is said with it.
+/// Benchmarks of the cluster protocol, measured by simulation over many seeds. This file covers membership:
+/// failure detection, gossip traffic and recovery from network partitions.
 public enum Figures {
-    /// Numbers in ascending order.
+    /// The samples of a measurement, in ascending order.
     public struct Distribution: Sendable {
         public let values: [Double]
 
@@ -11,7 +11,7 @@ public enum Figures {
 
         /// The middle value; NaN without values.
         public var median: Double { quantile(0.5) }
-        /// The value that 99 of 100 do not exceed; NaN without values.
+        /// The 99th percentile; NaN without values.
         public var p99: Double { quantile(0.99) }
         /// The average; NaN without values.
         public var mean: Double { values.isEmpty ? .nan : values.reduce(0, +) / Double(values.count) }
@@ -24,11 +24,11 @@ public enum Figures {
         }
     }
 
-    /// What one run of a quiet cluster sends and how many deaths it wrongly declares.
-    public struct Quiet: Sendable {
-        /// Bytes a second and node, IP and UDP headers included, sent.
+    /// The traffic of an idle cluster, and the number of live nodes that it declared dead.
+    public struct IdleMeasurement: Sendable {
+        /// The datagram bytes sent per second and node, including IP and UDP headers.
         public var datagramRate = 0.0
-        /// Bytes a second and node on links, TCP and IP headers included.
+        /// The frame bytes sent per second and node, including IP and TCP headers.
         public var frameRate = 0.0
         public var falseDeaths = 0
         public var nodeHours = 0.0
@@ -46,24 +46,24 @@ public enum Figures {
     {
         Distribution(
             seeds.map { seed in
-                var options = calm(nodes, loss, seed)
+                var options = faultFreeOptions(nodes, loss, seed)
                 options.faultSpan = .seconds(70)
                 var chance = SeededGenerator(seed: seed ^ 0x6465_7465_6374)
                 let victim = chance.below(nodes)
                 let at = chance.span(from: .seconds(20), to: .seconds(30))
                 options.extra = [ScheduledFault(at: at, kind == "kill" ? .kill(victim) : .crash(victim))]
                 let simulation = Simulation(options)
-                simulation.strike(stopWhenKnown: true)
+                simulation.runFaults(stopWhenKnown: true)
                 return simulation.report().detections.first { $0.kind == kind }?.span.seconds ?? .infinity
             })
     }
 
-    /// A warm cluster without faults but loss, measured from 20 s on. With `starved`, that share of the nodes
-    /// stalls again and again for 0.3–8 s; only deaths of the others count as false.
-    public static func quiet(
+    /// Measures a converged cluster with packet loss, from 20 s on. The fraction `starved` of the nodes
+    /// stalls repeatedly for 0.3–8 s, and only deaths of the others count as false.
+    public static func idleCluster(
         nodes: Int, loss: Double, starved: Double = 0, span: Span, seed: UInt64
-    ) -> Quiet {
-        var options = calm(nodes, loss, seed)
+    ) -> IdleMeasurement {
+        var options = faultFreeOptions(nodes, loss, seed)
         options.faultSpan = .seconds(20)
         var chance = SeededGenerator(seed: seed ^ 0x7374_6172_7665)
         for index in 0..<Int(Double(nodes) * starved) {
@@ -76,15 +76,15 @@ public enum Figures {
             }
         }
         let simulation = Simulation(options)
-        simulation.strike()
+        simulation.runFaults()
         let before = simulation.report()
         let clock = ContinuousClock()
         let began = clock.now
-        simulation.go(on: span)
+        simulation.run(for: span)
         let took = began.duration(to: clock.now).components
         let after = simulation.report()
         let (start, end) = (before.span.seconds, after.span.seconds)
-        var quiet = Quiet()
+        var quiet = IdleMeasurement()
         quiet.datagramRate = (after.datagramRate * end - before.datagramRate * start) / (end - start)
         quiet.frameRate = (after.frameRate * end - before.frameRate * start) / (end - start)
         quiet.falseDeaths = after.falseDeaths - before.falseDeaths
@@ -100,20 +100,20 @@ public enum Figures {
     public static func merging(nodes: Int, seeds: Range<UInt64>) -> Distribution {
         Distribution(
             seeds.map { seed in
-                var options = calm(nodes, 0, seed)
+                var options = faultFreeOptions(nodes, 0, seed)
                 var chance = SeededGenerator(seed: seed ^ 0x6D65_7267_65)
                 var groups = (0..<nodes).map { _ in chance.below(2) }
                 (groups[0], groups[nodes - 1]) = (0, 1)
                 options.faultSpan = .seconds(90) + chance.span(from: .zero, to: .seconds(8))
                 options.extra = [ScheduledFault(at: .seconds(30), .partition(groups))]
                 let simulation = Simulation(options)
-                simulation.strike()
+                simulation.runFaults()
                 simulation.heal()
-                return simulation.rest(watching: .milliseconds(200))?.seconds ?? .infinity
+                return simulation.awaitConvergence(watching: .milliseconds(200))?.seconds ?? .infinity
             })
     }
 
-    static func calm(_ nodes: Int, _ loss: Double, _ seed: UInt64) -> RunOptions {
+    static func faultFreeOptions(_ nodes: Int, _ loss: Double, _ seed: UInt64) -> RunOptions {
         var options = RunOptions()
         options.nodes = nodes
         options.seed = seed

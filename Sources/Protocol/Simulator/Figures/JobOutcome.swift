@@ -1,26 +1,26 @@
 public import Cluster
 
-/// How the first job of a run went: the answer to "how long would this take there?".
+/// The measurements of the first job of a simulation, which benchmarks and run-time forecasts use.
 public struct JobOutcome: Sendable {
-    /// From the submission to the published outputs; nil: not within the time that was given.
+    /// The time from submission to published outputs, or nil if the time limit was reached.
     public var makespan: Span?
-    /// From the first start of a task to the last result.
+    /// The time from the first start of a task to the last result.
     public var computing: Span?
-    /// Core seconds at speed 1 of all tasks, each counted once.
+    /// The CPU seconds of all tasks on a reference core (speed 1), each task counted once.
     public var work = 0.0
-    /// Cores times speed, over all machines.
+    /// The sum of the relative speeds of all cores.
     public var speed = 0.0
-    /// The longest task, on the fastest core.
+    /// The duration of the longest task on the fastest core.
     public var longestTask = Span.zero
     public var tasks = 0
     public var taskRuns = 0
     public var steals = 0
-    /// Core seconds at speed 1 that gave no new result: on tasks with a rescue copy, on tasks with a
-    /// speculative copy, and on others.
+    /// The CPU seconds on a reference core that gave no new result: in tasks that were rerun because they
+    /// seemed stuck (rescue), in tasks with a speculative copy, and in others.
     public var wastedByRescue = 0.0
     public var wastedBySpeculation = 0.0
     public var wastedOtherwise = 0.0
-    /// Seconds from running dry to each grant.
+    /// The seconds that workers waited for each grant of tasks after running out of work.
     public var waits: [Double] = []
     /// Bytes of job data that each machine sent and received, and of control traffic that it sent.
     public var sent: [Double] = []
@@ -41,21 +41,21 @@ public struct JobOutcome: Sendable {
         return work / (speed * computing.seconds)
     }
 
-    /// The same of the whole makespan: acknowledging, planning and assembling count too.
+    /// The efficiency over the whole makespan, including acknowledgement, planning and assembly.
     public var wholeEfficiency: Double {
         guard let makespan, makespan > .zero, speed > 0 else { return 0 }
         return work / (speed * makespan.seconds)
     }
 
-    /// No schedule is more efficient: the longest task has to run somewhere, on the fastest core.
+    /// The highest efficiency that any schedule could reach, given the longest task.
     public var efficiencyBound: Double {
         let ideal = work / speed
         return ideal > 0 ? ideal / max(ideal, longestTask.seconds) : 1
     }
 
-    /// Shares of all the work that was done twice.
+    /// The fraction of the work that was repeated to rescue stuck tasks.
     public var rescueShare: Double { wastedByRescue / max(work, 1e-9) }
-    /// Of copies that were not rescues, and of what two nodes did by mistake.
+    /// The fraction of the work that was repeated by speculation or by accident.
     public var duplicateShare: Double { (wastedBySpeculation + wastedOtherwise) / max(work, 1e-9) }
 }
 
@@ -63,11 +63,11 @@ extension Simulation {
     /// Runs until the first job is published, or `limit` after its submission.
     public static func runJob(_ options: Options, limit: Span) -> JobOutcome {
         let simulation = Simulation(options)
-        simulation.strike()
+        simulation.runFaults()
         return simulation.finishJob(limit: limit)
     }
 
-    /// Runs on to the end of the first job.
+    /// Continues the simulation until the first job ends.
     func finishJob(limit: Span) -> JobOutcome {
         guard let job = options.jobs.first else { return JobOutcome() }
         let end = (job.at + limit).nanoseconds

@@ -1,12 +1,12 @@
 public import Cluster
 
-/// How a mosaic in sheets went (Jobs.md, Sheets).
+/// The measurements of a simulated mosaic that is split into sheets, each a separate job (Jobs.md, Sheets).
 public struct SheetOutcome: Sendable {
-    /// From the submission to the complete mosaic; nil: not within the time that was given.
+    /// The time from submission to the complete mosaic, or nil if the time limit was reached.
     public var makespan: Span?
-    /// The same if all cores computed without a pause, and nothing had to be sent.
+    /// The makespan if all cores were always busy and transfers took no time.
     public var ideal = Span.zero
-    /// The most bytes that each machine had on its disk: mosaics, and results of jobs at work.
+    /// Each machine's peak disk usage in bytes, for mosaics and the results of running jobs.
     public var disks: [Int] = []
     /// Bytes of job data that each machine received.
     public var received: [Double] = []
@@ -19,7 +19,7 @@ extension Simulation {
     /// Runs until the first job is complete, or `limit` after its submission.
     public static func runSheets(_ options: Options, limit: Span) -> SheetOutcome {
         let simulation = Simulation(options)
-        simulation.strike()
+        simulation.runFaults()
         return simulation.finishSheets(limit: limit)
     }
 
@@ -43,15 +43,15 @@ extension Simulation {
         return outcome
     }
 
-    /// Of mosaics, and of the results of jobs at work.
+    /// Returns a machine's disk usage for mosaics and the results of running jobs.
     private func bytes(on machine: Machine) -> Int {
-        world.planOwners.reduce(0) { sum, owned in
-            guard let plan = world.plans[owned.key] else { return sum }
+        world.jobsByPlan.reduce(0) { sum, entry in
+            guard let plan = world.plans[entry.key] else { return sum }
             let size = plan.resultBytes(plan.all)
-            guard world.checks.completedAt[owned.value] == nil else {
-                return sum + (machine.work.outputsByJob[owned.value] == nil ? 0 : size)
+            guard world.checks.completedAt[entry.value] == nil else {
+                return sum + (machine.work.outputsByJob[entry.value] == nil ? 0 : size)
             }
-            return sum + size * (machine.work.blobs[owned.key]?.count ?? 0) / max(1, plan.count)
+            return sum + size * (machine.work.blobs[entry.key]?.count ?? 0) / max(1, plan.count)
         }
     }
 }

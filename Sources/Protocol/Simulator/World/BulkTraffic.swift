@@ -1,40 +1,40 @@
 import Cluster
 
-// Bulk data between machines: inputs from the scenes' owner, blobs to the coordinator, copies to a keeper.
-// Control frames do not wait behind it: bulk data has its own connections (LinksAndKeys.md).
+// Models the bandwidth of bulk transfers between simulated machines: scenes, task results and replicas.
+// Control frames are not delayed, because bulk data has separate connections (LinksAndKeys.md).
 
-/// What a machine's network card carries, each way at once.
+/// The full-duplex bandwidth of a machine's network card.
 public struct LinkCapacity: Equatable, Sendable {
-    /// Bytes a second that it sends.
+    /// The upload rate in bytes per second.
     public var up: Double
-    /// Bytes a second that it receives.
+    /// The download rate in bytes per second.
     public var down: Double
 
     public init(up: Double, down: Double) { (self.up, self.down) = (up, down) }
 
-    /// The same both ways, in gigabits a second.
+    /// Returns a symmetric link of `rate` gigabits per second.
     public static func gigabits(_ rate: Double) -> LinkCapacity {
         LinkCapacity(up: rate * 125e6, down: rate * 125e6)
     }
 }
 
-/// The transfers under way. Each end's link is shared evenly among its transfers, and a transfer gets the
-/// smaller of its two shares: what TCP flows of equal round-trip times come to. (True max-min sharing would
-/// hand out what a slower end leaves; so this errs on the slow side.)
+/// The transfers in progress. Each link is divided evenly among its transfers, and a transfer gets the
+/// smaller of its two shares, like TCP flows with equal round-trip times. Unlike max-min fairness, unused
+/// shares are not redistributed, so the model errs on the slow side.
 struct BulkTraffic {
     struct Transfer {
         let from: Int
         let to: Int
         let size: Int
         let began: Int64
-        /// Of the two processes: a transfer dies with either.
+        /// Identifies the two processes. The transfer fails if either ends.
         let generations: (Int, Int)
         var left: Double
         var rate = 0.0
         var updated: Int64
-        /// Counts changes of the rate; an older appointment is void.
+        /// Counts changes of the rate, so that completion events for an older rate are ignored.
         var version = 0
-        /// Hears whether the bytes came.
+        /// Is called with whether the transfer succeeded.
         let done: (Bool) -> Void
     }
 
@@ -44,28 +44,29 @@ struct BulkTraffic {
         var received = 0.0
         var outgoing: [Int] = []
         var incoming: [Int] = []
-        /// At the last look, for saturation.
+        /// The totals at the last check for saturation.
         var sentBefore = 0.0
         var receivedBefore = 0.0
         var isSaturated = false
-        /// What a transfer to this machine gets, smoothed; 0: none yet.
+        /// The smoothed rate of transfers to this machine, or 0 before the first.
         var usualRate = 0.0
     }
 
     let capacity: LinkCapacity?
     var transfers: [Int: Transfer] = [:]
     var ports: [Port] = []
-    private var last = 0
+    private var lastID = 0
+    /// Whether a check for saturated links is scheduled.
     var isWatched = false
 
     init(capacity: LinkCapacity?) { self.capacity = capacity }
 
     mutating func add(_ transfer: Transfer) -> Int {
-        last += 1
-        transfers[last] = transfer
-        ports[transfer.from].outgoing.append(last)
-        ports[transfer.to].incoming.append(last)
-        return last
+        lastID += 1
+        transfers[lastID] = transfer
+        ports[transfer.from].outgoing.append(lastID)
+        ports[transfer.to].incoming.append(lastID)
+        return lastID
     }
 
     mutating func remove(_ id: Int) -> Transfer? {
@@ -75,8 +76,8 @@ struct BulkTraffic {
         return transfer
     }
 
-    /// Books what has flowed until now.
-    mutating func settle(_ id: Int, _ now: Int64) {
+    /// Accounts for the bytes transferred until now.
+    mutating func updateProgress(_ id: Int, _ now: Int64) {
         guard var transfer = transfers[id] else { return }
         let flowed = min(transfer.left, transfer.rate * Double(now - transfer.updated) / 1e9)
         transfer.left -= flowed
@@ -86,23 +87,24 @@ struct BulkTraffic {
         transfers[id] = transfer
     }
 
-    /// Shares two machines' links anew; the transfers whose rate changed, with their ends.
-    mutating func share(_ from: Int, _ to: Int, _ now: Int64) -> [(id: Int, version: Int, end: Int64)] {
+    /// Redivides two machines' bandwidth, and returns the transfers whose rate changed with their end times.
+    mutating func redivide(_ from: Int, _ to: Int, _ now: Int64) -> [(id: Int, version: Int, end: Int64)] {
         guard let capacity else { return [] }
         var changed: [(Int, Int, Int64)] = []
-        let concerned = ports[from].outgoing + ports[to].incoming.filter { transfers[$0]?.from != from }
-        for id in concerned {
+        let affected = ports[from].outgoing + ports[to].incoming.filter { transfers[$0]?.from != from }
+        for id in affected {
             guard let transfer = transfers[id] else { continue }
             let rate = min(
                 capacity.up / Double(ports[transfer.from].outgoing.count),
                 capacity.down / Double(ports[transfer.to].incoming.count))
             guard rate != transfer.rate else { continue }
-            settle(id, now)
-            guard var settled = transfers[id] else { continue }
-            settled.rate = rate
-            settled.version += 1
-            transfers[id] = settled
-            changed.append((id, settled.version, now + Int64((settled.left / rate * 1e9).rounded(.up))))
+            updateProgress(id, now)
+            guard var changedTransfer = transfers[id] else { continue }
+            changedTransfer.rate = rate
+            changedTransfer.version += 1
+            transfers[id] = changedTransfer
+            changed.append(
+                (id, changedTransfer.version, now + Int64((changedTransfer.left / rate * 1e9).rounded(.up))))
         }
         return changed
     }

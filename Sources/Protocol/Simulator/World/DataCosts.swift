@@ -1,5 +1,5 @@
-/// What moving and writing data costs a core of speed 1, in seconds per gigabyte. `scripts/bench cluster`
-/// compares the forecasts that follow from these figures with real nodes.
+/// The simulated CPU cost of moving and writing data, in seconds per gigabyte on a reference core.
+/// `scripts/bench cluster` compares the resulting forecasts with real nodes.
 public struct DataCosts: Equatable, Sendable {
     /// Reading, encrypting and sending.
     var send = 1.8

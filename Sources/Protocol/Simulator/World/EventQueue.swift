@@ -1,26 +1,26 @@
-// What happens next. Everything in a simulation is an event in this queue, and two events of one moment keep
-// the order in which they were made, so a run depends on its seed alone (Invariants.md, S14).
+// The priority queue of the discrete-event simulation. Simultaneous events keep their insertion order, so a
+// run depends only on its seed (Invariants.md, S14).
 
-/// One thing that happens at one moment of true time.
+/// An event at a point in simulated time. The meaning of the operands `a` and `b` depends on its kind.
 struct Event {
     enum Kind: UInt8 {
-        /// `a` = machine, `b` = generation: its node's timer.
+        /// The timer of machine `a` fires, if its process still has generation `b`.
         case timer
-        /// `a` = packet slot.
+        /// The packet in slot `a` arrives.
         case datagram
-        /// `a` = link, `b` = direction: the head of that direction's queue arrives.
+        /// The next frame on link `a` arrives in direction `b`.
         case pump
-        /// `a` = dial slot: the first packet of a dial reaches the host.
+        /// The connection attempt in slot `a` reaches its host.
         case dial
-        /// `a` = machine, `b` = slot of an input that waits for this moment.
+        /// Machine `a` receives the delayed input that `b` identifies.
         case input
-        /// `b` = slot of something that a shell does for a job.
+        /// The closure in slot `b` runs, usually to do I/O or computation for a job.
         case work
-        /// `a` = machine: a stall is over.
+        /// Machine `a` resumes after a stall.
         case wake
-        /// `a` = machine, `b` = generation: its process has handled an input.
+        /// The process of generation `b` on machine `a` finishes handling an input.
         case free
-        /// `a` = index into the schedule.
+        /// The fault at index `a` of the schedule is injected.
         case fault
         case sweep
     }
@@ -40,7 +40,7 @@ struct Event {
 /// A four-ary heap: shallower than a binary one, and its children share a cache line or two.
 struct EventQueue {
     private var heap: [Event] = []
-    private var made: UInt64 = 0
+    private var pushCount: UInt64 = 0
 
     var count: Int { heap.count }
 
@@ -48,9 +48,9 @@ struct EventQueue {
     var nextTime: Int64 { heap.first?.time ?? .max }
 
     mutating func push(_ kind: Event.Kind, at time: Int64, _ a: Int, _ b: Int = 0) {
-        made += 1
+        pushCount += 1
         let event = Event(
-            time: time, number: made, kind: kind, a: Int32(truncatingIfNeeded: a),
+            time: time, number: pushCount, kind: kind, a: Int32(truncatingIfNeeded: a),
             b: Int32(truncatingIfNeeded: b))
         heap.append(event)
         heap.withUnsafeMutableBufferPointer { cells in

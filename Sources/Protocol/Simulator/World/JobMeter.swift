@@ -1,8 +1,8 @@
 import Cluster
 
-/// What the jobs of a run took and cost, for figures and forecasts. It watches; it decides nothing.
+/// Records the time and CPU cost of simulated jobs for benchmarks and forecasts. It does not affect the run.
 struct JobMeter {
-    /// Why a task was computed when it ended up being computed more than once.
+    /// The reason why a task ran more than once. A rescue reruns a task that seems stuck.
     enum Repeat: Equatable { case rescue, speculation, other }
 
     struct TaskFacts {
@@ -11,32 +11,32 @@ struct JobMeter {
         var copy: Repeat?
     }
 
-    /// One job's moments, in true time.
+    /// The times of a job's first task start and last result, and the number of tasks left.
     struct Job {
         var running: Int64
         var computed: Int64?
         var left: Int
     }
 
-    private(set) var tasks: [Workbench.Key: TaskFacts] = [:]
+    private(set) var tasks: [VirtualExecutor.Key: TaskFacts] = [:]
     /// How often each task was started.
-    var runs: [Workbench.Key: Int] { tasks.mapValues(\.runs) }
+    var runs: [VirtualExecutor.Key: Int] { tasks.mapValues(\.runs) }
     private(set) var jobs: [JobID: Job] = [:]
-    /// Core seconds at speed 1 that gave no new result.
+    /// The CPU seconds on a reference core that gave no new result.
     private(set) var wasted: [Repeat: Double] = [.rescue: 0, .speculation: 0, .other: 0]
-    /// Core seconds at speed 1 that gave one.
+    /// The CPU seconds on a reference core that gave a new result.
     private(set) var useful = 0.0
-    /// From running dry to the grant, seconds.
+    /// The seconds that workers waited for each grant of tasks after running out of work.
     private(set) var waits: [Double] = []
     private(set) var steals = 0
     /// The machine that last coordinated each job.
     private var coordinators: [JobID: Int] = [:]
 
-    /// A task begins.
+    /// Records the start of a task.
     ///
     /// - Parameter count: tasks of the job.
     mutating func started(
-        _ key: Workbench.Key, _ id: JobID, of count: Int, among machines: [Machine], _ now: Int64
+        _ key: VirtualExecutor.Key, _ id: JobID, of count: Int, among machines: [Machine], _ now: Int64
     ) {
         var facts = tasks[key] ?? TaskFacts()
         facts.runs += 1
@@ -44,7 +44,7 @@ struct JobMeter {
             jobs[id] = Job(running: now, left: count)
         }
         if facts.runs > 1 {
-            let copies = coordinator(of: id, among: machines)?.copies
+            let copies = coordinator(of: id, among: machines)?.taskCopies
             if copies?.rescued.contains(key.task) == true {
                 facts.copy = .rescue
             } else if copies?.raced.contains(key.task) == true {
@@ -56,9 +56,9 @@ struct JobMeter {
         tasks[key] = facts
     }
 
-    /// A core worked on a task for a while, to its end or until it was stopped.
+    /// Records the CPU time of a task that finished or was stopped.
     mutating func computed(
-        _ key: Workbench.Key, for span: Int64, on machine: Machine, isDone: Bool, _ now: Int64
+        _ key: VirtualExecutor.Key, for span: Int64, on machine: Machine, isDone: Bool, _ now: Int64
     ) {
         let seconds = Double(span) / 1e9 / machine.secondsPerCost
         guard isDone, tasks[key]?.isDone != true else {

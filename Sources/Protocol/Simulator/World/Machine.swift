@@ -1,27 +1,27 @@
 import Cluster
 
-/// A host with a disk, a clock, a processor that may stall, and at most one process on it.
+/// A simulated host with a disk, a clock, a processor that may stall, and at most one node process.
 final class Machine {
     let index: Int
     let address: Address
-    /// Whose key lies on the disk. A clone shares it; a new key changes it.
+    /// The node key on the disk. A cloned machine has the same one.
     var identity: Identity
     var disk: VirtualDisk
     var hostIsUp = true
 
-    /// The process; valid while `isRunning`.
+    /// The protocol state of the process, valid while `isRunning`.
     var node: Node
     var isRunning = false
-    /// Counts processes, so that what was meant for an earlier one is not given to a later.
+    /// Counts process starts, so that events for an earlier process do not reach a later one.
     var generation = 0
     var start = StartID(bits: 0)
-    /// Its datagrams are sealed with this key and opened with these.
+    /// The cluster keys that encrypt and decrypt the machine's datagrams.
     var keys: KeyTable
-    /// When the process was told to end, it is no longer counted on.
+    /// Whether the process was told to shut down, which exempts it from liveness checks.
     var isLeaving = false
-    /// When its node has been drained, an empty machine takes its place.
+    /// Whether an empty machine replaces this one once it is drained.
     var isReplaced = false
-    /// Its node is a guest.
+    /// Whether the node is a guest: a temporary worker that only renders tasks.
     var isGuest = false
 
     /// Local clock = offset + true time × (1 + drift).
@@ -29,19 +29,20 @@ final class Machine {
     var drift = 0.0
     var stalledUntil: Int64 = 0
     var backlog: [Input] = []
-    /// Its turns at the processor, where steps take time.
+    /// The CPU scheduling state, used if `StepCosts` are given.
     var turn = Turn()
-    /// On its way to the disk.
+    /// The disk writes in progress, by ticket.
     var pendingWrites: [UInt64: DurableFact] = [:]
-    var armedAt: Int64 = .max
+    /// The time of the next timer event, or `.max` if none is scheduled.
+    var timerDueAt: Int64 = .max
     var links: [NodeID: Int] = [:]
-    /// What its disk holds for jobs.
+    /// The job data on the disk.
     var work = WorkDisk()
-    /// The same when the disk's image was taken.
-    var workImage: WorkDisk?
-    /// Which engine it has.
+    /// The job data in the disk's snapshot.
+    var workSnapshot: WorkDisk?
+    /// The version of the rendering engine.
     var engine = 1
-    /// Is false while it runs release 0.5.0.
+    /// This is false while the machine simulates release 0.5.0.
     var supportsPartitions = true
     /// The free space that it reports.
     var freeBytes = Int.max
@@ -50,23 +51,23 @@ final class Machine {
     var clockJump: Int64 = 0
     /// Seconds that a task of one second takes here: 1 / speed.
     var secondsPerCost = 1.0
-    /// What its process computes at the moment.
-    var bench = Workbench(cores: 2)
-    /// How many grants its node had, and was heard of.
-    var heardGrants = 0
+    /// The tasks and other work in progress.
+    var executor = VirtualExecutor(cores: 2)
+    /// The number of the node's grants that `JobMeter` has recorded.
+    var recordedGrants = 0
 
     var datagramBytes = 0
     var frameBytes = 0
-    /// The process is killed when so many more effects were carried out.
+    /// The process is killed after this many more effects.
     var killAfterEffects: Int?
-    /// It stalled or was cut off at some time: its deaths are not false ones.
+    /// Whether the machine was ever stalled or cut off, so that declaring it dead is no false positive.
     var wasDisturbed = false
 
     /// A key pair, as far as the simulation needs one.
     struct Identity: Equatable {
         let number: Int
         let id: NodeID
-        /// What only the owner can put under a record.
+        /// The private key that signs the node's records.
         let secret: UInt64
     }
 
@@ -100,7 +101,8 @@ final class Machine {
         return first ? nil : number
     }
 
-    func local(_ time: Int64) -> Instant {
+    /// Converts the simulation's true time to this machine's clock.
+    func localTime(_ time: Int64) -> Instant {
         if drift == 0 { return Instant(nanoseconds: clockOffset + time) }
         return Instant(nanoseconds: clockOffset + time + Int64(Double(time) * drift))
     }
@@ -110,7 +112,9 @@ final class Machine {
         let since = instant.nanoseconds - clockOffset
         if drift == 0 { return since }
         var time = Int64(Double(since) / (1 + drift))
-        while local(time) < instant { time += 1 + (instant.nanoseconds - local(time).nanoseconds) / 2 }
+        while localTime(time) < instant {
+            time += 1 + (instant.nanoseconds - localTime(time).nanoseconds) / 2
+        }
         return time
     }
 

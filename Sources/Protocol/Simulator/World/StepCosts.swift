@@ -1,32 +1,29 @@
 public import Cluster
 
-// In most runs a step takes no time. Where `StepCosts` are given, each process handles one input after the
-// other, as a real node's protocol thread does, and all machines share the cores: what comes faster than it
-// is handled waits.
-
-/// What the protocol costs the processors under the virtual machines.
+/// The simulated CPU cost of protocol steps, which otherwise take no time. With these costs, each process
+/// handles one input at a time, like a real node's protocol thread, and further inputs queue up.
 public struct StepCosts: Equatable, Sendable {
     /// Cores that all machines share, as processes on one host do.
     public var cores = 2.0
-    /// To open, read and decide about one input.
+    /// The time to decrypt, decode and handle one input.
     public var input = Span.seconds(0.0002)
-    /// To carry out one effect: most are messages to write and seal.
+    /// The time to perform one effect, usually encoding and encrypting a message.
     public var effect = Span.seconds(0.0001)
-    /// To look at what is due.
+    /// The time to handle a timer event.
     public var timer = Span.seconds(0.00005)
 
     public init() {}
 }
 
-/// One process's turns at the processor.
+/// The CPU scheduling state of one simulated process.
 struct Turn {
-    /// Inputs that wait, as `NodeLoop` takes them: all at once, and the timer after them; the last is next.
+    /// The current batch of inputs, in reverse order. As in `NodeLoop`, the timer runs after each batch.
     var batch: [Input] = []
-    /// The timer had its turn after the last batch.
+    /// Whether the timer has run since the last batch.
     var isTimed = false
-    /// An input is being handled, until `until`.
+    /// Whether the process is handling an input, which lasts until `until`.
     var isBusy = false
     var until: Int64 = 0
-    /// Everything takes so many times longer than usual: others use the processor.
-    var hunger = 1.0
+    /// The factor by which CPU contention slows the process.
+    var slowdown = 1.0
 }

@@ -1,16 +1,14 @@
 import Cluster
 
-// How a task at work ends: with a blob, or as its trouble has it.
-
-/// The end of one run of a task.
+/// The outcome of one execution of a simulated task: a result blob, or the effect of an injected fault.
 enum TaskEnd: Equatable {
     case blob
-    /// It does not match its digest.
-    case rottenBlob
+    /// The blob does not match its digest.
+    case corruptBlob
     case failure(FailureKind)
     /// The process dies.
     case death
     case never
 
-    var givesBlob: Bool { self == .blob || self == .rottenBlob }
+    var givesBlob: Bool { self == .blob || self == .corruptBlob }
 }

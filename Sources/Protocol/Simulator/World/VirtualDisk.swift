@@ -1,23 +1,23 @@
 import Cluster
 
-/// What survives a process: the facts that were written, and the ways in which disks betray
-/// (`ScheduleKind.disks`).
+/// A simulated disk with a node's persistent membership state. It can fill up, lose an interrupted write, or
+/// be rolled back to a snapshot (`ScheduleKind.disks`).
 struct VirtualDisk {
-    /// A write takes this long; a kill inside it tears it, and the old fact stays.
+    /// The duration of a write. If the process is killed meanwhile, the old value stays.
     static let writeSpan = Span.milliseconds(2)
-    /// Copying a large file with fsync, as measured.
+    /// The measured speed of copying a large file with fsync.
     static let bytesPerSecond = 500e6
 
     private(set) var epoch: UInt32 = 0
     private(set) var peers: [NodeID: AliveRecord] = [:]
     private(set) var keys: KeyTable
     var isFull = false
-    /// An image of the whole disk, as a virtual machine's snapshot keeps it.
-    private var image: (epoch: UInt32, peers: [NodeID: AliveRecord], keys: KeyTable)?
+    /// A snapshot of the disk, like that of a virtual machine.
+    private var snapshot: (epoch: UInt32, peers: [NodeID: AliveRecord], keys: KeyTable)?
 
     init(keys: KeyTable) { self.keys = keys }
 
-    /// Writes a fact whole; false when the disk is full.
+    /// Writes a value atomically, or returns false if the disk is full.
     mutating func write(_ fact: DurableFact) -> Bool {
         if isFull { return false }
         switch fact {
@@ -30,12 +30,12 @@ struct VirtualDisk {
         return true
     }
 
-    mutating func takeImage() { image = (epoch, peers, keys) }
+    mutating func takeSnapshot() { snapshot = (epoch, peers, keys) }
 
-    /// Back to the image; false if none was taken.
+    /// Restores the snapshot, or returns false if there is none.
     mutating func rollBack() -> Bool {
-        guard let image else { return false }
-        (epoch, peers, keys) = image
+        guard let snapshot else { return false }
+        (epoch, peers, keys) = snapshot
         return true
     }
 

@@ -1,8 +1,8 @@
 import Cluster
 
-/// What a machine's process has in hand.
-struct Workbench {
-    /// One task at work.
+/// The work in progress in a simulated process: tasks, assemblies and transfers, and the cores they use.
+struct VirtualExecutor {
+    /// One running task.
     struct Execution {
         enum State {
             case reading, waiting
@@ -10,10 +10,10 @@ struct Workbench {
         }
         let number: Int
         let job: JobID
-        /// In a child process.
+        /// Whether the task runs in a child process.
         let isolated: Bool
         var state = State.reading
-        /// It will never end.
+        /// Whether the task has stopped making progress.
         var isHanging = false
     }
 
@@ -26,12 +26,12 @@ struct Workbench {
     var executions: [Key: Execution] = [:]
     var computing = 0
     /// Steps of planning, transfers and assembly that wait for a core. They go before tasks.
-    var chores: [(seconds: Double, done: () -> Void)] = []
+    var pendingSteps: [(seconds: Double, done: () -> Void)] = []
     /// Assemblies run one at a time, and the first of these is running.
     var assemblies: [() -> Void] = []
     var waiting: [Key] = []
     /// Outputs on their way from another node; the node may ask for them again meanwhile.
     var copying: Set<Digest> = []
-    /// Counts starts, so that what was meant for a stopped execution is not given to the next.
+    /// Counts task starts, so that events for a stopped execution do not reach the next one.
     var starts = 0
 }

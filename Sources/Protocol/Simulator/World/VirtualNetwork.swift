@@ -1,25 +1,25 @@
 public import Cluster
 
-/// How the network treats what is sent: all of it by chance, all chance from one seed.
+/// The latency and error rates of the simulated network. All randomness comes from the run's seed.
 public struct NetworkConditions: Equatable, Sendable {
-    /// One way, at least.
+    /// The minimum one-way delay.
     public var latency = Span.milliseconds(1)
-    /// Added on average (exponential).
+    /// The mean of an additional, exponentially distributed delay.
     public var jitter = Span.milliseconds(1)
-    /// Share of datagrams lost; a lost TCP segment costs time instead.
+    /// The fraction of datagrams that are lost. A lost TCP segment is delayed instead.
     public var loss = 0.0
     public var duplicates = 0.0
-    /// Share of datagrams that take up to 50 ms longer, and so arrive in another order.
+    /// The fraction of datagrams that take up to 50 ms longer, and so arrive out of order.
     public var reordered = 0.0
-    /// Share of datagrams that a recorder sends again, seconds later.
+    /// The fraction of datagrams that an attacker replays seconds later.
     public var replayed = 0.0
 
     public init() {}
 }
 
-/// Who can reach whom.
+/// The simulated network, which decides whether and when a packet reaches another machine.
 struct VirtualNetwork {
-    /// What cuts one machine's traffic.
+    /// The faults that restrict one machine's traffic.
     struct Port: Equatable {
         /// Machines of different groups do not hear each other; -1 is a bridge that everybody hears.
         var group = 0
@@ -27,7 +27,7 @@ struct VirtualNetwork {
         var deaf = false
         var blocksUDP = false
         var blocksTCP = false
-        /// Speaks this version; versions that are not neighbours do not understand each other.
+        /// The machine's protocol version. Versions more than one apart cannot communicate.
         var release = 1
         var isAsleep = false
     }
@@ -36,7 +36,7 @@ struct VirtualNetwork {
     var ports: [Port]
     var generator: SeededGenerator
     /// A blocked link breaks after this time.
-    static let linkPatience: Int64 = 15_000_000_000
+    static let linkTimeout: Int64 = 15_000_000_000
     /// A dial without an answer fails after this time (Numbers.md, Connections).
     static let connectLimit: Int64 = 3_000_000_000
 
@@ -59,14 +59,14 @@ struct VirtualNetwork {
         reaches(from, to) && (from == to || !(ports[from].blocksUDP || ports[to].blocksUDP))
     }
 
-    /// TCP needs both ways.
+    /// Returns whether a TCP connection works, which needs a path in both directions.
     func carriesTCP(_ from: Int, _ to: Int) -> Bool {
         reaches(from, to) && reaches(to, from)
             && (from == to || !(ports[from].blocksTCP || ports[to].blocksTCP))
     }
 
-    /// One way through the network, in nanoseconds.
-    mutating func flight() -> Int64 {
+    /// Draws a one-way delay in nanoseconds.
+    mutating func packetDelay() -> Int64 {
         let jitter = conditions.jitter.nanoseconds
         var span = conditions.latency.nanoseconds
         if jitter > 0 { span += Int64(-VirtualNetwork.log(generator.unit()) * Double(jitter)) }
@@ -76,9 +76,9 @@ struct VirtualNetwork {
         return span
     }
 
-    /// One way for a segment of a link: each loss costs a retransmission, 0.2 s and doubling.
-    mutating func segmentFlight() -> Int64 {
-        var span = flight()
+    /// Draws the delay of a TCP segment. Each loss adds a retransmission timeout that doubles from 0.2 s.
+    mutating func segmentDelay() -> Int64 {
+        var span = packetDelay()
         var wait: Int64 = 200_000_000
         while conditions.loss > 0, wait < 6_000_000_000, generator.chance(conditions.loss) {
             span += wait
@@ -87,8 +87,8 @@ struct VirtualNetwork {
         return span
     }
 
-    /// The natural logarithm for numbers in (0, 1], by halving and a series: no C library, so the same bits
-    /// everywhere.
+    /// Computes the natural logarithm in (0, 1] by halving and a series. It avoids the C library, so that
+    /// every platform gives the same bits.
     static func log(_ x: Double) -> Double {
         let value = max(x, 0x1p-60)
         let exponent = Double(value.exponent)
@@ -109,7 +109,7 @@ struct Packet {
     let from: Int
     let to: Int
     let key: KeyID
-    /// The generation of the receiving process that had it before, if this is a replay.
+    /// For a replay, the generation of the process that received the original.
     let replayOf: Int?
 }
 
@@ -120,16 +120,18 @@ struct Link {
         case goodbye
     }
 
-    /// The dialler is side 0.
+    /// Each pair has the value of the dialling side first. Pairs about traffic are indexed by the sender.
     let machines: (Int, Int)
     let generations: (Int, Int)
     let ids: (NodeID, NodeID)
     let starts: (StartID, StartID)
-    /// When both ends hear of it.
+    /// The time when both ends learn that the link is up.
     let since: Int64
     var isUp = true
+    /// The items in flight, with their arrival times.
     var queues: ([(Int64, Item)], [(Int64, Item)]) = ([], [])
     var lastArrival: (Int64, Int64) = (0, 0)
     var blockedSince: (Int64, Int64) = (.max, .max)
+    /// Whether the delivery of the next item is scheduled.
     var pumping: (Bool, Bool) = (false, false)
 }

@@ -1,10 +1,10 @@
 import Cluster
 
-/// One task of a virtual job: what it really takes, and what the planner thinks that it takes.
+/// A task of a simulated job, with its actual cost and the planner's estimate.
 public struct VirtualTask: Equatable, Sendable {
-    /// Of one core of speed 1.
+    /// The actual duration on a reference core (speed 1).
     public var seconds: Double
-    /// The plan's cost, in seconds of speed 1 if the planner is right.
+    /// The planner's estimate of `seconds`.
     public var predicted: Double
     /// Source bytes that it reads.
     public var inputBytes: Int
@@ -21,35 +21,35 @@ public struct VirtualTask: Equatable, Sendable {
     }
 }
 
-/// How the tasks of a job differ: a lognormal spread, costly patches, and a planner that errs
+/// A statistical model of task costs: a lognormal spread, patches of costly tasks, and prediction errors
 /// (Simulation.md, Figures and goals).
 ///
-/// Costs are correlated along the curve only by the patches: clouds, overlaps of many scenes, a forest of
-/// small files.
+/// Only the patches correlate the costs of neighbouring tasks. They represent clouds, many overlapping scenes
+/// or many small files.
 public struct TaskCosts: Equatable, Sendable {
     /// Mean seconds of a task, patches included, on one core of speed 1.
     public var meanSeconds = 1.2
     /// Standard deviation of the logarithm; 0: all tasks alike.
     public var sigma = 0.8
-    /// Share of the tasks that lie in costly patches.
+    /// The fraction of the tasks that are in costly patches.
     public var costlyShare = 0.1
-    /// How much costlier they are.
+    /// The factor by which tasks in a patch cost more.
     public var costlyFactor = 20.0
-    /// Tasks of one patch, about.
+    /// The approximate number of tasks in a patch.
     public var patchTasks = 16
     /// Standard deviation of the logarithm of predicted to real, as a fraction: 0.4 is "40 % wrong".
     public var predictionError = 0.4
-    /// A task whose predicted time is above so many means is planned as four (Stealing.md: splitting
-    /// happens in the plan only); 0: never.
+    /// A task predicted to take over this many times the mean is planned as four tasks, since only the plan
+    /// splits tasks (Stealing.md). Zero disables this.
     public var splitAbove = 0.0
-    /// Source bytes of a task of 1024²: two bands of uint16 deflated to half, block borders, a mask.
+    /// The input bytes of a 1024² task: two uint16 bands deflated to half, block borders and a mask.
     public var inputBytes = 10_000_000
-    /// Bytes of its blob: float32 blocks, an 8-bit plane, remnants.
+    /// The bytes of a task's blob, which mainly holds float32 blocks and an 8-bit plane.
     public var resultBytes = 4_500_000
 
     public init() {}
 
-    /// Tasks that are alike, known exactly.
+    /// Returns a model in which all tasks cost the same and are predicted exactly.
     public static func equal(seconds: Double) -> TaskCosts {
         var costs = TaskCosts()
         costs.meanSeconds = seconds
@@ -57,7 +57,7 @@ public struct TaskCosts: Equatable, Sendable {
         return costs
     }
 
-    /// `count` tasks along the curve, their mean scaled to `meanSeconds`. More when some are split.
+    /// Generates `count` tasks in plan order with a mean of `meanSeconds`, or more if some are split.
     public func tasks(_ count: Int, seed: UInt64) -> [VirtualTask] {
         var chance = SeededGenerator(seed: seed ^ 0x636F_7374)
         let costly = patches(count, &chance)
@@ -107,7 +107,7 @@ public struct TaskCosts: Equatable, Sendable {
         }
     }
 
-    /// e^x by halving and a series, for the same reason.
+    /// Computes e^x by halving and a series, which gives the same bits on every platform.
     static func exponential(_ x: Double) -> Double {
         let limited = min(max(x, -50), 50)
         let halvings = 8

@@ -1,52 +1,52 @@
 import Cluster
 
-/// What a machine's disk holds for jobs.
+/// The job data on a simulated machine's disk: headers, requests, plans, task results and outputs.
 struct WorkDisk {
     var headers: [JobID: JobHeader] = [:]
-    /// When jobs ended, by the calendar.
+    /// The wall-clock time at which each job ended.
     var ends: [JobID: Int64] = [:]
     var requests: Set<Digest> = []
     var plans: Set<Digest> = []
     var done: [Digest: [TaskResult]] = [:]
     var blobs: [Digest: [TaskID: TaskResult]] = [:]
     /// Tasks that a process began and has not ended.
-    var atWork: Set<Workbench.Key> = []
+    var runningTasks: Set<VirtualExecutor.Key> = []
     /// How many processes died while they ran a task, by plan.
     var deaths: [Digest: [TaskID: Int]] = [:]
-    /// Blobs that do not match their digest, and the nodes that know it: they read them, or were told.
-    var rotten: Set<Digest> = []
-    var knownRotten: [Digest: Set<NodeID>] = [:]
+    /// The blobs that do not match their digest, and the nodes that have read them or were told so.
+    var corrupt: Set<Digest> = []
+    var knownCorrupt: [Digest: Set<NodeID>] = [:]
     var outputsByJob: [JobID: Set<Digest>] = [:]
 
-    /// Jobs with equal outputs share them.
+    /// Returns whether any job has these outputs here. Jobs with equal outputs share them.
     func hasOutputs(_ outputs: Digest) -> Bool { outputsByJob.values.contains { $0.contains(outputs) } }
 
-    /// A request or a plan.
+    /// Returns whether the request or plan with this digest is stored.
     func has(_ content: Digest) -> Bool { requests.contains(content) || plans.contains(content) }
 
     func isDeleted(_ id: JobID) -> Bool { headers[id]?.isDeleted == true }
 
-    /// What comes late of a deleted job is not kept.
+    /// Stores a job's outputs, unless the job was deleted meanwhile.
     mutating func keep(_ outputs: Digest, of id: JobID) {
         if !isDeleted(id) { outputsByJob[id, default: []].insert(outputs) }
     }
 
-    /// The header, and what it names.
-    func isWhole(_ id: JobID) -> Bool { headers[id].map(holds) ?? false }
+    /// Returns whether the job's header, request and plan are all stored.
+    func hasCompleteRecord(_ id: JobID) -> Bool { headers[id].map(holds) ?? false }
 
     /// Whether this disk has the job's record with all that `header` names: an older one may lack the plan.
     func holds(_ header: JobHeader) -> Bool {
-        guard let own = headers[header.id] else { return false }
-        // Of a deleted job nothing but the header is kept.
-        if own.isDeleted || header.isDeleted { return true }
-        return requests.contains(header.request) && header.reign.plan.map(plans.contains) ?? true
+        guard let stored = headers[header.id] else { return false }
+        // Only the header of a deleted job is kept.
+        if stored.isDeleted || header.isDeleted { return true }
+        return requests.contains(header.request) && header.termState.plan.map(plans.contains) ?? true
     }
 }
 
 extension WorkDisk {
-    /// A process starts: what the earlier one had begun, it died with.
+    /// Counts a crash, at process start, against each task that the previous process left unfinished.
     mutating func countDeaths() {
-        for key in atWork { deaths[key.plan, default: [:]][key.task, default: 0] += 1 }
-        atWork = []
+        for key in runningTasks { deaths[key.plan, default: [:]][key.task, default: 0] += 1 }
+        runningTasks = []
     }
 }

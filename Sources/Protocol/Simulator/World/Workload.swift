@@ -1,28 +1,32 @@
 public import Cluster
 
-// Virtual work: what a shell does for the jobs of its node, with costs instead of pixels.
-
-/// A job that a user hands in.
+/// A job that a user submits in a simulation. Its tasks have costs instead of pixels.
+///
+/// Simulated digests are not hashes. Their first 64-bit word is an ASCII tag, such as "plan". In requests and
+/// plans, the second is the workload's index, and the low 16 bits of the fourth are the sheet's number.
 public struct Workload: Equatable, Sendable {
-    /// Since the start of the run.
+    /// The submission time, from the start of the run.
     public var at: Span
-    /// The machine that gets it; if its process is down, the next that runs.
+    /// The machine that receives the job. If it is down, the next running one does.
     public var machine: Int
-    /// Its tasks along the curve.
+    /// The tasks in plan order.
     public var tasks: [VirtualTask]
     /// The machine whose disk holds the scenes; nil: every node reads them at no cost.
     public var inputsAt: Int?
-    /// Into how many sheets all tasks but the first are cut, which is the overview; 0: none.
+    /// The number of sheets (child jobs) that share all tasks but the first, which is the overview; 0 for
+    /// none.
     public var sheets = 0
-    /// The job has a partition for each of so many periods, or with 1 for its COG and its PNG; 0: none.
+    /// The number of periods, each assembled as a partition. With 1, the COG and the PNG are the partitions.
     public var periods = 0
     /// The seconds of a core of speed 1 that planning takes, where `DataCosts` are given.
     public var planningSeconds = 0.0
     public var owner = ""
+    /// The Python environment that its tasks need, if they call a function.
+    public var python: UInt64?
     /// The memory that planning, each task and assembly need.
     public var memory = 0
 
-    /// Tasks of so many seconds on a core of speed 1, known to the planner.
+    /// Creates a job whose tasks take `costs` seconds on a reference core and are predicted exactly.
     public init(at: Span, machine: Int, costs: [Double]) {
         self.init(at: at, machine: machine, tasks: costs.map { VirtualTask(seconds: $0) })
     }
@@ -37,7 +41,7 @@ public struct Workload: Equatable, Sendable {
     /// The fingerprint of a virtual engine.
     static func engine(_ number: Int) -> Digest { Digest(0x656E_67, UInt64(number), 0, 0) }
 
-    /// The plan of a request under an engine: other libraries, other bytes, so other keys.
+    /// Plans a request. Task keys depend on the engine, because other libraries may give other bytes.
     func plan(of request: Digest, engine: Digest, inputHolders: [NodeID] = []) -> JobPlan {
         let (number, sheet) = (request.words.1, Self.sheet(of: request))
         let planned = positions(sheet: sheet).map { position in
@@ -46,7 +50,7 @@ public struct Workload: Equatable, Sendable {
                 key: Digest(0x6B_65_79, number, UInt64(position), engine.words.1), cost: task.predicted,
                 inputBytes: task.inputBytes, resultBytes: task.resultBytes, memory: memory)
         }
-        let cut = (0..<(sheet == 0 ? sheets : 0)).map {
+        let plannedSheets = (0..<(sheet == 0 ? sheets : 0)).map {
             PlannedSheet(number: $0 + 1, key: Digest(engine.words.1, number, UInt64($0), 0x73_68_74))
         }
         var plan = JobPlan(
@@ -55,11 +59,11 @@ public struct Workload: Equatable, Sendable {
             inputs: inputHolders.map {
                 InputGroup(provider: $0, readers: [], bytes: planned.map(\.inputBytes))
             },
-            sheets: cut)
-        plan.assemblyMemory = memory
+            sheets: plannedSheets)
+        (plan.assemblyMemory, plan.python) = (memory, python)
         plan.partitions = (0..<periods).map { period in
-            let own = TaskSet(period * plan.count / periods, (period + 1) * plan.count / periods)
-            return PlannedPartition(tasks: own, bytes: plan.resultBytes(own))
+            let periodTasks = TaskSet(period * plan.count / periods, (period + 1) * plan.count / periods)
+            return PlannedPartition(tasks: periodTasks, bytes: plan.resultBytes(periodTasks))
         }
         if periods == 1 {
             let bytes = plan.resultBytes(plan.all)
@@ -70,7 +74,7 @@ public struct Workload: Equatable, Sendable {
         return plan
     }
 
-    /// The position of the workload whose plan or request this is.
+    /// Returns the index of the workload that this plan or request belongs to.
     static func number(of content: Digest) -> Int { Int(content.words.1) }
 
     /// The sheet whose plan or request this is; 0 for that of a user's job.
@@ -84,15 +88,15 @@ public struct Workload: Equatable, Sendable {
         return 1 + (sheet - 1) * count / sheets..<1 + sheet * count / sheets
     }
 
-    /// What every engine of a plan's fingerprint makes of a task.
+    /// Returns a task's result, which is the same on every engine with the plan's fingerprint.
     static func result(_ plan: Digest, _ task: TaskID) -> TaskResult {
         let bits = SeededGenerator.scramble(
             plan.words.1 << 32 | plan.words.2 << 24 | UInt64(task.index) | plan.words.3 << 48)
         return TaskResult(task: task, digest: Digest(0x62_6C_6F_62, bits, 0, 0))
     }
 
-    /// What is laid out from these blobs: a hash over keys and digests in order. `kind` tells different files
-    /// of the same blobs apart.
+    /// Returns the digest of the outputs assembled from these blobs, a hash of keys and digests in order.
+    /// `kind` distinguishes different files made from the same blobs.
     static func outputs(
         of plan: JobPlan, _ missing: TaskSet, kind: UInt64 = 0, blob: (TaskID) -> Digest?
     ) -> Digest {
@@ -111,7 +115,7 @@ public struct Workload: Equatable, Sendable {
     static func id(_ number: Int) -> JobID { JobID(high: 0x6A_6F_62, low: UInt64(number)) }
     static func request(_ number: Int) -> Digest { Digest(0x72_65_71, UInt64(number), 0, 0) }
 
-    /// The request of a sheet of job `number`, which the job `id` makes.
+    /// Returns the request of the sub-job `id`, which renders a sheet of job `number`.
     static func request(_ number: Int, sheet: Int, as id: JobID) -> Digest {
         Digest(0x72_65_71, UInt64(number), 0, id.low << 16 | UInt64(sheet))
     }

@@ -1,7 +1,8 @@
 import Cluster
 
+/// Simulates bulk transfers between machines, and reports bandwidth and saturation to their nodes.
 extension World {
-    /// Copies bytes from one machine's process to another's; `done` hears whether they came.
+    /// Copies bytes between two machines' processes, and calls `done` with whether they arrived.
     func move(
         _ bytes: Int, from: Machine, to: Machine, _ done: @escaping (World, Bool) -> Void
     ) {
@@ -14,18 +15,18 @@ extension World {
             }
         }
         let (source, target) = (from.index, to.index)
-        let roundTrip = network.flight() + network.flight()
+        let roundTrip = network.packetDelay() + network.packetDelay()
         at(time + roundTrip) { world in
             let transfer = BulkTraffic.Transfer(
                 from: source, to: target, size: bytes, began: world.time, generations: generations,
                 left: Double(bytes), updated: world.time, done: { [unowned world] in done(world, $0) })
             _ = world.bulk.add(transfer)
-            world.reshare(source, target)
+            world.redivideBandwidth(source, target)
             world.watchLinks()
         }
     }
 
-    /// Something that happens at a moment, whoever runs then.
+    /// Schedules an action that runs even if processes end before then.
     func at(_ moment: Int64, _ action: @escaping (World) -> Void) {
         queue.push(.work, at: moment, 0, workEvents.put(action))
     }
@@ -34,8 +35,8 @@ extension World {
         machines[index].isRunning && machines[index].generation == generation
     }
 
-    private func reshare(_ from: Int, _ to: Int) {
-        for (id, version, end) in bulk.share(from, to, time) {
+    private func redivideBandwidth(_ from: Int, _ to: Int) {
+        for (id, version, end) in bulk.redivide(from, to, time) {
             at(end) { world in
                 if world.bulk.transfers[id]?.version == version { world.finishTransfer(id) }
             }
@@ -43,17 +44,17 @@ extension World {
     }
 
     private func finishTransfer(_ id: Int) {
-        bulk.settle(id, time)
+        bulk.updateProgress(id, time)
         guard let transfer = bulk.remove(id) else { return }
-        reshare(transfer.from, transfer.to)
-        let cameThrough =
+        redivideBandwidth(transfer.from, transfer.to)
+        let succeeded =
             isAlive(transfer.from, transfer.generations.0) && isAlive(transfer.to, transfer.generations.1)
             && network.carriesTCP(transfer.from, transfer.to)
-        if cameThrough { measureLink(transfer) }
-        transfer.done(cameThrough)
+        if succeeded { measureLink(transfer) }
+        transfer.done(succeeded)
     }
 
-    /// What one more transfer would get now.
+    /// Returns the bandwidth and round-trip time that a new transfer would get now.
     func link(from: Machine, to: Machine) -> LinkMeasure {
         guard let capacity = bulk.capacity else { return configuration.link }
         let rate = min(
@@ -64,27 +65,28 @@ extension World {
 
     private var roundTrip: Span { network.conditions.latency * 2 + network.conditions.jitter * 2 }
 
-    /// A real shell tells its node what transfers get beside each other, and when the link is full.
+    /// Reports the smoothed rate per transfer to the receiving node, as the real runtime does.
     private func measureLink(_ transfer: BulkTraffic.Transfer) {
         let seconds = max(1e-6, Double(time - transfer.began) / 1e9)
         let rate = Double(transfer.size) / seconds
         let before = bulk.ports[transfer.to].usualRate
-        let now = before == 0 ? rate : before * 0.8 + rate * 0.2
-        bulk.ports[transfer.to].usualRate = now
+        let smoothed = before == 0 ? rate : before * 0.8 + rate * 0.2
+        bulk.ports[transfer.to].usualRate = smoothed
         deliver(
             machines[transfer.to],
-            .job(.linkMeasured(LinkMeasure(roundTrip: roundTrip, bytesPerSecond: now))))
+            .job(.linkMeasured(LinkMeasure(roundTrip: roundTrip, bytesPerSecond: smoothed))))
     }
 
     private func watchLinks() {
         guard !bulk.isWatched else { return }
         bulk.isWatched = true
-        at(time + 500_000_000) { $0.lookAtLinks() }
+        at(time + 500_000_000) { $0.checkSaturation() }
     }
 
-    private func lookAtLinks() {
+    /// Reports a link as saturated if it used over 90 % of its capacity in the last half second.
+    private func checkSaturation() {
         guard let capacity = bulk.capacity else { return }
-        for id in bulk.transfers.keys.sorted() { bulk.settle(id, time) }
+        for id in bulk.transfers.keys.sorted() { bulk.updateProgress(id, time) }
         for index in bulk.ports.indices {
             let port = bulk.ports[index]
             let isFull =
@@ -99,7 +101,7 @@ extension World {
         if bulk.transfers.isEmpty, !bulk.ports.contains(where: { $0.isSaturated }) {
             bulk.isWatched = false
         } else {
-            at(time + 500_000_000) { $0.lookAtLinks() }
+            at(time + 500_000_000) { $0.checkSaturation() }
         }
     }
 }

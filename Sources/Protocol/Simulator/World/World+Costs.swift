@@ -1,5 +1,6 @@
 import Cluster
 
+/// Charges simulated machines the CPU time of planning, transfers and assembly (`DataCosts`).
 extension World {
     /// Long transfers and assemblies advance in pieces of this size, so that their stages overlap.
     private static let pieceBytes = 8 << 20
@@ -8,11 +9,11 @@ extension World {
     /// Occupies a core of a machine. `done` is not called if the process ends first.
     func spend(_ seconds: Double, on machine: Machine, _ done: @escaping (World) -> Void) {
         guard checks.options.dataCosts != nil, seconds > 0 else { return done(self) }
-        machine.bench.chores.append((seconds, { [unowned self] in done(self) }))
+        machine.executor.pendingSteps.append((seconds, { [unowned self] in done(self) }))
         compute(machine)
     }
 
-    /// Returns the seconds that some kinds of work take for so many bytes.
+    /// Returns the seconds that these kinds of work take for `bytes`.
     func seconds(_ kinds: [KeyPath<DataCosts, Double>], for bytes: Int) -> Double {
         kinds.reduce(0) { $0 + (checks.options.dataCosts?[keyPath: $1] ?? 0) } * Double(bytes) / 1e9
     }
@@ -33,8 +34,8 @@ extension World {
         func send(_ left: Int, _ world: World) {
             // The sender is faster than the receiver, so its work only delays its own tasks.
             if source.isRunning { world.spend(world.seconds([\.send], for: piece), on: source) { _ in } }
-            world.move(piece, from: source, to: target) { world, came in
-                guard came else { return done(world, false) }
+            world.move(piece, from: source, to: target) { world, succeeded in
+                guard succeeded else { return done(world, false) }
                 if left > 1 { send(left - 1, world) }
                 world.spend(world.seconds([\.receive] + uses, for: piece), on: target) {
                     if left == 1 { done($0, true) }

@@ -9,14 +9,14 @@ extension World {
         -> Bool
     {
         let name = TaskName(job: number, task: 0)
-        switch (troubles[name], phase) {
+        switch (taskFaults[name], phase) {
         case (.killsPlanning(let times), .planning) where times > 0:
-            troubles[name] = .killsPlanning(times - 1)
+            taskFaults[name] = .killsPlanning(times - 1)
         case (.killsAssembly(let times), .assembling) where times > 0:
-            troubles[name] = .killsAssembly(times - 1)
+            taskFaults[name] = .killsAssembly(times - 1)
         default: return false
         }
-        work(machine, after: .milliseconds(150)) { world, machine in
+        scheduleWork(machine, after: .milliseconds(150)) { world, machine in
             if isolated {
                 world.deliver(machine, .job(event))
             } else {

@@ -1,9 +1,9 @@
 import Cluster
 
+/// Injects faults into the simulated processes, disks and network.
 extension World {
-    /// Carries out a fault.
-    func strike(_ fault: Fault) {
-        checks.struck(fault, time)
+    func inject(_ fault: Fault) {
+        checks.faultInjected(fault, time)
         switch fault {
         case .network(let conditions): network.conditions = conditions
         case .crash(let index): crash(machines[index])
@@ -15,7 +15,7 @@ extension World {
         case .farewell(let index, let farewell):
             guard machines[index].isRunning else { return }
             machines[index].isLeaving = true
-            checks.leaving(machines[index], farewell)
+            checks.recordFarewell(machines[index], farewell)
             deliver(machines[index], .shutDown(farewell))
         case .stall(let index, let span): stall(machines[index], span)
         case .starve(let index, let times): starve(machines[index], times)
@@ -37,8 +37,8 @@ extension World {
         case .diskFull(let index, let full): setFull(machines[index], full)
         case .drift(let index, let share): machines[index].drift = share
         case .hostile(let index, let seed): beHostile(to: machines[index], seed: seed)
-        case .clone, .move, .newKey, .takeImage, .rollBack: strikeIdentity(fault)
-        default: strikeWork(fault)
+        case .clone, .move, .newKey, .takeSnapshot, .rollBack: injectIdentityFault(fault)
+        default: injectJobFault(fault)
         }
     }
 
@@ -47,39 +47,39 @@ extension World {
         machine.wasDisturbed = true
         let begin = max(machine.stalledUntil, time)
         machine.stalledUntil = max(begin, time + span.nanoseconds)
-        checks.stalled(machine, for: machine.stalledUntil - begin)
+        checks.recordStall(machine, for: machine.stalledUntil - begin)
         queue.push(.wake, at: machine.stalledUntil, machine.index)
     }
 
-    /// Faults about whose key a machine holds.
-    private func strikeIdentity(_ fault: Fault) {
+    /// Injects a fault that copies, moves, replaces or rolls back a node's identity.
+    private func injectIdentityFault(_ fault: Fault) {
         switch fault {
         case .clone(let index):
             let copy = copyMachine(machines[index])
-            checks.disturbed(copy.identity)
+            checks.recordCloneOrRollback(copy.identity)
             startProcess(copy)
         case .move(let index):
             let old = machines[index]
             guard old.isRunning else { return }
             kill(old)
             let copy = copyMachine(old)
-            checks.retired(old)
+            checks.recordMove(old)
             startProcess(copy)
         case .newKey(let index):
             let machine = machines[index]
             kill(machine)
-            checks.abandoned(machine.identity)
+            checks.recordRemoval(machine.identity)
             machine.identity = makeIdentity()
             machine.disk = VirtualDisk(keys: machine.disk.keys)
             startProcess(machine)
-        case .takeImage(let index):
-            machines[index].disk.takeImage()
-            machines[index].workImage = machines[index].work
+        case .takeSnapshot(let index):
+            machines[index].disk.takeSnapshot()
+            machines[index].workSnapshot = machines[index].work
         case .rollBack(let index):
             let machine = machines[index]
             kill(machine)
-            if machine.disk.rollBack() { checks.disturbed(machine.identity) }
-            if let image = machine.workImage { machine.work = image }
+            if machine.disk.rollBack() { checks.recordCloneOrRollback(machine.identity) }
+            if let image = machine.workSnapshot { machine.work = image }
             startProcess(machine)
         default: preconditionFailure("\(fault) is not about identity")
         }
@@ -93,10 +93,10 @@ extension World {
         (copy.work, copy.engine, copy.isGuest) = (original.work, original.engine, original.isGuest)
         machines.append(copy)
         bulk.ports.append(BulkTraffic.Port())
-        // What blocks the original is lifted from the original alone.
+        // The copy inherits no network blocks, because the schedule lifts them only from the original.
         let port = network.ports[original.index]
         network.ports.append(VirtualNetwork.Port(group: port.group, release: port.release))
-        checks.added(copy)
+        checks.recordMachine(copy)
         return copy
     }
 }
