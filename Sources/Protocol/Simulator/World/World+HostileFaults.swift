@@ -1,20 +1,19 @@
 import Cluster
 
-// Members that hold the cluster key and lie, and strangers who do not and try.
-// What is plausible and false no protocol without signatures on everything withstands; what is absurd is
-// dropped, and what nobody signed is never believed.
+// Simulates hostile members and unknown peers. Nodes must drop invalid messages and reject forged records.
+// Plausible lies are not simulated, because only signatures on every message could withstand them.
 
 extension World {
-    /// Absurd counters, sizes and targets from a member that holds the cluster key.
+    /// Sends invalid counters, sizes and targets from a member that holds the cluster key.
     func beHostile(to machine: Machine, seed: UInt64) {
         var chance = SeededGenerator(seed: seed)
-        guard let sender = someOther(than: machine, &chance) else { return }
+        guard let sender = randomMachine(otherThan: machine, &chance) else { return }
         for _ in 0..<800 {
             let subject = machines[chance.below(machines.count)].identity.id
             let version = Version(
                 epoch: UInt32(truncatingIfNeeded: chance.next()),
                 incarnation: UInt32(truncatingIfNeeded: chance.next()))
-            let absurd: Rumour =
+            let invalidRumour: Rumour =
                 switch chance.below(3) {
                 case 0: .dead(subject, Version(epoch: version.epoch | 1 << 31, incarnation: 0))
                 case 1: .left(subject, Version(epoch: 0, incarnation: version.incarnation | 1 << 31))
@@ -33,65 +32,70 @@ extension World {
             let datagram = Datagram(
                 sender: sender.identity.id, start: sender.start, target: machine.identity.id,
                 message: message,
-                rumours: [absurd])
-            later(.datagram(datagram, from: sender.address), on: machine, at: time + 1_000_000)
+                rumours: [invalidRumour])
+            scheduleInput(.datagram(datagram, from: sender.address), on: machine, at: time + 1_000_000)
         }
+        // A valid message has the digests of exactly 256 buckets.
         let digests = [UInt64](repeating: 7, count: chance.below(1000))
         if sender.links[machine.identity.id] != nil, digests.count != 256 {
-            later(
+            scheduleInput(
                 .frame(.buckets(digests), from: sender.identity.id, start: sender.start), on: machine,
                 at: time)
         }
     }
 
-    private func someOther(than machine: Machine, _ chance: inout SeededGenerator) -> Machine? {
+    private func randomMachine(otherThan machine: Machine, _ chance: inout SeededGenerator) -> Machine? {
         let others = machines.filter { $0.isRunning && $0 !== machine }
         return machine.isRunning && !others.isEmpty ? others[chance.below(others.count)] : nil
     }
 
     // MARK: Jobs
 
-    /// Absurd messages about jobs: each is impossible in one respect.
+    /// Sends job messages that are each invalid in one respect.
     func beHostileAboutJobs(to machine: Machine, seed: UInt64) {
         var chance = SeededGenerator(seed: seed)
-        guard let sender = someOther(than: machine, &chance) else { return }
-        let headers = machine.node.jobs?.book.all ?? []
+        guard let sender = randomMachine(otherThan: machine, &chance) else { return }
+        let headers = machine.node.jobs?.jobTable.all ?? []
         for _ in 0..<200 {
             let known = headers.isEmpty ? nil : headers[chance.below(headers.count)]
             let frame: Frame =
-                chance.chance(0.3) ? .book(absurdBook(known, &chance)) : .job(absurdMessage(known, &chance))
-            later(
+                chance.chance(0.3)
+                ? .jobTable(invalidTableMessage(known, &chance)) : .job(invalidMessage(known, &chance))
+            scheduleInput(
                 .frame(frame, from: sender.identity.id, start: sender.start), on: machine,
                 at: time + 1_000_000)
         }
     }
 
-    /// More results than one message may bear.
-    private var tooMany: [TaskResult] {
+    /// More results than one message may carry.
+    private var tooManyResults: [TaskResult] {
         [TaskResult](repeating: TaskResult(task: TaskID(0), digest: Digest(0, 0, 0, 0)), count: 600)
     }
 
-    private func absurdMessage(_ known: JobHeader?, _ chance: inout SeededGenerator) -> JobMessage {
+    private func invalidMessage(_ known: JobHeader?, _ chance: inout SeededGenerator) -> JobMessage {
         let id = known?.id ?? JobID(high: chance.next(), low: chance.next())
         let term = known?.term ?? Term(counter: chance.next(), node: NodeID(short: chance.next()), start: 0)
         let run = chance.chance(0.5) ? known?.state.run ?? .first : RunID(UInt32.max - 1)
-        let plan = known?.reign.plan ?? Digest(chance.next(), 0, 0, 0)
-        let beyond = TaskSet(1 << 20, 1 << 40)
-        let far = TaskID(1 << 40)
-        let wrong = TaskResult(task: far, digest: plan)
+        let plan = known?.termState.plan ?? Digest(chance.next(), 0, 0, 0)
+        let unknownTasks = TaskSet(1 << 20, 1 << 40)
+        let unknownTask = TaskID(1 << 40)
+        let wrong = TaskResult(task: unknownTask, digest: plan)
         let body: JobMessage.Body =
             switch chance.below(16) {
-            case 0: .talk(.header(absurdHeader(id, &chance)))
-            case 1: .order(.keep(absurdHeader(id, &chance)))
-            case 2: .order(.handOver(absurdHeader(id, &chance)))
-            case 3: .report(.kept(term, revision: .max, plan: plan, done: beyond, checksum: chance.next()))
-            case 4: .talk(.results(plan: plan, [wrong]))
-            case 5: .talk(.results(plan: plan, tooMany))
-            case 6: .report(.knows(plan: plan, beyond, checksum: chance.next()))
-            case 7: .order(.wantResults(plan: plan, beyond))
+            case 0: .peer(.header(invalidHeader(id, &chance)))
+            case 1: .order(.keep(invalidHeader(id, &chance)))
+            case 2: .order(.handOver(invalidHeader(id, &chance)))
+            case 3:
+                .report(.kept(term, revision: .max, plan: plan, done: unknownTasks, checksum: chance.next()))
+            case 4: .peer(.results(plan: plan, [wrong]))
+            case 5: .peer(.results(plan: plan, tooManyResults))
+            case 6: .report(.knows(plan: plan, unknownTasks, checksum: chance.next()))
+            case 7: .order(.wantResults(plan: plan, unknownTasks))
             case 8:
                 .report(
-                    .heartbeat(plan: plan, Heartbeat(start: chance.next(), sequence: .max, owned: beyond)))
+                    .heartbeat(
+                        plan: plan,
+                        Heartbeat(start: chance.next(), sequence: .max, claimedTasks: unknownTasks)))
             case 9:
                 .report(
                     .finished(plan: plan, wrong, took: .seconds(-1), start: chance.next(), holdSequence: .max)
@@ -99,16 +103,20 @@ extension World {
             case 10:
                 .report(
                     .failed(
-                        plan: plan, far, .error(reason: JobReason(String(repeating: "no ", count: 10_000)))))
-            case 11: .report(.holdings(plan: plan, beyond, start: chance.next(), sequence: .max))
-            case 12: .report(.partition(key: plan, PartitionFailure(reason: "", lost: TaskSet([far]))))
-            case 13: .order(.damaged(plan: plan, far))
+                        plan: plan, unknownTask,
+                        .error(reason: JobReason(String(repeating: "no ", count: 10_000)))))
+            case 11: .report(.holdings(plan: plan, unknownTasks, start: chance.next(), sequence: .max))
+            case 12:
+                .report(.partition(key: plan, PartitionFailure(reason: "", lost: TaskSet([unknownTask]))))
+            case 13: .order(.damaged(plan: plan, unknownTask))
             case 14:
                 .order(
                     .grant(
-                        Grant(plan: plan, request: chance.next(), tasks: beyond, secondsPerCost: .infinity)))
+                        Grant(
+                            plan: plan, request: chance.next(), tasks: unknownTasks, secondsPerCost: .infinity
+                        )))
             default:
-                .talk(
+                .peer(
                     .ask(
                         AskForWork(
                             request: .max, start: chance.next(), idleSlots: .min, secondsPerCost: .nan),
@@ -117,13 +125,14 @@ extension World {
         return JobMessage(job: id, run: run, term: term, body: body)
     }
 
-    private func absurdBook(_ known: JobHeader?, _ chance: inout SeededGenerator) -> JobTableMessage {
+    private func invalidTableMessage(_ known: JobHeader?, _ chance: inout SeededGenerator) -> JobTableMessage
+    {
         let id = known?.id ?? JobID(high: chance.next(), low: chance.next())
         switch chance.below(5) {
         case 0:
             return .buckets([UInt64](repeating: chance.next(), count: 1 + chance.below(255)), answer: true)
         case 1: return .want([JobID](repeating: id, count: 300))
-        case 2: return .headers([AgedHeader(header: absurdHeader(id, &chance), finishedFor: .zero)])
+        case 2: return .headers([AgedHeader(header: invalidHeader(id, &chance), finishedFor: .zero)])
         case 3:
             guard let known else { return .root(chance.next(), chance.next()) }
             return .headers([AgedHeader(header: known, finishedFor: .seconds(-5))])
@@ -132,35 +141,38 @@ extension World {
     }
 
     /// A header that breaks one of its bounds.
-    private func absurdHeader(_ id: JobID, _ chance: inout SeededGenerator) -> JobHeader {
+    private func invalidHeader(_ id: JobID, _ chance: inout SeededGenerator) -> JobHeader {
         let node = NodeID(short: chance.next())
         let high = Term(counter: 1 << 62, node: node, start: chance.next())
         let term = Term(counter: 1, node: node, start: chance.next())
-        let state = RunState(run: .first, manifest: .running, author: term)
+        let state = RunState(run: .first, outcome: .running, author: term)
         let request = Digest(chance.next(), 0, 0, 0)
-        var reign = Reign(term: term)
+        var termState = TermState(term: term)
         switch chance.below(5) {
-        case 0: return JobHeader(id: id, title: "", request: request, reign: Reign(term: high), state: state)
+        case 0:
+            return JobHeader(
+                id: id, title: "", request: request, termState: TermState(term: high), state: state)
         case 1:
             let title = String(repeating: "x", count: 900)
-            return JobHeader(id: id, title: title, request: request, reign: reign, state: state)
+            return JobHeader(id: id, title: title, request: request, termState: termState, state: state)
         case 2:
-            reign.keepers = (0..<1000).map { NodeID(short: UInt64($0)) }
-            return JobHeader(id: id, title: "", request: request, reign: reign, state: state)
+            termState.recordReplicas = (0..<1000).map { NodeID(short: UInt64($0)) }
+            return JobHeader(id: id, title: "", request: request, termState: termState, state: state)
         case 3:
-            let late = RunState(run: RunID(.max), manifest: .cancelled, author: term)
-            return JobHeader(id: id, title: "", request: request, reign: reign, state: late)
+            let late = RunState(run: RunID(.max), outcome: .cancelled, author: term)
+            return JobHeader(id: id, title: "", request: request, termState: termState, state: late)
         default:
-            let holders = (0..<1000).map { NodeID(short: UInt64($0)) }
+            let replicas = (0..<1000).map { NodeID(short: UInt64($0)) }
             return JobHeader(
-                id: id, title: "", request: request, reign: reign, state: state, outputHolders: holders)
+                id: id, title: "", request: request, termState: termState, state: state,
+                outputReplicas: replicas)
         }
     }
 
     // MARK: Strangers
 
-    /// Hundreds of nodes that hold the key and that nobody knows connect and say nothing; and records come
-    /// for known nodes that these never signed, which the virtual shell has to refuse.
+    /// Connects hundreds of unknown nodes that hold the key and send nothing. It also sends forged records of
+    /// known nodes, which the simulated runtime must reject.
     func flood(_ machine: Machine, seed: UInt64) {
         var chance = SeededGenerator(seed: seed)
         guard machine.isRunning else { return }
@@ -169,10 +181,10 @@ extension World {
             let at = time + Int64(number) * 2_000_000
             let start = StartID(bits: chance.next())
             let seen = Address("198.51.100.1:\(number)")
-            later(.linkUp(stranger, start, seenAt: seen, target: nil), on: machine, at: at)
-            later(.linkLost(stranger, .broken), on: machine, at: at + 1_000_000_000)
+            scheduleInput(.linkUp(stranger, start, seenAt: seen, target: nil), on: machine, at: at)
+            scheduleInput(.linkLost(stranger, .broken), on: machine, at: at + 1_000_000_000)
         }
-        guard let sender = someOther(than: machine, &chance) else { return }
+        guard let sender = randomMachine(otherThan: machine, &chance) else { return }
         areRecordsForged = true
         for _ in 0..<50 {
             guard let record = machines[chance.below(machines.count)].node.membership.record else { continue }
@@ -188,15 +200,14 @@ extension World {
             let packet = Packet(
                 datagram: datagram, from: sender.index, to: machine.index, key: sender.keys.keyInUse,
                 replayOf: nil)
-            queue.push(.datagram, at: time + network.flight(), packets.put(packet))
+            queue.push(.datagram, at: time + network.packetDelay(), packets.put(packet))
             send(
-                .entries([TableEntry(record: forged, version: version, standing: .alive)], wanted: []),
+                .entries([TableEntry(record: forged, version: version, status: .alive)], wanted: []),
                 from: sender, to: machine.identity.id)
         }
     }
 
-    /// Whether every record in a datagram bears its subject's signature: the shell's part
-    /// (Members.md, Identity).
+    /// Verifies the signature of every record in a datagram, as the runtime does (Members.md, Identity).
     func isGenuine(_ datagram: Datagram) -> Bool {
         datagram.rumours.allSatisfy { rumour in
             guard case .alive(let record) = rumour else { return true }
@@ -204,7 +215,7 @@ extension World {
         }
     }
 
-    /// The same for a frame.
+    /// Verifies the signature of every record in a frame.
     func isGenuine(_ frame: Frame) -> Bool {
         switch frame {
         case .hello(let record, _, _, let rumour, _):
@@ -217,7 +228,7 @@ extension World {
                 return isGenuine(record)
             }
         case .entries(let entries, _): return entries.allSatisfy { isGenuine($0.record) }
-        case .buckets, .keys, .job, .book: return true
+        case .buckets, .keys, .job, .jobTable: return true
         }
     }
 

@@ -1,10 +1,10 @@
 import Cluster
 
-// What a shell does for the jobs of its node.
+// Simulates the I/O that the node runtime performs for jobs: submitting, persisting, planning and fetching.
 
 extension World {
-    /// Lets a shell do something on a machine's present process in a while.
-    func work(_ machine: Machine, after span: Span, _ action: @escaping (World, Machine) -> Void) {
+    /// Schedules an action that runs only if the machine's current process is still alive by then.
+    func scheduleWork(_ machine: Machine, after span: Span, _ action: @escaping (World, Machine) -> Void) {
         let (index, generation) = (machine.index, machine.generation)
         let slot = workEvents.put { world in
             let machine = world.machines[index]
@@ -26,7 +26,7 @@ extension World {
         queue.push(.work, at: time + 1_000_000_000, 0, workEvents.put { $0.submit(job, number: number) })
     }
 
-    /// The client hands a job to this machine; the request comes with it.
+    /// Submits a job and its request to this machine.
     func submit(_ number: Int, at machine: Machine) {
         let request = Workload.request(number)
         machine.work.requests.insert(request)
@@ -36,22 +36,22 @@ extension World {
             .job(.submit(Workload.id(number), title: "job \(number)", request: request, owner: owner)))
     }
 
-    /// A process tells its node what the disk holds of jobs.
+    /// Restores the jobs on the disk into a node that has just started.
     func restoreJobs(_ machine: Machine) {
         machine.work.countDeaths()
         for id in machine.work.headers.keys.sorted() {
             guard let header = machine.work.headers[id] else { continue }
-            let plan = header.reign.plan.flatMap { machine.work.plans.contains($0) ? plans[$0] : nil }
+            let plan = header.termState.plan.flatMap { machine.work.plans.contains($0) ? plans[$0] : nil }
             let done = plan.flatMap { machine.work.done[$0.digest] } ?? []
             let blobs = plan.flatMap { machine.work.blobs[$0.digest] } ?? [:]
-            let held = blobs.values.sorted { $0.task < $1.task }
-            let hasOutputs = header.state.manifest.outputs.map(machine.work.hasOutputs) ?? false
-            let age = machine.work.ends[id].map { Span(nanoseconds: max(0, calendar - $0)) } ?? .zero
+            let storedBlobs = blobs.values.sorted { $0.task < $1.task }
+            let hasOutputs = header.state.outcome.outputs.map(machine.work.hasOutputs) ?? false
+            let age = machine.work.ends[id].map { Span(nanoseconds: max(0, wallClock - $0)) } ?? .zero
             deliver(
                 machine,
                 .job(
                     .restore(
-                        header, plan: plan, done: done, blobs: held, hasOutputs: hasOutputs,
+                        header, plan: plan, done: done, blobs: storedBlobs, hasOutputs: hasOutputs,
                         finishedFor: header.isLive ? .zero : age)))
             if let plan, let deaths = machine.work.deaths[plan.digest] {
                 deliver(machine, .job(.died(id, plan: plan.digest, deaths)))
@@ -59,16 +59,16 @@ extension World {
         }
     }
 
-    /// Carries out what a job wants of its shell.
+    /// Performs an action that the node's job logic asked for.
     func perform(_ action: JobAction, of machine: Machine) {
-        checks.acted(action, by: machine, self)
+        checks.checkAction(action, by: machine, self)
         switch action {
         case .persist(let header, let source, let age):
-            machine.work.ends[header.id] = header.isLive ? nil : calendar - age.nanoseconds
+            machine.work.ends[header.id] = header.isLive ? nil : wallClock - age.nanoseconds
             persist(header, from: source, machine)
         case .persistResults(_, let plan, let results):
             if !machine.disk.isFull { machine.work.done[plan, default: []] += results }
-            checks.facts(results, of: plan, self)
+            checks.checkDigests(results, of: plan, self)
         case .plan(let id, let run, let engine, let isolated):
             plan(id, run, engine, isolated: isolated, machine)
         case .fetchPlan(let id, let digest, _): fetch(digest, id, machine)
@@ -78,13 +78,13 @@ extension World {
         case .discard(_, let plan, let task): discard(task, plan, machine)
         case .assemble(let id, let run, let assembly): assemble(id, run, assembly, machine)
         case .assemblePartition(let origin, let order): assemble(order, as: origin, machine)
-        case .copyOutputs(let id, let outputs, let from): copyOutputs(outputs, id, from, machine)
+        case .replicateOutputs(let id, let outputs, let from): copyOutputs(outputs, id, from, machine)
         case .keepContents(let header, let nodes): keepContents(header, from: nodes, machine)
         case .prepareSheet(let id, let sheet, let plan, let node):
             prepare(sheet, as: id, plan: plan, from: node, machine)
         case .drained: drained(machine)
         case .acknowledged(let id, _, let copies):
-            checks.acknowledged[id] = max(checks.acknowledged[id] ?? 0, copies)
+            checks.acknowledgedReplicas[id] = max(checks.acknowledgedReplicas[id] ?? 0, copies)
         case .changed(let header): checks.headerChanged(header, by: machine, self)
         case .conflict(let id, let task, let a, let b):
             checks.fail("S6", "job \(id): task \(task) has the digests \(a) and \(b)", time)
@@ -95,20 +95,21 @@ extension World {
         }
     }
 
-    /// Plans once the request is here; its content is fetched from whoever has it, for a quarter of an hour.
+    /// Plans a job, after trying every 0.5 s for up to 15 minutes to fetch its request from any node.
     private func plan(
-        _ id: JobID, _ run: RunID, _ engine: Digest, isolated: Bool, _ machine: Machine, timeout: Int = 1800
+        _ id: JobID, _ run: RunID, _ engine: Digest, isolated: Bool, _ machine: Machine,
+        retriesLeft: Int = 1800
     ) {
-        guard let request = machine.node.jobs?.book[id]?.request else { return }
+        guard let request = machine.node.jobs?.jobTable[id]?.request else { return }
         let number = Workload.number(of: request)
-        work(machine, after: .milliseconds(50)) { world, machine in
+        scheduleWork(machine, after: .milliseconds(50)) { world, machine in
             guard world.find(on: machine, { $0.requests.contains(request) }) != nil else {
-                if timeout == 0 {
+                if retriesLeft == 0 {
                     let reason = "no live node has the request; hand it in again"
                     return world.deliver(machine, .job(.planFailed(id, run, reason: reason)))
                 }
-                return world.work(machine, after: .milliseconds(500)) {
-                    $0.plan(id, run, engine, isolated: isolated, $1, timeout: timeout - 1)
+                return world.scheduleWork(machine, after: .milliseconds(500)) {
+                    $0.plan(id, run, engine, isolated: isolated, $1, retriesLeft: retriesLeft - 1)
                 }
             }
             guard world.checks.options.jobs.indices.contains(number) else { return }
@@ -123,9 +124,9 @@ extension World {
             {
                 return
             }
-            let holders = job.inputsAt.map { [world.machines[$0 % world.machines.count].identity.id] } ?? []
-            let plan = job.plan(of: request, engine: engine, inputHolders: holders)
-            (world.plans[plan.digest], world.planOwners[plan.digest]) = (plan, id)
+            let providers = job.inputsAt.map { [world.machines[$0 % world.machines.count].identity.id] } ?? []
+            let plan = job.plan(of: request, engine: engine, inputHolders: providers)
+            (world.plans[plan.digest], world.jobsByPlan[plan.digest]) = (plan, id)
             machine.work.requests.insert(request)
             machine.work.plans.insert(plan.digest)
             world.spend(Workload.sheet(of: request) == 0 ? job.planningSeconds : 0, on: machine) {
@@ -134,7 +135,7 @@ extension World {
         }
     }
 
-    /// The machine itself, or another that it reaches, whose disk has something.
+    /// Returns this machine or a reachable one whose disk satisfies `has`.
     func find(on machine: Machine, _ has: (WorkDisk) -> Bool) -> Machine? {
         if has(machine.work) { return machine }
         return machines.first {
@@ -145,39 +146,41 @@ extension World {
 
     func discard(_ task: TaskID, _ plan: Digest, _ machine: Machine) {
         guard let result = machine.work.blobs[plan]?.removeValue(forKey: task) else { return }
-        machine.work.rotten.remove(result.digest)
-        machine.work.knownRotten[result.digest] = nil
+        machine.work.corrupt.remove(result.digest)
+        machine.work.knownCorrupt[result.digest] = nil
     }
 
     private func persist(_ header: JobHeader, from source: NodeID?, _ machine: Machine) {
         if let source {
-            let host = holder(source, from: machine)
+            let host = reachableMachine(source, from: machine)
             let lacksRequest = !machine.work.requests.contains(header.request)
-            let lacking = header.reign.plan.flatMap { machine.work.plans.contains($0) ? nil : $0 }
+            let lacking = header.termState.plan.flatMap { machine.work.plans.contains($0) ? nil : $0 }
             let hasRequest = host?.work.requests.contains(header.request) ?? false
             let hasPlan = lacking.map { host?.work.plans.contains($0) ?? false } ?? true
             guard !lacksRequest || hasRequest, hasPlan else {
-                return work(machine, after: .milliseconds(200)) { world, machine in
+                return scheduleWork(machine, after: .milliseconds(200)) { world, machine in
                     world.deliver(machine, .job(.persistFailed(header, reason: "its content cannot be had")))
                 }
             }
             machine.work.requests.insert(header.request)
             if let lacking { machine.work.plans.insert(lacking) }
         }
-        work(machine, after: VirtualDisk.writeSpan) { world, machine in
+        scheduleWork(machine, after: VirtualDisk.writeSpan) { world, machine in
             if machine.disk.isFull {
                 return world.deliver(machine, .job(.persistFailed(header, reason: "the disk is full")))
             }
             let old = machine.work.headers[header.id]
             machine.work.headers[header.id] = old?.merged(with: header) ?? header
-            world.checks.stored(header, on: machine)
-            let plan = header.reign.plan.flatMap { machine.work.plans.contains($0) ? world.plans[$0] : nil }
+            world.checks.recordStoredHeader(header, on: machine)
+            let plan = header.termState.plan.flatMap {
+                machine.work.plans.contains($0) ? world.plans[$0] : nil
+            }
             world.deliver(machine, .job(.persisted(header, plan: plan)))
         }
     }
 
     /// The machine that runs a node, if bulk data can be had from it.
-    func holder(_ id: NodeID, from machine: Machine) -> Machine? {
+    func reachableMachine(_ id: NodeID, from machine: Machine) -> Machine? {
         machines.first {
             $0.isRunning && $0.identity.id == id && network.carriesTCP(machine.index, $0.index)
                 && time >= $0.stalledUntil
@@ -185,41 +188,42 @@ extension World {
     }
 
     private func fetch(_ digest: Digest, _ id: JobID, _ machine: Machine) {
-        work(machine, after: .milliseconds(50)) { world, machine in
+        scheduleWork(machine, after: .milliseconds(50)) { world, machine in
             guard let plan = world.plans[digest] else { return }
             guard world.find(on: machine, { $0.plans.contains(digest) }) != nil else {
-                return world.work(machine, after: .milliseconds(500)) { $0.fetch(digest, id, $1) }
+                return world.scheduleWork(machine, after: .milliseconds(500)) { $0.fetch(digest, id, $1) }
             }
             machine.work.plans.insert(digest)
             let blobs = machine.work.blobs[digest] ?? [:]
-            let held = blobs.values.sorted { $0.task < $1.task }
-            world.deliver(machine, .job(.planKnown(id, plan, blobs: held)))
+            let storedBlobs = blobs.values.sorted { $0.task < $1.task }
+            world.deliver(machine, .job(.planKnown(id, plan, blobs: storedBlobs)))
         }
     }
 
     private func pull(
         _ result: TaskResult, _ id: JobID, _ plan: Digest, _ from: [NodeID], _ machine: Machine
     ) {
-        let source = from.lazy.compactMap { self.holder($0, from: machine) }.first {
+        let source = from.lazy.compactMap { self.reachableMachine($0, from: machine) }.first {
             $0.work.blobs[plan]?[result.task] != nil
         }
-        let bytes = virtual(Workbench.Key(plan: plan, task: result.task)).resultBytes
+        let bytes = virtualTask(VirtualExecutor.Key(plan: plan, task: result.task)).resultBytes
         guard let source, let first = from.first else {
-            return work(machine, after: .milliseconds(5)) { world, machine in
+            return scheduleWork(machine, after: .milliseconds(5)) { world, machine in
                 guard let first = from.first else { return }
                 world.deliver(machine, .job(.pulled(id, plan: plan, result, from: first, .unreachable)))
             }
         }
         let (index, generation, peer) = (machine.index, machine.generation, source.identity.id)
-        transfer(bytes, from: source, to: machine, uses: [\.store]) { world, came in
+        transfer(bytes, from: source, to: machine, uses: [\.store]) { world, succeeded in
             let machine = world.machines[index]
             guard machine.isRunning, machine.generation == generation else { return }
-            guard came, source.work.blobs[plan]?[result.task] != nil else {
-                let gone = JobEvent.pulled(id, plan: plan, result, from: came ? peer : first, .unreachable)
+            guard succeeded, source.work.blobs[plan]?[result.task] != nil else {
+                let gone = JobEvent.pulled(
+                    id, plan: plan, result, from: succeeded ? peer : first, .unreachable)
                 return world.deliver(machine, .job(gone))
             }
-            if source.work.rotten.contains(result.digest) {
-                source.work.knownRotten[result.digest, default: []].insert(machine.identity.id)
+            if source.work.corrupt.contains(result.digest) {
+                source.work.knownCorrupt[result.digest, default: []].insert(machine.identity.id)
                 return world.deliver(machine, .job(.pulled(id, plan: plan, result, from: peer, .mismatch)))
             }
             if machine.disk.isFull {

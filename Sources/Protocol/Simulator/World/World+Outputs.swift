@@ -1,6 +1,6 @@
 import Cluster
 
-// What a shell does to assemble outputs and partitions, and to copy them.
+// Simulates assembling task results into output files, and replicating those files to other nodes.
 
 extension World {
     func assemble(_ id: JobID, _ run: RunID, _ assembly: Assembly, _ machine: Machine) {
@@ -10,22 +10,22 @@ extension World {
         for task in wanted.tasks where blobs[task] == nil {
             return checks.fail("S5", "node \(machine.identity.id) assembles \(id) without \(task)", time)
         }
-        springAmbushes(id)
+        sendDeferredRequests(id)
         if dies(
             in: .assembling, ofJob: Workload.number(of: plan.digest), isolated: assembly.isIsolated, machine,
             .childDied(id, run, reason: "assembly crashed"))
         {
             return
         }
-        let rotten = wanted.tasks.filter {
-            blobs[$0].map { machine.work.rotten.contains($0.digest) } ?? false
+        let corruptTasks = wanted.tasks.filter {
+            blobs[$0].map { machine.work.corrupt.contains($0.digest) } ?? false
         }
         let children = (assembly.partitions + assembly.sheets.filter(\.isComplete)).compactMap(
-            \.state.manifest.outputs)
+            \.state.outcome.outputs)
         let canRead = children.allSatisfy { outputs in find(on: machine) { $0.hasOutputs(outputs) } != nil }
-        guard rotten.isEmpty, !machine.disk.isFull, canRead else {
-            return work(machine, after: .milliseconds(100)) { world, machine in
-                for task in rotten {
+        guard corruptTasks.isEmpty, !machine.disk.isFull, canRead else {
+            return scheduleWork(machine, after: .milliseconds(100)) { world, machine in
+                for task in corruptTasks {
                     world.discard(task, plan.digest, machine)
                     world.deliver(machine, .job(.lostBlob(id, plan: plan.digest, task)))
                 }
@@ -33,7 +33,7 @@ extension World {
             }
         }
         let bytes = plan.resultBytes(wanted)
-        let outputs = checks.assembled(plan, assembly, blobs: blobs.mapValues(\.digest), bytes: bytes)
+        let outputs = checks.recordOutputs(plan, assembly, blobs: blobs.mapValues(\.digest), bytes: bytes)
         write([(machine, bytes)], on: machine) { world, _ in
             machine.work.keep(outputs, of: id)
             world.deliver(machine, .job(.assembled(id, run, outputs: outputs, bytes: bytes)))
@@ -54,16 +54,16 @@ extension World {
         var failure = PartitionFailure(reason: "cannot read a result, or write a file")
         var (blobs, counts) = ([TaskID: Digest](), [Int: Int]())
         for task in partition.tasks.subtracting(order.missing).tasks {
-            let holders = order.sources.filter { $0.value.contains(task) }.keys.sorted().map {
-                $0 == machine.identity.id ? machine : holder($0, from: machine)
+            let providers = order.sources.filter { $0.value.contains(task) }.keys.sorted().map {
+                $0 == machine.identity.id ? machine : reachableMachine($0, from: machine)
             }
-            let source = ([machine] + holders.compactMap(\.self)).first { host in
-                host.work.blobs[order.plan]?[task].map { !host.work.rotten.contains($0.digest) } ?? false
+            let source = ([machine] + providers.compactMap(\.self)).first { host in
+                host.work.blobs[order.plan]?[task].map { !host.work.corrupt.contains($0.digest) } ?? false
             }
             if let source {
                 blobs[task] = source.work.blobs[order.plan]?[task]?.digest
                 counts[source.index, default: 0] += 1
-            } else if holders.contains(where: { $0 == nil }) {
+            } else if providers.contains(where: { $0 == nil }) {
                 failure.unreachable.insert(task)
             } else {
                 failure.lost.insert(task)
@@ -73,11 +73,11 @@ extension World {
             failure.lost.isEmpty && failure.unreachable.isEmpty
             && find(on: machine) { $0.has(order.plan) } != nil
         let parts = counts.sorted(by: <).map { (machines[$0], partition.bytes / partition.tasks.count * $1) }
-        write(canRead ? parts : [], on: machine) { world, came in
-            guard canRead, came, !machine.disk.isFull else {
+        write(canRead ? parts : [], on: machine) { world, succeeded in
+            guard canRead, succeeded, !machine.disk.isFull else {
                 return world.deliver(machine, .job(.partitionFailed(origin, failure)))
             }
-            let outputs = world.checks.assembled(order, of: plan, blobs: blobs)
+            let outputs = world.checks.recordOutputs(order, of: plan, blobs: blobs)
             machine.work.plans.insert(order.plan)
             machine.work.keep(outputs, of: origin.partitionID(outputs: outputs))
             world.deliver(machine, .job(.partitionAssembled(origin, outputs: outputs)))
@@ -85,15 +85,15 @@ extension World {
     }
 
     func copyOutputs(_ outputs: Digest, _ id: JobID, _ from: NodeID, _ machine: Machine) {
-        guard let host = holder(from, from: machine), host.work.hasOutputs(outputs),
-            machine.bench.copying.insert(outputs).inserted
+        guard let host = reachableMachine(from, from: machine), host.work.hasOutputs(outputs),
+            machine.executor.copying.insert(outputs).inserted
         else { return }
         let generation = machine.generation
-        transfer(checks.watch.outputs[outputs]?.bytes ?? 0, from: host, to: machine, uses: [\.store]) {
-            world, came in
+        transfer(checks.observed.outputs[outputs]?.bytes ?? 0, from: host, to: machine, uses: [\.store]) {
+            world, succeeded in
             guard machine.isRunning, machine.generation == generation else { return }
-            machine.bench.copying.remove(outputs)
-            guard came, !machine.disk.isFull else { return }
+            machine.executor.copying.remove(outputs)
+            guard succeeded, !machine.disk.isFull else { return }
             machine.work.keep(outputs, of: id)
             world.deliver(machine, .job(.outputsStored(id, outputs: outputs)))
         }
@@ -104,24 +104,24 @@ extension World {
         _ parts: [(source: Machine, bytes: Int)], on machine: Machine, _ done: @escaping (World, Bool) -> Void
     ) {
         let generation = machine.generation
-        var (left, cameAll) = (parts.count + 1, true)
-        func arrived(_ world: World, _ came: Bool) {
-            (left, cameAll) = (left - 1, cameAll && came)
+        var (left, allSucceeded) = (parts.count + 1, true)
+        func arrived(_ world: World, _ succeeded: Bool) {
+            (left, allSucceeded) = (left - 1, allSucceeded && succeeded)
             guard left == 0, machine.isRunning, machine.generation == generation else { return }
-            _ = machine.bench.assemblies.removeFirst()
-            machine.bench.assemblies.first?()
-            done(world, cameAll)
+            _ = machine.executor.assemblies.removeFirst()
+            machine.executor.assemblies.first?()
+            done(world, allSucceeded)
         }
-        // Without links to model, nobody asks how long the disk takes.
+        // Disk speed is modelled only if network bandwidth is.
         let bytes = bulk.capacity == nil ? 0 : parts.reduce(0) { $0 + $1.bytes }
         let span = Span.milliseconds(200) + .seconds(Double(bytes) / VirtualDisk.bytesPerSecond)
-        machine.bench.assemblies.append { [unowned world = self] in
-            world.work(machine, after: span) { world, _ in arrived(world, true) }
+        machine.executor.assemblies.append { [unowned world = self] in
+            world.scheduleWork(machine, after: span) { world, _ in arrived(world, true) }
             for part in parts {
                 world.transfer(
                     part.bytes, from: part.source, to: machine, uses: [\.assemble, \.store], arrived)
             }
         }
-        if machine.bench.assemblies.count == 1 { machine.bench.assemblies[0]() }
+        if machine.executor.assemblies.count == 1 { machine.executor.assemblies[0]() }
     }
 }

@@ -1,6 +1,6 @@
 import Cluster
 
-// Datagrams, dials and links of the virtual network.
+// Simulates UDP datagrams, connection attempts (dials) and TCP links between machines.
 
 extension World {
     // MARK: Datagrams
@@ -8,33 +8,35 @@ extension World {
     func send(_ datagram: Datagram, from machine: Machine, to address: Address) {
         let size = datagram.encodedSize
         machine.datagramBytes += size
-        checks.sent(datagram, size, by: machine, self)
+        checks.checkSent(datagram, size, by: machine, self)
         guard let to = Machine.index(of: address), to < machines.count else { return }
         guard network.carriesUDP(machine.index, to) else { return }
         let conditions = network.conditions
         var (datagram, copies) = (datagram, 1)
-        if !spoiled.isEmpty { (datagram, copies) = spoil(datagram) }
+        if !messageFaults.isEmpty { (datagram, copies) = applyMessageFaults(datagram) }
         if conditions.loss > 0, network.generator.chance(conditions.loss) { copies -= 1 }
         if conditions.duplicates > 0, network.generator.chance(conditions.duplicates) { copies += 1 }
         let packet = Packet(
             datagram: datagram, from: machine.index, to: to, key: machine.keys.keyInUse, replayOf: nil)
         for _ in 0..<max(0, copies) {
-            queue.push(.datagram, at: time + network.flight(), packets.put(packet))
+            queue.push(.datagram, at: time + network.packetDelay(), packets.put(packet))
         }
     }
 
-    /// Shells verify every record as soon as somebody makes some up.
-    private var verifies: Bool { areRecordsForged && !configuration.fault.is.forgeryAccepted }
+    /// Signatures are verified only once a fault has forged a record.
+    private var verifiesSignatures: Bool {
+        areRecordsForged && !configuration.fault.isInjected.forgeryAccepted
+    }
 
     func arrived(_ packet: Packet) {
         let machine = machines[packet.to]
         guard machine.isRunning, network.carriesUDP(packet.from, packet.to) else { return }
         guard machine.keys[packet.key]?.stage == .installed else { return }
-        if verifies, !isGenuine(packet.datagram) { return }
+        if verifiesSignatures, !isGenuine(packet.datagram) { return }
         if let generation = packet.replayOf, generation == machine.generation, time >= machine.stalledUntil {
-            checks.replaying(machine)
+            checks.prepareReplayCheck(machine)
             deliver(machine, .datagram(packet.datagram, from: Machine.address(of: packet.from)))
-            checks.replayed(machine, self)
+            checks.checkReplay(machine, self)
             return
         }
         deliver(machine, .datagram(packet.datagram, from: machines[packet.from].address))
@@ -51,17 +53,17 @@ extension World {
     func completeTables() {
         let running = machines.filter { $0.isRunning }
         let records = running.compactMap { $0.node.membership.record }
-        let entries = records.map { TableEntry(record: $0, version: $0.version, standing: .alive) }
+        let entries = records.map { TableEntry(record: $0, version: $0.version, status: .alive) }
         for (position, machine) in running.enumerated() where running.count > 1 {
-            let teller = running[(position + 1) % running.count]
-            guard let record = teller.node.membership.record else { continue }
+            let sender = running[(position + 1) % running.count]
+            guard let record = sender.node.membership.record else { continue }
             let greeting = Datagram(
-                sender: teller.identity.id, start: teller.start, target: machine.identity.id,
+                sender: sender.identity.id, start: sender.start, target: machine.identity.id,
                 message: .gossip,
                 rumours: [.alive(record)])
-            deliver(machine, .datagram(greeting, from: teller.address))
+            deliver(machine, .datagram(greeting, from: sender.address))
             deliver(
-                machine, .frame(.entries(entries, wanted: []), from: teller.identity.id, start: teller.start))
+                machine, .frame(.entries(entries, wanted: []), from: sender.identity.id, start: sender.start))
         }
     }
 
@@ -69,42 +71,48 @@ extension World {
 
     func dial(_ target: DialTarget, from machine: Machine) {
         guard let to = Machine.index(of: target.address), to < machines.count else {
-            later(.dialFailed(target, .timedOut), on: machine, at: time + VirtualNetwork.connectLimit)
+            scheduleInput(.dialFailed(target, .timedOut), on: machine, at: time + VirtualNetwork.connectLimit)
             return
         }
         let dial = Dial(
             from: machine.index, generation: machine.generation, target: target, to: to, began: time)
-        queue.push(.dial, at: time + network.segmentFlight(), dials.put(dial))
+        queue.push(.dial, at: time + network.segmentDelay(), dials.put(dial))
     }
 
     func dialArrived(_ dial: Dial) {
         let (caller, host) = (machines[dial.from], machines[dial.to])
         guard caller.generation == dial.generation, caller.isRunning else { return }
         let limit = dial.began + VirtualNetwork.connectLimit
-        let answer = time + network.segmentFlight()
+        let answer = time + network.segmentDelay()
         guard network.carriesTCP(dial.from, dial.to), host.hostIsUp, answer < limit,
             host.stalledUntil < limit
         else {
-            return later(.dialFailed(dial.target, .timedOut), on: caller, at: max(limit, time))
+            return scheduleInput(.dialFailed(dial.target, .timedOut), on: caller, at: max(limit, time))
         }
-        guard host.isRunning else { return later(.dialFailed(dial.target, .refused), on: caller, at: answer) }
-        if host === caller { return later(.dialFailed(dial.target, .ourselves), on: caller, at: answer) }
+        guard host.isRunning else {
+            return scheduleInput(.dialFailed(dial.target, .refused), on: caller, at: answer)
+        }
+        if host === caller {
+            return scheduleInput(.dialFailed(dial.target, .ourselves), on: caller, at: answer)
+        }
         if host.identity.id == caller.identity.id {
-            return later(.dialFailed(dial.target, .otherStart), on: caller, at: answer)
+            return scheduleInput(.dialFailed(dial.target, .otherStart), on: caller, at: answer)
         }
         guard admits(caller, host) else {
-            return later(.dialFailed(dial.target, .timedOut), on: caller, at: max(limit, time))
+            return scheduleInput(.dialFailed(dial.target, .timedOut), on: caller, at: max(limit, time))
         }
         if case .member(let id, _) = dial.target, id != host.identity.id {
-            return later(.dialFailed(dial.target, .timedOut), on: caller, at: answer)
+            return scheduleInput(.dialFailed(dial.target, .timedOut), on: caller, at: answer)
         }
-        connect(caller, host, dial.target, at: max(answer + network.segmentFlight(), host.stalledUntil))
+        connect(caller, host, dial.target, at: max(answer + network.segmentDelay(), host.stalledUntil))
     }
 
-    /// A handshake needs a key that both hold, and a caller that the host has not denied. A narrowed key
-    /// admits only who was a member before (LinksAndKeys.md, Denying a node).
+    /// Returns whether a handshake succeeds: both sides need a common key, and the caller must not be banned.
+    /// A key from before a ban (`narrowed`) admits only earlier members (LinksAndKeys.md, Denying a node).
     private func admits(_ caller: Machine, _ host: Machine) -> Bool {
-        if host.keys.isDenied(caller.identity.id), !configuration.fault.is.deniedLetIn { return false }
+        if host.keys.isDenied(caller.identity.id), !configuration.fault.isInjected.deniedLetIn {
+            return false
+        }
         for key in caller.keys.keys where key.stage < .retired {
             switch host.keys[key.id]?.stage {
             case .installed?: return true
@@ -129,8 +137,8 @@ extension World {
         )
         caller.links[b] = link
         host.links[a] = link
-        later(.linkUp(b, host.start, seenAt: host.address, target: target), on: caller, at: moment)
-        later(.linkUp(a, caller.start, seenAt: caller.address, target: nil), on: host, at: moment)
+        scheduleInput(.linkUp(b, host.start, seenAt: host.address, target: target), on: caller, at: moment)
+        scheduleInput(.linkUp(a, caller.start, seenAt: caller.address, target: nil), on: host, at: moment)
     }
 
     // MARK: Links
@@ -139,21 +147,21 @@ extension World {
         guard let link = machine.links[peer], links[link].isUp else { return }
         let size = frame.encodedSize
         machine.frameBytes += size
-        checks.sent(frame, size, by: machine, to: peer, self)
-        let copies = spoiled.isEmpty ? 1 : copies(of: frame)
+        checks.checkSent(frame, size, by: machine, to: peer, self)
+        let copies = messageFaults.isEmpty ? 1 : copies(of: frame)
         for _ in 0..<copies { enqueue(.frame(frame), on: link, from: machine) }
     }
 
     func closeLink(of machine: Machine, to peer: NodeID) {
         guard let link = machine.links.removeValue(forKey: peer), links[link].isUp else { return }
         enqueue(.goodbye, on: link, from: machine)
-        // It may be a newer link, of which the machine has not heard yet.
-        later(.linkLost(peer, .closed), on: machine, at: max(time, links[link].since))
+        // This may be a newer link that the machine has not been told of yet.
+        scheduleInput(.linkLost(peer, .closed), on: machine, at: max(time, links[link].since))
     }
 
     private func enqueue(_ item: Link.Item, on link: Int, from machine: Machine) {
         if links[link].machines.0 == machine.index {
-            let moment = max(time + network.segmentFlight(), links[link].lastArrival.0)
+            let moment = max(time + network.segmentDelay(), links[link].lastArrival.0)
             links[link].lastArrival.0 = moment
             links[link].queues.0.append((moment, item))
             if !links[link].pumping.0 {
@@ -161,7 +169,7 @@ extension World {
                 queue.push(.pump, at: moment, link, 0)
             }
         } else {
-            let moment = max(time + network.segmentFlight(), links[link].lastArrival.1)
+            let moment = max(time + network.segmentDelay(), links[link].lastArrival.1)
             links[link].lastArrival.1 = moment
             links[link].queues.1.append((moment, item))
             if !links[link].pumping.1 {
@@ -171,39 +179,40 @@ extension World {
         }
     }
 
-    /// The head of one direction's queue arrives, or waits while the path is cut, or finds the other process
-    /// gone.
+    /// Delivers the next frame in one direction, unless the path is cut or the receiving process is gone.
     func pump(_ link: Int, direction: Int) {
-        let side = direction == 0
+        let isFromCaller = direction == 0
         guard links[link].isUp else { return }
-        let here = links[link]
-        let (from, to) = side ? here.machines : (here.machines.1, here.machines.0)
-        let generation = side ? here.generations.1 : here.generations.0
+        let connection = links[link]
+        let (from, to) = isFromCaller ? connection.machines : (connection.machines.1, connection.machines.0)
+        let generation = isFromCaller ? connection.generations.1 : connection.generations.0
         let receiver = machines[to]
         if !network.carriesTCP(from, to) || !receiver.hostIsUp {
-            let since = min(side ? here.blockedSince.0 : here.blockedSince.1, time)
-            if side { links[link].blockedSince.0 = since } else { links[link].blockedSince.1 = since }
-            if time - since >= VirtualNetwork.linkPatience { return breakLink(link) }
+            let since = min(isFromCaller ? connection.blockedSince.0 : connection.blockedSince.1, time)
+            if isFromCaller { links[link].blockedSince.0 = since } else { links[link].blockedSince.1 = since }
+            if time - since >= VirtualNetwork.linkTimeout { return breakLink(link) }
             return queue.push(.pump, at: time + 250_000_000, link, direction)
         }
-        if side { links[link].blockedSince.0 = .max } else { links[link].blockedSince.1 = .max }
+        if isFromCaller { links[link].blockedSince.0 = .max } else { links[link].blockedSince.1 = .max }
         guard receiver.isRunning, receiver.generation == generation else { return breakLink(link) }
-        let (_, item) = side ? links[link].queues.0.removeFirst() : links[link].queues.1.removeFirst()
-        let next = side ? links[link].queues.0.first?.0 : links[link].queues.1.first?.0
+        let (_, item) = isFromCaller ? links[link].queues.0.removeFirst() : links[link].queues.1.removeFirst()
+        let next = isFromCaller ? links[link].queues.0.first?.0 : links[link].queues.1.first?.0
         if let next {
             queue.push(.pump, at: max(next, time), link, direction)
-        } else if side {
+        } else if isFromCaller {
             links[link].pumping.0 = false
         } else {
             links[link].pumping.1 = false
         }
-        let sender = side ? here.ids.0 : here.ids.1
+        let sender = isFromCaller ? connection.ids.0 : connection.ids.1
         switch item {
         case .frame(let frame):
-            // Who closed the link hears nothing more on it.
+            // A node receives nothing on a link that it has closed.
             guard receiver.links[sender] == link else { return }
-            if verifies, !isGenuine(frame) { return breakLink(link) }
-            deliver(receiver, .frame(frame, from: sender, start: side ? here.starts.0 : here.starts.1))
+            if verifiesSignatures, !isGenuine(frame) { return breakLink(link) }
+            deliver(
+                receiver,
+                .frame(frame, from: sender, start: isFromCaller ? connection.starts.0 : connection.starts.1))
         case .goodbye:
             links[link].isUp = false
             if receiver.links[sender] == link { receiver.links[sender] = nil }
@@ -211,19 +220,19 @@ extension World {
         }
     }
 
-    /// Ends a link without a word. Each side that still runs learns of it one flight later.
+    /// Breaks a link without a goodbye. Each running side learns of it after one network delay.
     func breakLink(_ link: Int) {
         guard links[link].isUp else { return }
         links[link].isUp = false
-        let here = links[link]
+        let connection = links[link]
         for (index, generation, peer) in [
-            (here.machines.0, here.generations.0, here.ids.1),
-            (here.machines.1, here.generations.1, here.ids.0),
+            (connection.machines.0, connection.generations.0, connection.ids.1),
+            (connection.machines.1, connection.generations.1, connection.ids.0),
         ] {
             let machine = machines[index]
             if machine.links[peer] == link { machine.links[peer] = nil }
             guard machine.isRunning, machine.generation == generation else { continue }
-            later(.linkLost(peer, .broken), on: machine, at: time + network.flight())
+            scheduleInput(.linkLost(peer, .broken), on: machine, at: time + network.packetDelay())
         }
     }
 }

@@ -1,18 +1,19 @@
 import Cluster
 
+/// Simulates CPU contention: each process handles one input at a time on cores that all share (`StepCosts`).
 extension World {
     func starve(_ machine: Machine, _ times: Double) {
-        machine.turn.hunger = max(1, times)
+        machine.turn.slowdown = max(1, times)
         if times > 1 { machine.wasDisturbed = true }
     }
 
-    /// The process has handled an input: it is busy for a while.
+    /// Keeps the process busy for the time that an input and its effects cost.
     func spend(on input: Input, _ effects: Int, _ machine: Machine) {
         guard let costs = checks.options.stepCosts, machine.isRunning else { return }
         // Tasks compute on the same cores.
-        let share = max(1, Double(busy + 1) / costs.cores)
-        let own = input == .timer ? costs.timer : costs.input
-        let cost = (own + costs.effect * effects) * (share * machine.turn.hunger)
+        let contention = max(1, Double(busy + 1) / costs.cores)
+        let baseCost = input == .timer ? costs.timer : costs.input
+        let cost = (baseCost + costs.effect * effects) * (contention * machine.turn.slowdown)
         machine.turn.until = max(time, machine.turn.until) + cost.nanoseconds
         guard !machine.turn.isBusy else { return }
         machine.turn.isBusy = true
@@ -20,23 +21,23 @@ extension World {
         queue.push(.free, at: machine.turn.until, machine.index, machine.generation)
     }
 
-    /// The processor is free for the process's next input.
-    func isFree(_ machine: Machine, generation: Int) {
+    /// Continues with the process's next input once its busy time is over.
+    func finishInput(_ machine: Machine, generation: Int) {
         guard machine.isRunning, machine.generation == generation else { return }
         if time < machine.turn.until {
             return queue.push(.free, at: machine.turn.until, machine.index, generation)
         }
         endTurn(machine)
-        // A stall ends with a turn of its own.
+        // A stalled process continues when it wakes.
         if time >= machine.stalledUntil { nextTurn(machine) }
     }
 
-    /// The next input has its turn, or the timer when all that waited are handled.
+    /// Handles the next input, or the timer once the batch is finished.
     func nextTurn(_ machine: Machine) {
         guard !machine.turn.isBusy else { return }
         if machine.turn.batch.isEmpty, !machine.turn.isTimed {
             machine.turn.isTimed = true
-            if let due = machine.node.nextDeadline, due <= machine.local(time) {
+            if let due = machine.node.nextDeadline, due <= machine.localTime(time) {
                 return step(machine, .timer)
             }
         }
@@ -45,7 +46,7 @@ extension World {
             machine.turn.batch = machine.backlog.reversed()
             machine.backlog = []
         }
-        if let next = machine.turn.batch.popLast() { step(machine, next) } else { arm(machine) }
+        if let next = machine.turn.batch.popLast() { step(machine, next) } else { scheduleTimer(machine) }
     }
 
     func endTurn(_ machine: Machine) {

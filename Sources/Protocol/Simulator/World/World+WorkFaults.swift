@@ -1,8 +1,8 @@
 import Cluster
 
+/// Injects the faults that affect simulated jobs, including the requests of users and operators.
 extension World {
-    /// Carries out a fault that is about work.
-    func strikeWork(_ fault: Fault) {
+    func injectJobFault(_ fault: Fault) {
         switch fault {
         case .hostileJobs(let index, let seed): beHostileAboutJobs(to: machines[index], seed: seed)
         case .flood(let index, let seed): flood(machines[index], seed: seed)
@@ -14,22 +14,24 @@ extension World {
             machines[index].engine = engine
             startProcess(machines[index])
         case .release(let index, let release): network.ports[index].release = release
-        case .spoil(let kind, let spoiling): spoiled[kind] = spoiling
-        case .trouble(let job, let task, let trouble): troubles[TaskName(job: job, task: task)] = trouble
-        case .endBearer(let job, let bearer, let isCrash, let back):
-            guard let machine = self.bearer(bearer, of: Workload.id(job)) else { return }
+        case .messageFault(let kind, let messageFault): messageFaults[kind] = messageFault
+        case .taskFault(let job, let task, let taskFault):
+            taskFaults[TaskName(job: job, task: task)] = taskFault
+        case .killRole(let job, let role, let isCrash, let back):
+            guard let machine = self.machineInRole(role, of: Workload.id(job)) else { return }
             end(machine, isCrash: isCrash, back: back)
-        case .endHolders(let job, let pick, let gap, let back):
-            let holders = someHolders(Workload.id(job), pick: pick)
-            guard let first = holders.first else { return }
+        case .crashReplicaNodes(let job, let pick, let gap, let back):
+            let replicaNodes = nodesWithResult(Workload.id(job), pick: pick)
+            guard let first = replicaNodes.first else { return }
             end(first, isCrash: true, back: back)
-            guard holders.count > 1 else { return }
-            afterwards(gap) { $0.end($0.machines[holders[1].index], isCrash: true, back: back) }
+            guard replicaNodes.count > 1 else { return }
+            afterwards(gap) { $0.end($0.machines[replicaNodes[1].index], isCrash: true, back: back) }
         case .ask(let job, let index, let kind): ask(kind, of: Workload.id(job), at: machines[index])
-        case .ambush(let job, let index, let kind, let after):
-            ambushes[Workload.id(job), default: []].append(Ambush(machine: index, kind: kind, after: after))
+        case .askDuringAssembly(let job, let index, let kind, let after):
+            deferredRequests[Workload.id(job), default: []].append(
+                DeferredRequest(machine: index, kind: kind, after: after))
         case .submitAgain(let job, let index):
-            // A seed without jobs draws users' requests all the same: what is not there cannot come again.
+            // Requests are generated even for a run without jobs, where there is nothing to resubmit.
             guard checks.options.jobs.indices.contains(job), machines[index].node.membership.isRunning else {
                 return
             }
@@ -39,7 +41,9 @@ extension World {
             drain(machines[index], .begin(forced: false), isReplaced: isReplaced)
         case .undrain(let index): drain(machines[index], .cancel)
         case .replace(let index):
-            if !checks.watch.drained.contains(machines[index].identity.id) { checks.watch.diskLost = time }
+            if !checks.observed.drained.contains(machines[index].identity.id) {
+                checks.observed.lastDiskLoss = time
+            }
             replace(machines[index])
         case .remove(let index, let by): remove(machines[index], at: machines[by])
         case .days(let days): pass(days: days)
@@ -48,7 +52,7 @@ extension World {
         }
     }
 
-    /// Something that happens in a while, whatever runs then.
+    /// Schedules an action that runs even if processes end before then.
     func afterwards(_ span: Span, _ action: @escaping (World) -> Void) {
         queue.push(.work, at: time + span.nanoseconds, 0, workEvents.put(action))
     }
@@ -73,7 +77,7 @@ extension World {
         afterwards(span) { $0.network.ports[index].isAsleep = false }
     }
 
-    /// The node hears of it, as a shell tells it (Jobs.md, No room).
+    /// Fills or frees the disk and notifies the node, as the runtime does (Jobs.md, No room).
     func setFull(_ machine: Machine, _ isFull: Bool) {
         guard machine.disk.isFull != isFull else { return }
         machine.disk.isFull = isFull
@@ -89,30 +93,31 @@ extension World {
         var engine = EngineState(
             fingerprint: Workload.engine(machine.engine), slots: checks.options.slots,
             memory: machine.memory, hasRoom: !machine.disk.isFull)
-        engine.isGuest = machine.isGuest
+        (engine.isGuest, engine.python) = (machine.isGuest, checks.options.pythons[index])
         (engine.supportsPartitions, engine.freeBytes) = (machine.supportsPartitions, machine.freeBytes)
         return engine
     }
 
     // MARK: Jobs
 
-    /// The machine that bears this part of the job, by the highest term that a running node knows.
-    func bearer(_ part: Bearer, of id: JobID) -> Machine? {
-        let headers = machines.filter(\.isRunning).compactMap { $0.node.jobs?.book[id] }
+    /// Returns the machine with this role in the job, under the highest term that a running node knows.
+    func machineInRole(_ role: JobRole, of id: JobID) -> Machine? {
+        let headers = machines.filter(\.isRunning).compactMap { $0.node.jobs?.jobTable[id] }
         guard let header = headers.max(by: { $0.term < $1.term }), header.isLive else { return nil }
-        let keepers = header.reign.keepers
+        let replicas = header.termState.recordReplicas
         let node: NodeID? =
-            switch part {
+            switch role {
             case .coordinator: header.term.node
-            case .firstKeeper: keepers.first
-            case .secondKeeper: keepers.dropFirst().first
+            case .firstKeeper: replicas.first
+            case .secondKeeper: replicas.dropFirst().first
             }
         return machines.first { $0.isRunning && $0.identity.id == node }
     }
 
     /// Up to two machines that hold one result of the job, chosen by `pick`.
-    private func someHolders(_ id: JobID, pick: UInt64) -> [Machine] {
-        guard let coordinator = bearer(.coordinator, of: id), let done = coordinator.node.jobs?.done(of: id),
+    private func nodesWithResult(_ id: JobID, pick: UInt64) -> [Machine] {
+        guard let coordinator = machineInRole(.coordinator, of: id),
+            let done = coordinator.node.jobs?.done(of: id),
             !done.done.isEmpty
         else { return [] }
         let tasks = done.done.tasks
@@ -123,10 +128,10 @@ extension World {
 
     // MARK: Users
 
-    /// A user asks a node for something about the run that it knows of.
+    /// Sends a user's request to cancel or resume the run that the node knows.
     func ask(_ kind: UserRequest, of id: JobID, at machine: Machine) {
         guard machine.isRunning, machine.node.membership.isRunning,
-            let header = machine.node.jobs?.book[id]
+            let header = machine.node.jobs?.jobTable[id]
         else { return }
         let number = requests.asked(at: machine, time)
         deliver(machine, .job(.request(kind, id, header.state.run, number: number)))
@@ -134,17 +139,18 @@ extension World {
 
     /// A user deletes a job that a node knows.
     private func delete(_ id: JobID, at machine: Machine) {
-        guard machine.isRunning, machine.node.membership.isRunning, machine.node.jobs?.book[id] != nil else {
+        guard machine.isRunning, machine.node.membership.isRunning, machine.node.jobs?.jobTable[id] != nil
+        else {
             return
         }
         let number = requests.asked(at: machine, time)
         deliver(machine, .job(.delete(id, forced: true, number: number)))
     }
 
-    /// The outputs of a job are being laid out: those who waited for it ask now.
-    func springAmbushes(_ id: JobID) {
-        for ambush in ambushes.removeValue(forKey: id) ?? [] {
-            afterwards(ambush.after) { $0.ask(ambush.kind, of: id, at: $0.machines[ambush.machine]) }
+    /// Sends the user requests that were held back until the job's assembly.
+    func sendDeferredRequests(_ id: JobID) {
+        for request in deferredRequests.removeValue(forKey: id) ?? [] {
+            afterwards(request.after) { $0.ask(request.kind, of: id, at: $0.machines[request.machine]) }
         }
     }
 }

@@ -1,9 +1,9 @@
 import Cluster
 
-/// The virtual machines, the network between them, and time. The nodes inside are the shipped `Cluster` code;
-/// everything that a real shell does is done here, in a fixed order, from one seed.
+/// The simulated machines, network and clock. The nodes run the production `Cluster` code, and this class
+/// performs their I/O in place of the real runtime, deterministically from one seed.
 final class World {
-    /// A dial under way.
+    /// A connection attempt in progress.
     struct Dial {
         let from: Int
         let generation: Int
@@ -13,30 +13,30 @@ final class World {
     }
 
     var time: Int64 = 0
-    /// What has passed while all machines were off.
+    /// The nanoseconds that passed while all machines were off.
     var skipped: Int64 = 0
     var queue = EventQueue()
     var network: VirtualNetwork
     var machines: [Machine] = []
-    /// Whose key a NodeID is.
+    /// The key pair of each node.
     var identities: [NodeID: Machine.Identity] = [:]
     var packets = Slots<Packet>()
     var inputs = Slots<Input>()
     var dials = Slots<Dial>()
     var links: [Link] = []
     var workEvents = Slots<(World) -> Void>()
-    /// What is lost or doubled now.
-    var spoiled: [MessageKind: Spoiling] = [:]
-    /// Tasks that do not work, by job and task.
-    var troubles: [TaskName: TaskTrouble] = [:]
-    var ambushes: [JobID: [Ambush]] = [:]
+    /// The kinds of messages that are currently dropped or duplicated.
+    var messageFaults: [MessageKind: MessageFault] = [:]
+    /// The faults injected into tasks.
+    var taskFaults: [TaskName: TaskFault] = [:]
+    var deferredRequests: [JobID: [DeferredRequest]] = [:]
     /// Users' requests that no node has answered yet, by their number.
     var requests = UserRequests()
-    /// Somebody makes up records: shells verify all.
+    /// Whether a fault has forged records, so that signatures must be verified.
     var areRecordsForged = false
     var plans: [Digest: JobPlan] = [:]
     /// The job that each plan was made for.
-    var planOwners: [Digest: JobID] = [:]
+    var jobsByPlan: [Digest: JobID] = [:]
     /// The jobs whose scenes have other pixels now, with the same sizes and times.
     var changedSources: Set<JobID> = []
     var bulk: BulkTraffic
@@ -45,13 +45,13 @@ final class World {
     let configuration: Configuration
     var checks: Checks
     var schedule: [ScheduledFault] = []
-    /// The hash of everything that happened (S14).
+    /// A hash of all events of the simulation. Two runs of one seed must end with the same value.
     var trace: UInt64 = 0
     var events = 0
     var steps = 0
     /// Processes that handle an input now, and tasks that compute.
     var busy = 0
-    private var spare: [Effect] = []
+    private var effectBuffer: [Effect] = []
 
     init(options: RunOptions) {
         configuration = options.effectiveConfiguration
@@ -64,7 +64,7 @@ final class World {
         for index in 0..<options.nodes { addMachine(index) }
     }
 
-    /// Inputs that wait for a process, as in `NodeLoop`.
+    /// The maximum number of inputs that wait for a process, as in `NodeLoop`.
     static let maxWaiting = 65_536
 
     func addMachine(_ index: Int) {
@@ -86,7 +86,7 @@ final class World {
         let identity = Machine.Identity(
             number: identities.count, id: NodeID(short: generator.next()), secret: generator.next())
         identities[identity.id] = identity
-        checks.known(identity)
+        checks.recordIdentity(identity)
         return identity
     }
 
@@ -125,17 +125,18 @@ final class World {
         case .input:
             let input = inputs.take(b >> 8)
             if machines[a].generation & 0xFF == b & 0xFF {
-                deliver(machines[a], landed(input, on: machines[a]))
+                deliver(machines[a], completeWrite(input, on: machines[a]))
             }
         case .wake: wake(machines[a])
-        case .free: isFree(machines[a], generation: b)
-        case .fault: strike(schedule[a].fault)
+        case .free: finishInput(machines[a], generation: b)
+        case .fault: inject(schedule[a].fault)
         case .sweep: sweep()
         }
     }
 
-    /// Hands an input to the process on a machine in a while.
-    func later(_ input: Input, on machine: Machine, at moment: Int64) {
+    /// Schedules an input for a machine's current process. The event holds the input's slot and, in its low
+    /// byte, the process's generation, so that a later process does not get the input.
+    func scheduleInput(_ input: Input, on machine: Machine, at moment: Int64) {
         queue.push(.input, at: moment, machine.index, inputs.put(input) << 8 | machine.generation & 0xFF)
     }
 
@@ -146,16 +147,16 @@ final class World {
             return
         }
         step(machine, input)
-        arm(machine)
+        scheduleTimer(machine)
     }
 
     func step(_ machine: Machine, _ input: Input) {
-        var effects = spare
-        spare = []
+        var effects = effectBuffer
+        effectBuffer = []
         steps += 1
-        mix(machine.index, input)
-        let glance = checks.glance(input, machine, self)
-        machine.node.step(input, at: machine.local(time), into: &effects)
+        addToTrace(machine.index, input)
+        let snapshot = checks.snapshot(input, machine, self)
+        machine.node.step(input, at: machine.localTime(time), into: &effects)
         for position in effects.indices {
             perform(effects[position], of: machine)
             guard let left = machine.killAfterEffects else { continue }
@@ -165,33 +166,33 @@ final class World {
         }
         spend(on: input, effects.count, machine)
         effects.removeAll(keepingCapacity: true)
-        spare = effects
+        effectBuffer = effects
         let tally = machine.node.workTally
-        if tally.grants != machine.heardGrants {
-            machine.heardGrants = tally.grants
+        if tally.grants != machine.recordedGrants {
+            machine.recordedGrants = tally.grants
             meter.granted(tally)
         }
-        checks.stepped(machine, self)
-        if let glance { checks.compare(glance, machine, self) }
+        checks.checkAfterStep(machine, self)
+        if let snapshot { checks.compare(snapshot, machine, self) }
     }
 
     private func timerFired(_ machine: Machine, generation: Int) {
         guard machine.generation == generation, machine.isRunning else { return }
-        if machine.armedAt <= time { machine.armedAt = .max }
+        if machine.timerDueAt <= time { machine.timerDueAt = .max }
         guard time >= machine.stalledUntil, !machine.turn.isBusy else { return }
-        if let due = machine.node.nextDeadline, due <= machine.local(time) { step(machine, .timer) }
-        arm(machine)
+        if let due = machine.node.nextDeadline, due <= machine.localTime(time) { step(machine, .timer) }
+        scheduleTimer(machine)
     }
 
-    /// Sees to it that an event wakes the node at its deadline. An earlier event that is still armed does as
-    /// well: it finds nothing to do and arms again.
-    func arm(_ machine: Machine) {
+    /// Schedules a timer event for the node's deadline. An earlier pending event suffices, because it finds
+    /// nothing to do and schedules the next.
+    func scheduleTimer(_ machine: Machine) {
         guard machine.isRunning, !machine.turn.isBusy, let deadline = machine.node.nextDeadline else {
             return
         }
         let due = max(machine.trueTime(deadline), time)
-        guard due < machine.armedAt else { return }
-        machine.armedAt = due
+        guard due < machine.timerDueAt else { return }
+        machine.timerDueAt = due
         queue.push(.timer, at: due, machine.index, machine.generation)
     }
 
@@ -209,11 +210,11 @@ final class World {
         machine.backlog = []
         for input in waiting where machine.isRunning { step(machine, input) }
         guard machine.isRunning else { return }
-        if let due = machine.node.nextDeadline, due <= machine.local(time) { step(machine, .timer) }
-        arm(machine)
+        if let due = machine.node.nextDeadline, due <= machine.localTime(time) { step(machine, .timer) }
+        scheduleTimer(machine)
     }
 
-    private func mix(_ machine: Int, _ input: Input) {
+    private func addToTrace(_ machine: Int, _ input: Input) {
         let code: UInt64 =
             switch input {
             case .start: 1
@@ -235,7 +236,7 @@ final class World {
             }
         trace = (trace ^ UInt64(bitPattern: time) ^ UInt64(machine) << 48 ^ code) &* 0x9E37_79B9_7F4A_7C15
         trace ^= trace >> 29
-        checks.remember(time, machine, input)
+        checks.recordInput(time, machine, input)
     }
 
     private func sweep() {
@@ -253,14 +254,14 @@ final class World {
         case .closeLink(let peer): closeLink(of: machine, to: peer)
         case .sign(let claim):
             let record = machine.sign(claim)
-            checks.signed(record, by: machine, self)
+            checks.checkSigned(record, by: machine, self)
             step(machine, .signed(record))
         case .persist(let fact, let ticket): persist(fact, ticket, machine)
-        case .publish(let change): checks.published(change, by: machine, self)
+        case .publish(let change): checks.checkPublished(change, by: machine, self)
         case .useKeys(let keys):
-            checks.keysUsed(keys, by: machine, self)
+            checks.checkKeyChange(keys, by: machine, self)
             machine.keys = keys
-            checks.denied(keys.denied, self)
+            checks.recordBans(keys.denied, self)
         case .job(let action): perform(action, of: machine)
         case .lookUp, .keysRefused, .ready, .dropped: break
         case .exit(let reason): exited(machine, reason)
@@ -273,11 +274,11 @@ final class World {
             return
         }
         machine.pendingWrites[ticket] = fact
-        later(.persisted(ticket), on: machine, at: time + VirtualDisk.writeSpan.nanoseconds)
+        scheduleInput(.persisted(ticket), on: machine, at: time + VirtualDisk.writeSpan.nanoseconds)
     }
 
-    /// A write is on the disk when its answer comes. A kill before that tears it, and the old fact stays.
-    private func landed(_ input: Input, on machine: Machine) -> Input {
+    /// Applies a write when its completion is delivered. After an earlier kill, the old value stays.
+    private func completeWrite(_ input: Input, on machine: Machine) -> Input {
         guard case .persisted(let ticket) = input,
             let fact = machine.pendingWrites.removeValue(forKey: ticket)
         else {
@@ -287,7 +288,7 @@ final class World {
     }
 
     private func exited(_ machine: Machine, _ reason: ExitReason) {
-        checks.exited(machine, reason)
+        checks.recordExit(machine, reason)
         endProcess(machine, quietly: false)
     }
 
@@ -295,7 +296,9 @@ final class World {
 
     /// Starts a process on a machine whose host is up.
     func startProcess(_ machine: Machine) {
-        guard machine.hostIsUp, !machine.isRunning, !checks.finished.contains(machine.index) else { return }
+        guard machine.hostIsUp, !machine.isRunning, !checks.retiredMachines.contains(machine.index) else {
+            return
+        }
         machine.generation += 1
         machine.clockOffset += machine.clockJump
         machine.clockJump = 0
@@ -306,22 +309,22 @@ final class World {
         machine.isLeaving = false
         machine.stalledUntil = 0
         machine.backlog = []
-        machine.turn = Turn(hunger: machine.turn.hunger)
-        machine.armedAt = .max
+        machine.turn = Turn(slowdown: machine.turn.slowdown)
+        machine.timerDueAt = .max
         machine.killAfterEffects = nil
         machine.pendingWrites = [:]
-        machine.bench = Workbench(cores: checks.options.cores)
-        machine.heardGrants = 0
-        checks.started(machine, time)
+        machine.executor = VirtualExecutor(cores: checks.options.cores)
+        machine.recordedGrants = 0
+        checks.recordProcessStart(machine, time)
         checks.diskCameUp(machine)
         deliver(machine, .start)
         restoreJobs(machine)
     }
 
-    /// The process is gone; its host, if up, resets its links.
+    /// Kills the process. Its host, if up, resets its links.
     func kill(_ machine: Machine) { endProcess(machine, quietly: !machine.hostIsUp) }
 
-    /// The machine falls silent.
+    /// Takes the host down without resetting its links.
     func crash(_ machine: Machine) {
         machine.hostIsUp = false
         endProcess(machine, quietly: true)
@@ -330,9 +333,9 @@ final class World {
     private func endProcess(_ machine: Machine, quietly: Bool) {
         guard machine.isRunning else { return }
         endTurn(machine)
-        busy -= machine.bench.computing
+        busy -= machine.executor.computing
         machine.isRunning = false
-        checks.stopped(machine, time)
+        checks.recordProcessEnd(machine, time)
         checks.diskWentDown(machine, self)
         for link in machine.links.values.sorted() where !quietly { breakLink(link) }
         machine.links = [:]
