@@ -1,40 +1,40 @@
 public import Cluster
 import Sodium
 
-// A datagram stands alone: there is no session behind it, so the cluster key seals it, a random nonce makes
-// it unlike any other, and who sent it to whom is inside. Replay is harmless by what datagrams say, not by
-// memory (LinksAndKeys.md, Frames and datagrams).
+// Encrypts and authenticates (seals) UDP datagrams. They have no session, so each uses the cluster key and a
+// random nonce, and names its sender and target. Replays are not tracked, because the messages are harmless
+// when repeated (LinksAndKeys.md, Frames and datagrams). The layout, with sizes in bytes, is:
 //
 //     version 1 | key id 4 | nonce 24 | sealed: sender 8, start 8, target 8, body | tag 16
 
 /// Why a packet was dropped.
 public enum DatagramError: Error, Equatable, Sendable {
-    /// Shorter than the empty datagram, or longer than any.
+    /// The packet is too short or too long.
     case size(Int)
-    /// Another version of the format.
+    /// The packet has another version of the format.
     case version(UInt8)
-    /// No key of that name opens datagrams here.
+    /// This node accepts no datagrams under that key.
     case unknownKey(KeyID)
-    /// The seal does not fit.
+    /// Authentication failed.
     case notAuthentic
 }
 
-/// What a sealed datagram says, and between whom.
+/// The plaintext of a datagram, with its sender and target.
 public struct SealedDatagram: Equatable, Sendable {
-    /// Who sealed it. Any holder of the cluster key could have: records inside carry their own signatures.
+    /// The claimed sender. Any node with the cluster key could forge it, so membership records are signed.
     public let sender: NodeID
-    /// The sender's start.
+    /// Identifies the sender's process, and changes when it restarts.
     public let start: StartID
-    /// For whom it is.
+    /// The intended recipient.
     public let target: NodeID
-    /// What it says.
+    /// The encoded message.
     public let body: [UInt8]
 
-    /// Bytes of a packet at most, IP and UDP headers not counted.
+    /// The maximum size of a packet in bytes, without IP and UDP headers.
     public static let sizeLimit = 1200
-    /// Bytes that a packet has beside the body.
+    /// The bytes that a packet adds to its body: version and key ID, nonce, three 8-byte IDs, and tag.
     public static let overhead = 5 + XChaChaPoly.nonceByteCount + 24 + XChaChaPoly.tagByteCount
-    /// Bytes of a body at most.
+    /// The maximum size of a body in bytes.
     public static let bodyLimit = sizeLimit - overhead
     static let version: UInt8 = 1
 
@@ -43,21 +43,21 @@ public struct SealedDatagram: Equatable, Sendable {
         (self.sender, self.start, self.target, self.body) = (sender, start, target, body)
     }
 
-    /// The packet, sealed with the key in use; nil when that key's secret is not known here, or the body is
-    /// too long for a packet.
+    /// Returns the packet, encrypted with the key in use. It is nil if this node lacks that key's secret, or
+    /// the body is too long.
     public func sealed(with keys: SealingKeys) -> [UInt8]? {
         guard body.count <= Self.bodyLimit, let key = keys.datagramKey(keys.inUse) else { return nil }
         var header = ByteWriter()
         header.write(Self.version)
         header.write(keys.inUse.bits)
         let nonce = RandomBytes.make(XChaChaPoly.nonceByteCount)
-        var inside = ByteWriter()
-        inside.write(sender.short)
-        inside.write(start.bits)
-        inside.write(target.short)
-        inside.write(body)
+        var plaintext = ByteWriter()
+        plaintext.write(sender.short)
+        plaintext.write(start.bits)
+        plaintext.write(target.short)
+        plaintext.write(body)
         return header.bytes + nonce
-            + XChaChaPoly.seal(inside.bytes, header: header.bytes, key: key, nonce: nonce)
+            + XChaChaPoly.seal(plaintext.bytes, header: header.bytes, key: key, nonce: nonce)
     }
 
     /// Opens a packet from the network.
@@ -69,10 +69,10 @@ public struct SealedDatagram: Equatable, Sendable {
         let id = KeyID(bits: header.dropFirst().reduce(0) { $0 << 8 | UInt32($1) })
         guard let key = keys.datagramKey(id) else { throw .unknownKey(id) }
         let nonce = Array(packet[5..<29])
-        guard let inside = XChaChaPoly.open(packet[29...], header: header, key: key, nonce: nonce) else {
+        guard let plaintext = XChaChaPoly.open(packet[29...], header: header, key: key, nonce: nonce) else {
             throw .notAuthentic
         }
-        var reader = ByteReader(inside)
+        var reader = ByteReader(plaintext)
         guard let sender = reader.uint64(), let start = reader.uint64(), let target = reader.uint64() else {
             throw .size(packet.count)
         }

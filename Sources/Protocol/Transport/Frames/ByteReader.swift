@@ -1,6 +1,4 @@
-// Fixed fields on the wire, big endian.
-
-/// Takes fields off the front of bytes; nil when they run out.
+/// Reads fixed-size, big-endian fields from a byte array. Each method returns nil if too few bytes remain.
 struct ByteReader {
     private(set) var rest: ArraySlice<UInt8>
 
@@ -25,7 +23,7 @@ struct ByteReader {
     }
 }
 
-/// Puts fields one after another.
+/// Appends big-endian fields to a byte array.
 struct ByteWriter {
     private(set) var bytes: [UInt8] = []
 

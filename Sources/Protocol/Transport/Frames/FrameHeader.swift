@@ -1,24 +1,25 @@
 import Cipher
 
-// What passes over a link once it stands, each frame sealed under the link's own keys and in their order:
+// The format of the frames on a link, which is an authenticated TCP connection between two nodes. Frames are
+// encrypted (sealed) in sequence with the link's session keys. The layout, with sizes in bytes, is:
 //
 //     length 4 | kind 1 | stream 4 | sealed payload, `length` bytes with its tag
 //
-// The nine bytes in clear are part of the seal. A length is believed only within the kind's limit, and even
-// then memory grows with the bytes that arrive.
+// The nine header bytes are authenticated but not encrypted. The length must be within the limit of the
+// frame's kind, and memory is allocated only for bytes that have arrived.
 
 /// What a frame is for.
 public enum FrameKind: UInt8, Sendable, CaseIterable {
     /// A message of the protocol.
     case control = 1
-    /// Bulk bytes, raw.
+    /// Raw bytes of a bulk transfer.
     case data = 2
     /// The link ends on purpose; one byte says why.
     case goodbye = 3
-    /// Nothing to say, still here.
+    /// A keep-alive without content.
     case alive = 4
 
-    /// Bytes of a payload at most.
+    /// The maximum size of a payload in bytes.
     public var payloadLimit: Int {
         switch self {
         case .control: 1 << 20
@@ -28,13 +29,13 @@ public enum FrameKind: UInt8, Sendable, CaseIterable {
     }
 }
 
-/// Why a link's bytes were refused. The link ends with it.
+/// The reason why a frame was rejected, which closes the link.
 public enum FrameError: Error, Equatable, Sendable, CustomStringConvertible {
     /// A kind that this version does not know.
     case kind(UInt8)
-    /// A length beyond the kind's limit, or too short for a seal.
+    /// The length exceeds the kind's limit, or is too short for the authentication tag.
     case length(FrameKind, Int)
-    /// The seal does not fit.
+    /// Decryption failed.
     case seal(NoiseError)
 
     public var description: String {
@@ -46,7 +47,7 @@ public enum FrameError: Error, Equatable, Sendable, CustomStringConvertible {
     }
 }
 
-/// The part of a frame that is in clear.
+/// The unencrypted part of a frame.
 struct FrameHeader: Equatable, Sendable {
     static let byteCount = 9
 

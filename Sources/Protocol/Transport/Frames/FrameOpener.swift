@@ -1,9 +1,9 @@
 import Cipher
 
-/// Opens the frames of one direction out of a stream of bytes that comes in any pieces.
+/// Splits a link's incoming byte stream into frames and decrypts them.
 ///
-/// Frames that lie whole in a piece are opened where they are; only what is cut at a piece's end is kept.
-/// Both buffers are reused, and grow with bytes that arrived, never with a number that was read.
+/// Complete frames are decrypted straight from the input, and only an incomplete one is buffered. Both
+/// buffers are reused, and grow with the bytes received, never with a length that the peer claims.
 final class FrameOpener {
     private var cipher: CipherState
     private let framesPerKey: UInt64
@@ -16,14 +16,14 @@ final class FrameOpener {
         self.framesPerKey = framesPerKey
     }
 
-    /// Bytes of a frame that has begun and not ended.
+    /// The number of buffered bytes of an incomplete frame.
     var partialCount: Int { partial.count }
 
-    /// Bytes of memory held, for the test of its bound.
+    /// The allocated bytes, which a test checks against their bound.
     var capacity: Int { partial.capacity + plaintext.capacity }
 
-    /// Takes the next piece of the stream and hands over each frame that it completes. The payload lives for
-    /// the length of the call. `deliver` returns false to hear no more, and the rest of the piece is dropped.
+    /// Consumes the next piece of the stream and delivers each completed frame. The payload is valid only
+    /// during the call. If `deliver` returns false, the rest of the piece is dropped.
     func feed(
         _ piece: UnsafeRawBufferPointer, _ deliver: (FrameKind, UInt32, UnsafeRawBufferPointer) -> Bool
     ) throws(FrameError) {
@@ -95,7 +95,7 @@ final class GrowingBuffer {
 
     func removeAll() { count = 0 }
 
-    /// Memory for `size` bytes; what was there is lost.
+    /// Returns memory for `size` bytes. The previous contents are lost.
     func room(_ size: Int) -> UnsafeMutableRawBufferPointer {
         count = 0
         reserve(size)

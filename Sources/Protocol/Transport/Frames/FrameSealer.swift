@@ -1,12 +1,12 @@
 import Cipher
 
-// Sealing takes Noise's own transport cipher, one call a frame, and not libsodium's secretstream: the order
-// of frames and the rekeying come with Noise already, a frame needs no stream header, and libcrypto's
-// ChaCha20 and Poly1305 take a third of libsodium's time (`ChaChaPoly`).
+// Encrypts and authenticates (seals) a link's outgoing frames with the Noise transport cipher. libsodium's
+// secretstream is not used: Noise already provides ordering and rekeying, needs no stream header, and
+// libcrypto's ChaCha20-Poly1305 takes a third of libsodium's time (`ChaChaPoly`).
 
 /// How often both directions change their keys.
 enum Rekeying {
-    /// Frames under one key: at 256 KiB each that is 256 GiB at most.
+    /// The number of frames per key. At 256 KiB each, a key encrypts at most 256 GiB.
     static let frames: UInt64 = 1 << 20
 }
 
@@ -20,7 +20,7 @@ struct FrameSealer: Sendable {
         self.framesPerKey = framesPerKey
     }
 
-    /// Bytes of a frame with that payload.
+    /// Returns the size in bytes of a frame with this payload.
     static func size(payloadCount: Int) -> Int {
         FrameHeader.byteCount + payloadCount + ChaChaPoly.tagByteCount
     }

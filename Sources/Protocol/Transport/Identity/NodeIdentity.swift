@@ -1,12 +1,12 @@
 public import Cluster
 public import Sodium
 
-/// Who a node is: its Ed25519 key. It signs the node's records, and in another form it is the static key of
-/// its links (Members.md, Identity).
+/// A node's Ed25519 key pair. It signs the node's membership records and, converted to X25519, is the static
+/// key of its Noise handshakes (Members.md, Identity).
 public struct NodeIdentity: Sendable {
     /// The node's public key.
     public let publicKey: SigningPublicKey
-    /// The node's name in the protocol.
+    /// The node's ID, a hash of its public key.
     public let id: NodeID
     let agreementKey: AgreementKey
     private let key: SigningKey
@@ -19,10 +19,10 @@ public struct NodeIdentity: Sendable {
         agreementKey = key.agreementKey
     }
 
-    /// A key that nobody had before.
+    /// Generates a new identity.
     public static func random() -> NodeIdentity { NodeIdentity(seed: .random(SigningKey.seedByteCount)) }
 
-    /// A signature over `message`. `purpose` keeps signatures for one use from being played in another.
+    /// Signs `message`. `purpose` provides domain separation, so the signature is invalid for other uses.
     public func sign(_ message: [UInt8], purpose: SignaturePurpose) -> [UInt8] {
         key.sign(purpose.prefix + message)
     }
@@ -30,7 +30,7 @@ public struct NodeIdentity: Sendable {
 
 /// What a node's signature is for.
 public enum SignaturePurpose: Sendable {
-    /// An alive record.
+    /// A membership record, with which a node announces that it is alive.
     case record
 
     var prefix: [UInt8] {
@@ -48,7 +48,7 @@ extension SigningPublicKey {
 }
 
 extension NodeID {
-    /// The node whose key this is: the first eight bytes of the key's BLAKE2b-256.
+    /// Derives a node's ID from its key: the first eight bytes of the key's BLAKE2b-256.
     public init(of key: SigningPublicKey) {
         let hash = Blake2b.digest(key.bytes, size: 32)
         self.init(short: hash.prefix(8).reduce(0) { $0 << 8 | UInt64($1) })

@@ -2,9 +2,9 @@ public import Cluster
 import Foundation
 import Sodium
 
-// The key file makes a node the same node after a restart. A cloned machine would make two of them, so the
-// file names the machine that it was made on, and on another machine a new key is made instead; the old file
-// stays beside it, for whoever moved a disk on purpose.
+// The key file preserves a node's identity across restarts. It names the machine that created it, so that a
+// cloned machine generates a new key instead of duplicating the node. The old file is kept under another
+// name, in case the disk was moved on purpose. The format is:
 //
 //     arbutus node key 1
 //     machine 4c4c4544…
@@ -12,11 +12,11 @@ import Sodium
 
 /// A node's key on disk: one file, readable by its owner only.
 public struct NodeKeyFile: Sendable {
-    /// What `load` found, for the log.
+    /// Tells the log where the key returned by `load` came from.
     public enum Origin: Equatable, Sendable, CustomStringConvertible {
-        /// The file was there.
+        /// The key was read from an existing file.
         case kept
-        /// There was none: this is the node's first start.
+        /// The key was generated, because this is the node's first start.
         case made
         /// The file was made on another machine; it was moved to this path.
         case replaced(NodeID, keptAt: String)
@@ -28,12 +28,12 @@ public struct NodeKeyFile: Sendable {
             case .replaced(let old, let path):
                 "the key of node \(old) was created on another machine, so this machine got a "
                     + "new one. The old key is now \(path); to use it here, move it back and remove "
-                    + "its machine line"
+                    + "the file's `machine` line"
             }
         }
     }
 
-    /// Why a key could not be read or made; a sentence.
+    /// An error in reading or creating the key file.
     public struct Failure: Error, Equatable, CustomStringConvertible {
         /// What failed, which file, why, and what to do.
         public let description: String
@@ -41,12 +41,12 @@ public struct NodeKeyFile: Sendable {
 
     /// Where the file is.
     public let path: String
-    /// What names this machine; empty where nothing does, and then no machine is wrong.
+    /// A hash of the machine ID. It is empty if there is no ID, and then any key file is accepted.
     public let machine: String
 
     private static let heading = "arbutus node key 1"
 
-    /// - Parameter machine: what names this machine; `machineName()` in a real node.
+    /// - Parameter machine: the machine ID, which a real node gets from `machineName()`.
     public init(path: String, machine: String) {
         self.path = path
         self.machine = machine.isEmpty ? "" : Self.fingerprint(machine)
@@ -69,23 +69,23 @@ public struct NodeKeyFile: Sendable {
     ///
     /// - Throws: `Failure` when the file cannot be read or written, can be read by others, or is damaged.
     public func load() throws(Failure) -> (identity: NodeIdentity, origin: Origin) {
-        guard let (seed, owner) = try read() else { return (try make(), .made) }
+        guard let (seed, keyMachine) = try read() else { return (try make(), .made) }
         let identity = NodeIdentity(seed: Secret(copying: seed))
-        guard !owner.isEmpty, !machine.isEmpty, owner != machine else { return (identity, .kept) }
+        guard !keyMachine.isEmpty, !machine.isEmpty, keyMachine != machine else { return (identity, .kept) }
         let aside = try setAside(identity.id)
         return (try make(), .replaced(identity.id, keptAt: aside))
     }
 
-    /// What `load` would find, without making anything.
+    /// Returns what `load` would find, without creating a key.
     ///
     /// - Returns: nil when there is no file; `.made` for a key of another machine.
     /// - Throws: `Failure` when the file cannot be read, can be read by others, or is damaged.
-    public func look() throws(Failure) -> Origin? {
-        guard let (_, owner) = try read() else { return nil }
-        return owner.isEmpty || machine.isEmpty || owner == machine ? .kept : .made
+    public func existingOrigin() throws(Failure) -> Origin? {
+        guard let (_, keyMachine) = try read() else { return nil }
+        return keyMachine.isEmpty || machine.isEmpty || keyMachine == machine ? .kept : .made
     }
 
-    /// Gives the key another name, so that the next start makes a new one.
+    /// Renames the key file, so that the next start generates a new key.
     ///
     /// - Returns: the file's new path.
     /// - Throws: `Failure` when the folder cannot be written.
@@ -109,8 +109,8 @@ public struct NodeKeyFile: Sendable {
             throw Failure(description: "the node key \(path) is not a file")
         }
         // Kubernetes opens the files of a volume to the pod's group whenever it mounts it.
-        let isOwnGroup = status.st_uid == geteuid() && status.st_mode & 0o077 == 0o060
-        guard status.st_mode & 0o077 == 0 || isOwnGroup && fchmod(file, 0o600) == 0 else {
+        let isSharedWithGroup = status.st_uid == geteuid() && status.st_mode & 0o077 == 0o060
+        guard status.st_mode & 0o077 == 0 || isSharedWithGroup && fchmod(file, 0o600) == 0 else {
             throw Failure(
                 description: "other users can read the node key \(path); run chmod 600 on it. If others may "
                     + "have copied it, remove it: the node then gets a new identity")
@@ -136,7 +136,7 @@ public struct NodeKeyFile: Sendable {
         return (seed, String(field("machine") ?? ""))
     }
 
-    /// Whole or not at all: a temporary file, on disk, then its name.
+    /// Generates a key and writes it atomically, through a synced temporary file.
     private func make() throws(Failure) -> NodeIdentity {
         let seed = RandomBytes.make(SigningKey.seedByteCount)
         let digits = seed.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
@@ -148,7 +148,7 @@ public struct NodeKeyFile: Sendable {
         let isWritten = write(file, bytes, bytes.count) == bytes.count && fsync(file) == 0
         let reason = errno
         close(file)
-        // A link, not a rename: two first starts at once must not both believe that theirs is the key.
+        // Unlike a rename, a hard link fails if the file exists, so only one of two concurrent starts wins.
         guard isWritten, link(temporary, path) == 0 else {
             let code = isWritten ? errno : reason
             unlink(temporary)
@@ -167,13 +167,13 @@ public struct NodeKeyFile: Sendable {
     }
 
     private func failure(_ what: String, _ extra: String, _ code: Int32) -> Failure {
-        let words = String(cString: strerror(code))
+        let reason = String(cString: strerror(code))
         return Failure(
-            description: "\(what) the node key \(path)\(extra.isEmpty ? "" : " " + extra): \(words); "
+            description: "\(what) the node key \(path)\(extra.isEmpty ? "" : " " + extra): \(reason); "
                 + "check the data folder's owner and its free space")
     }
 
-    /// A hash, so that the machine id, which is meant to be kept to the machine, is not copied about.
+    /// Hashes the machine ID, which is confidential and should not be copied with the file.
     private static func fingerprint(_ machine: String) -> String {
         Blake2b.digest(Array("arbutus machine".utf8), Array(machine.utf8), size: 16)
             .map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()

@@ -1,16 +1,13 @@
 public import Cluster
 import Sodium
 
-// What the cluster's keys open and seal at this moment: a snapshot that the owner replaces when the protocol
-// says so. One secret gives two keys, one for links and one for datagrams, so that neither can be played
-// against the other.
-
-/// The cluster's keys, ready for use.
+/// The encryption keys derived from the cluster's shared secrets. The node replaces this snapshot when its
+/// key table changes. Links and datagrams get separate keys, so that neither can be replayed as the other.
 public struct SealingKeys: Sendable {
-    /// Bytes that a cluster secret must have at least, and at most.
+    /// The valid sizes of a cluster secret in bytes.
     public static let secretSizes = 16...64
 
-    /// One key, opened up.
+    /// The keys derived from one secret.
     struct Entry: Sendable {
         let stage: ClusterKey.Stage
         /// The shared secret of handshakes, 32 bytes.
@@ -18,16 +15,15 @@ public struct SealingKeys: Sendable {
         let datagram: Secret
     }
 
-    /// Datagrams are sealed with it and links are asked for with it first.
+    /// The key that encrypts outgoing datagrams and is tried first in handshakes.
     public let inUse: KeyID
     private let entries: [KeyID: Entry]
     private let denied: Set<NodeID>
     private let members: Set<NodeID>
 
     /// - Parameters:
-    /// - table: the keys as the protocol holds them; retired ones open nothing, and a secret of an impossible
-    ///   size neither.
-    ///   - members: nodes that were members when the last one was denied: a narrowed key admits only these.
+    ///   - table: the cluster keys. Retired keys and secrets of an invalid size are ignored.
+    ///   - members: the members at the time of the last ban. A key from before that ban admits only these.
     public init(_ table: KeyTable, members: Set<NodeID> = []) {
         inUse = table.keyInUse
         var entries: [KeyID: Entry] = [:]
@@ -41,14 +37,14 @@ public struct SealingKeys: Sendable {
         self.members = members
     }
 
-    /// The name of a new secret: the first four bytes of its hash.
+    /// Returns the ID of a secret: the first four bytes of its hash.
     public static func name(of secret: [UInt8]) -> KeyID {
         let hash = Blake2b.digest(Array("arbutus key name".utf8), secret, size: 32)
         return KeyID(bits: hash.prefix(4).reduce(0) { $0 << 8 | UInt32($1) })
     }
 
-    /// The keys with which a caller asks for a link, in this order.
-    var asked: [KeyID] {
+    /// The keys that an outgoing handshake tries, in order.
+    var handshakeOrder: [KeyID] {
         let others = entries.keys.filter { $0 != inUse }.sorted {
             (entries[$0]?.stage.rawValue ?? 0, $0) < (entries[$1]?.stage.rawValue ?? 0, $1)
         }
@@ -57,13 +53,13 @@ public struct SealingKeys: Sendable {
 
     subscript(id: KeyID) -> Entry? { entries[id] }
 
-    /// Whether a link to this node may stand under this key (LinksAndKeys.md, Denying a node).
+    /// Returns whether this node may have a link under this key (LinksAndKeys.md, Denying a node).
     func admits(_ node: NodeID, under key: KeyID) -> Bool {
         guard let entry = entries[key], !denied.contains(node) else { return false }
         return entry.stage == .installed || members.contains(node)
     }
 
-    /// The key for datagrams of that name, if it still opens them.
+    /// Returns the datagram key with this ID, if it is still accepted.
     func datagramKey(_ id: KeyID) -> Secret? {
         guard let entry = entries[id], entry.stage == .installed else { return nil }
         return entry.datagram

@@ -3,18 +3,18 @@ import Glibc
 import NIOCore
 import NIOPosix
 
-// An address is the text of somebody's configuration, "vm1:7480" or "[fd00::1]:7480". It is resolved where it
-// is used, again and again, because names move.
+// Converts between configured addresses, such as "vm1:7480" or "[fd00::1]:7480", and socket addresses, and
+// translates socket errors. Host names are resolved when used, because their IP addresses can change.
 
 extension Address {
-    /// Host and port; nil unless the text has both.
-    var parts: (host: String, port: Int)? {
-        guard let parts = listeningParts, parts.port > 0 else { return nil }
+    /// The host and port, or nil unless the text has both.
+    var hostAndPort: (host: String, port: Int)? {
+        guard let parts = listeningHostAndPort, parts.port > 0 else { return nil }
         return parts
     }
 
-    /// The same, where port 0 stands for a free one.
-    var listeningParts: (host: String, port: Int)? {
+    /// The host and port to listen on. Port 0 is allowed and means any free port.
+    var listeningHostAndPort: (host: String, port: Int)? {
         guard let colon = text.lastIndex(of: ":"), let port = Int(text[text.index(after: colon)...]),
             (0...65_535).contains(port)
         else { return nil }
@@ -27,7 +27,7 @@ extension Address {
         return host.isEmpty ? nil : (String(host), port)
     }
 
-    /// What the network says; an IPv4 address inside an IPv6 one is shown as the former.
+    /// Formats a socket address. An IPv4-mapped IPv6 address is shown as IPv4.
     init(_ socket: SocketAddress?) {
         guard let socket, let host = Address.host(of: socket), let port = socket.port else {
             self.init("")
@@ -45,7 +45,7 @@ extension Address {
 }
 
 extension SocketAddress {
-    /// The same address for a socket of that family; nil if it cannot be reached from there.
+    /// Converts the address for a socket of that family, or returns nil if such a socket cannot reach it.
     func usable(from family: NIOBSDSocket.ProtocolFamily) -> SocketAddress? {
         if self.protocol == family { return self }
         guard family == .inet6, self.protocol == .inet, let host = ipAddress, let port else { return nil }
@@ -58,14 +58,14 @@ extension SocketAddress {
 }
 
 extension IOError {
-    /// What the system says, without the names of NIO's functions.
-    fileprivate var words: String { String(cString: strerror(errnoCode)) }
+    /// The operating system's error message, without the names of NIO's functions.
+    fileprivate var systemMessage: String { String(cString: strerror(errnoCode)) }
 }
 
 extension ListenFailure {
-    /// What the network's error means for an address to listen at.
+    /// Describes a socket error that occurred when binding to `address`.
     init(_ error: any Error, at address: Address) {
-        let reason = (error as? IOError)?.words ?? "\(error)"
+        let reason = (error as? IOError)?.systemMessage ?? "\(error)"
         self.init(
             description: "cannot listen on \(address): \(reason); stop the program that uses this address, "
                 + "or choose another one (cluster.listen)")
@@ -73,20 +73,20 @@ extension ListenFailure {
 }
 
 extension FailedDial {
-    /// What the network's error means for a dial.
+    /// Classifies the socket error of a connection attempt.
     init(_ error: any Error, _ address: Address) {
         switch error {
         case let error as NIOConnectionError where error.connectionErrors.isEmpty:
             self = .unresolved(address.text)
         case let error as NIOConnectionError:
             let failures = error.connectionErrors.map { FailedDial($0.error, address) }
-            // Refused is a fact about the host only if every address of it refuses.
+            // The host counts as refusing only if all of its addresses refuse.
             self = failures.first { $0 != .refused } ?? .refused
         case let error as IOError where error.errnoCode == ECONNREFUSED: self = .refused
         case let error as IOError where error.errnoCode == ETIMEDOUT: self = .timedOut
         case ChannelError.connectTimeout: self = .timedOut
         case ChannelError.alreadyClosed, ChannelError.ioOnClosedChannel, ChannelError.eof: self = .cut
-        case let error as IOError: self = .unreachable(error.words)
+        case let error as IOError: self = .unreachable(error.systemMessage)
         default: self = .unreachable("\(error)")
         }
     }

@@ -2,18 +2,17 @@ public import Cluster
 import NIOCore
 import Synchronization
 
-// Bulk bytes: blobs, outputs, scene ranges. They have connections of their own, so that a heartbeat is never
-// behind a gigabyte. A message in a control frame opens a stream, the bytes follow raw in data frames, and
-// the sender pauses when the network does not keep up.
+// Bulk links carry blobs, outputs and byte ranges of scenes between nodes. They are separate connections, so
+// that large transfers never delay a heartbeat. A control frame opens a stream, data frames carry its bytes,
+// and the sender pauses when the network does not keep up.
 
-/// Who takes the frames of a bulk link. Called on the link's event loop, one call at a time; it must not
-/// block.
+/// Receives the frames of a bulk link. Its methods run serially on the link's event loop and must not block.
 public protocol BulkReceiver: AnyObject, Sendable {
-    /// A frame; `kind` is control or data. The bytes live for the length of the call.
+    /// Delivers a control or data frame. The payload is valid only during the call.
     func received(_ kind: FrameKind, stream: UInt32, _ payload: UnsafeRawBufferPointer)
-    /// Whether the network takes more bytes for now.
+    /// Reports whether the connection currently accepts more bytes.
     func writabilityChanged(_ isWritable: Bool)
-    /// Nothing more comes or goes.
+    /// Reports that the link has closed.
     func ended(_ loss: LinkLoss)
 }
 
@@ -21,23 +20,23 @@ public protocol BulkReceiver: AnyObject, Sendable {
 public struct LinkEnded: Error, Equatable, Sendable, CustomStringConvertible {
     public init() {}
 
-    public var description: String { "lost the connection to the node; ask another one" }
+    public var description: String { "lost the connection to the node; use another node" }
 }
 
 /// A link for bulk bytes, usable from any thread.
 public final class BulkLink: Sendable {
-    /// Told on the link's event loop when its next frame may come; it must not block.
-    public typealias Sender = @Sendable (Result<Void, LinkEnded>) -> Void
+    /// A callback that runs on the link's event loop when the next frame may be sent. It must not block.
+    public typealias SendCompletion = @Sendable (Result<Void, LinkEnded>) -> Void
 
-    /// Who is at the other end.
+    /// The node at the other end.
     public let peer: LinkPeer
-    /// Where we see the peer.
+    /// The remote address of the connection.
     public let seenAt: Address
-    /// The number of the dial that made it; nil if the peer called.
+    /// The number of the connection attempt, or nil for an incoming connection.
     public let dial: UInt64?
     private let connection: Connection
-    /// Senders that pause.
-    private let waiting = Mutex<[Sender]>([])
+    /// The senders that are paused by back-pressure.
+    private let waiting = Mutex<[SendCompletion]>([])
 
     init(_ connection: Connection, _ session: LinkSession, seenAt: Address, dial: UInt64?) {
         self.connection = connection
@@ -46,8 +45,7 @@ public final class BulkLink: Sendable {
         peer = session.peer
     }
 
-    /// Sends one frame, and returns when the next one may come: at once, or after the network took what
-    /// waits.
+    /// Sends one frame, and returns once the send buffer can take the next one.
     ///
     /// - Parameters:
     ///   - kind: control (at most 1 MiB) or data (at most 256 KiB).
@@ -59,40 +57,44 @@ public final class BulkLink: Sendable {
         }
     }
 
-    /// The same for threads: each task between them and the event loop would wake one more.
-    public func send(_ kind: FrameKind, stream: UInt32, _ payload: [UInt8], then sender: @escaping Sender) {
+    /// Sends one frame with a callback. Threads use this form, because a Swift task would wake one more
+    /// thread.
+    public func send(
+        _ kind: FrameKind, stream: UInt32, _ payload: [UInt8], then completion: @escaping SendCompletion
+    ) {
         precondition(payload.count <= kind.payloadLimit, "a \(kind) frame of \(payload.count) bytes")
-        connection.loop.execute { self.sendNow(kind, stream, payload, sender) }
+        connection.loop.execute { self.sendNow(kind, stream, payload, completion) }
     }
 
-    private func sendNow(_ kind: FrameKind, _ stream: UInt32, _ payload: [UInt8], _ sender: @escaping Sender)
-    {
-        guard connection.send(kind, stream: stream, payload, whenSent: { self.release() }) else {
-            return sender(.failure(LinkEnded()))
+    private func sendNow(
+        _ kind: FrameKind, _ stream: UInt32, _ payload: [UInt8], _ completion: @escaping SendCompletion
+    ) {
+        guard connection.send(kind, stream: stream, payload, whenSent: { self.resumeSenders() }) else {
+            return completion(.failure(LinkEnded()))
         }
         if connection.waitingBytes < connection.limits.highWatermark {
-            sender(.success(()))
+            completion(.success(()))
         } else {
-            waiting.withLock { $0.append(sender) }
+            waiting.withLock { $0.append(completion) }
         }
     }
 
-    private func release() {
+    private func resumeSenders() {
         guard connection.waitingBytes <= connection.limits.lowWatermark else { return }
         for sender in takeWaiting() { sender(.success(())) }
     }
 
-    /// Seconds, since the link began, while bytes for the peer were on their way or waited for the network,
-    /// neither for the peer to read nor for this process (0 where the system keeps no account), and whether
-    /// some wait now. Nil when the link has ended.
-    public func sending() async -> (heldByNetwork: Double, isWaiting: Bool)? {
+    /// Returns the total seconds for which the network, rather than the peer or this process, limited sending
+    /// (0 if the kernel does not track it), and whether bytes are waiting now. Returns nil if the link has
+    /// ended.
+    public func sendStatistics() async -> (networkLimitedSeconds: Double, isWaiting: Bool)? {
         let connection = connection
         let answer = connection.loop.flatSubmit {
-            connection.sendingTimes().map { ($0, connection.waitingBytes > 0) }
+            connection.tcpStatistics().map { ($0, connection.waitingBytes > 0) }
         }
         do {
             let (times, isWaiting) = try await answer.get()
-            return (times.heldByNetwork, isWaiting || times.hasUnsent)
+            return (times.networkLimitedSeconds, isWaiting || times.hasUnsent)
         } catch {
             return nil
         }
@@ -108,12 +110,12 @@ public final class BulkLink: Sendable {
         connection.loop.execute { self.connection.leave(.done, as: .closedHere) }
     }
 
-    /// On the connection's event loop.
+    /// Fails the paused senders. It runs on the connection's event loop.
     func ended() {
         for sender in takeWaiting() { sender(.failure(LinkEnded())) }
     }
 
-    private func takeWaiting() -> [Sender] {
+    private func takeWaiting() -> [SendCompletion] {
         waiting.withLock { waiting in
             defer { waiting = [] }
             return waiting

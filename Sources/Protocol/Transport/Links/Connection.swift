@@ -1,25 +1,27 @@
 import Cluster
 import NIOCore
 
-// One TCP connection, from its handshake to its end. Everything here runs on the connection's own event loop;
-// other threads reach it through `Link`. What concerns all links together is told to the `ConnectionOwner`.
+// Handles one TCP connection between nodes, on its event loop. The connection becomes a link once the
+// handshake has authenticated both sides. Decisions that involve other connections are left to a delegate.
 
-/// What a connection reports, on its own event loop.
-protocol ConnectionOwner: AnyObject, Sendable {
-    /// A control connection whose peer is known: our call before its proof, or a peer's call after its proof.
-    /// It waits for `decide`.
-    func asks(_ connection: Connection, _ session: LinkSession)
-    /// The peer confirmed our call; a bulk link stands.
+/// Receives a connection's events, on that connection's event loop.
+protocol ConnectionDelegate: AnyObject, Sendable {
+    /// Asks whether to keep a control connection whose peer is authenticated; it waits for `decide`. An
+    /// outgoing connection asks before it sends the last handshake message, an incoming one after receiving
+    /// it.
+    func requestDecision(_ connection: Connection, _ session: LinkSession)
+    /// Reports that the peer confirmed an outgoing connection, or that a bulk link is established.
     func established(_ connection: Connection, _ session: LinkSession)
-    /// A frame of a control link.
+    /// Delivers a frame of a control link.
     func received(_ bytes: [UInt8], stream: UInt32, on connection: Connection, _ session: LinkSession)
-    /// The connection is gone; `session` is nil if the peer did not become known.
-    func ended(_ connection: Connection, _ session: LinkSession?, _ end: Connection.End, _ sums: FrameCounts)
-    /// Who receives the frames of this bulk link; nil refuses it.
+    /// Reports that the connection has closed. `session` is nil if the peer was never authenticated.
+    func ended(
+        _ connection: Connection, _ session: LinkSession?, _ end: Connection.End, _ counts: FrameCounts)
+    /// Returns the receiver for a new bulk link, or nil to refuse the link.
     func bulkReceiver(_ link: BulkLink) -> (any BulkReceiver)?
 }
 
-/// One TCP connection. Confined to its event loop, but for what is immutable.
+/// One TCP connection. Its mutable state is confined to its event loop.
 final class Connection: ChannelInboundHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -30,18 +32,18 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         case handshakeTimedOut
         /// The connection was cut before it was a link.
         case cut
-        /// It was cut when the peer knew who calls.
+        /// The peer closed the connection after learning this node's identity.
         case rejected
-        /// It gave way to another connection before it was a link.
+        /// The connection was dropped in favour of another one to the same peer.
         case gaveWay
-        /// The peer did not want it before it was a link.
+        /// The peer declined the connection before it was a link.
         case unwelcome
         case link(LinkLoss)
     }
 
-    /// What becomes of a connection that asked.
+    /// The delegate's decision whether to keep a connection.
     enum Decision: Sendable {
-        case goOn
+        case keep
         /// Another connection is the link.
         case giveWay
     }
@@ -49,41 +51,42 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     /// handshaking → asking → confirming (callers only) → open → leaving → ended.
     private enum Phase {
         case handshaking(LinkHandshake)
-        /// The peer is known; the owner decides. A caller's proof waits with it.
+        /// The peer is authenticated and the delegate decides. A caller holds back its last handshake
+        /// message.
         case asking(OpenLink, proof: [UInt8])
-        /// We called and proved ourselves; the peer may still refuse us.
+        /// This side dialled and has authenticated itself, but the peer may still refuse the link.
         case confirming(OpenLink)
         case open(OpenLink)
-        /// Goodbye was said; what still arrives is taken.
+        /// A goodbye was sent, and frames that still arrive are delivered.
         case leaving(OpenLink, LinkLoss)
         case ended
     }
 
     let number: UInt64
-    /// The number of the dial that made it; nil if the peer called.
+    /// The number of the dial that opened the connection, or nil if it is incoming.
     let dial: UInt64?
-    /// The node that the dial meant.
+    /// The node that the dial was meant to reach.
     let expected: NodeID?
     let remote: Address
     let loop: any EventLoop
     let limits: LinkLimits
-    private let owner: any ConnectionOwner
+    private let delegate: any ConnectionDelegate
     private let gate: (HandshakeGate, host: String)?
     private var phase: Phase
     private var pendingActions: [LinkHandshake.Action]
     private var context: ChannelHandlerContext?
     private var deadline: Scheduled<Void>?
-    private var ticking: Scheduled<Void>?
-    /// Whether the next check is further away than a second, because the link carries only signs of life.
-    private var isResting = false
-    private var enduresLoss = false
+    private var nextTick: Scheduled<Void>?
+    /// Whether the next check is more than a second away, because the link carries only keep-alives.
+    private var isIdle = false
+    private var usesBBR = false
     private(set) var bulk: (link: BulkLink, receiver: any BulkReceiver)?
 
-    /// - Parameter gate: where the handshake is counted, for a connection that the peer made.
+    /// - Parameter gate: counts the handshake of an incoming connection.
     init(
         number: UInt64, handshake: LinkHandshake, actions: [LinkHandshake.Action] = [], dial: UInt64? = nil,
         expected: NodeID? = nil, remote: Address, loop: any EventLoop, limits: LinkLimits,
-        gate: (HandshakeGate, host: String)? = nil, owner: any ConnectionOwner
+        gate: (HandshakeGate, host: String)? = nil, delegate: any ConnectionDelegate
     ) {
         self.number = number
         self.dial = dial
@@ -92,7 +95,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         self.loop = loop
         self.limits = limits
         self.gate = gate
-        self.owner = owner
+        self.delegate = delegate
         phase = .handshaking(handshake)
         pendingActions = actions
     }
@@ -137,7 +140,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         end(.broken("the connection failed: \(error)"))
     }
 
-    /// Also the end of a connection that never became active.
+    /// Also ends a connection that never became active.
     func handlerRemoved(context: ChannelHandlerContext) {
         end(.broken("the connection closed unexpectedly"))
         self.context = nil
@@ -158,7 +161,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             switch action {
             case .send(let bytes): if isDone { proof = bytes } else { write(bytes) }
             case .failed(let failure): finish(.handshakeFailed(failure))
-            case .established(let session, let rest): know(session, proof: proof, rest)
+            case .established(let session, let rest): peerIdentified(session, proof: proof, rest)
             }
         }
     }
@@ -168,26 +171,30 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         context.writeAndFlush(wrapOutboundOut(context.channel.allocator.buffer(bytes: bytes)), promise: nil)
     }
 
-    private func know(_ session: LinkSession, proof: [UInt8], _ rest: [UInt8]) {
+    private func peerIdentified(_ session: LinkSession, proof: [UInt8], _ rest: [UInt8]) {
         guard let context else { return }
         let link = OpenLink(session, context: context, limits: limits)
         phase = .asking(link, proof: proof)
-        if session.purpose == .bulk { decide(.goOn) } else { owner.asks(self, session) }
+        if session.purpose == .bulk {
+            decide(.keep)
+        } else {
+            delegate.requestDecision(self, session)
+        }
         if !rest.isEmpty { rest.withUnsafeBytes { feed($0, to: link) } }
     }
 
-    /// The owner's answer, on the event loop.
+    /// Applies the delegate's decision, on the event loop.
     func decide(_ decision: Decision) {
         guard case .asking(let link, let proof) = phase else { return }
         switch (decision, link.session.isCaller) {
         case (.giveWay, true): finish(.gaveWay)
         case (.giveWay, false):
             link.send(.goodbye, stream: 0, [Goodbye.duplicate.rawValue]) { self.finish(.gaveWay) }
-        case (.goOn, true):
+        case (.keep, true):
             phase = .confirming(link)
             write(proof)
-        case (.goOn, false):
-            // The owner knows of the link before the peer does: what the peer does next comes after it.
+        case (.keep, false):
+            // The delegate learns of the link before the peer does, and thus before any of the peer's frames.
             phase = .open(link)
             opened(link)
             send(.alive, stream: 0, [])
@@ -196,16 +203,16 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     private func opened(_ link: OpenLink) {
         handshakeIsOver()
-        scheduleTick(resting: nil)
+        scheduleTick(idleUntil: nil)
         if link.session.purpose == .bulk {
             let bulkLink = BulkLink(self, link.session, seenAt: remote, dial: dial)
-            guard let receiver = owner.bulkReceiver(bulkLink) else {
+            guard let receiver = delegate.bulkReceiver(bulkLink) else {
                 leave(.unwelcome, as: .closedHere)
                 return
             }
             bulk = (bulkLink, receiver)
         }
-        if link.session.purpose == .bulk || link.session.isCaller { owner.established(self, link.session) }
+        if link.session.purpose == .bulk || link.session.isCaller { delegate.established(self, link.session) }
     }
 
     private func handshakeIsOver() {
@@ -225,9 +232,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private func feed(_ bytes: UnsafeRawBufferPointer, to link: OpenLink) {
         do throws(FrameError) {
             try link.feed(bytes) { kind, stream, payload in
-                self.take(kind, stream, payload, link)
+                self.handleFrame(kind, stream, payload, link)
             }
-            if isResting, isOpen, link.isInFrame { scheduleTick(resting: nil) }
+            if isIdle, isOpen, link.isInFrame { scheduleTick(idleUntil: nil) }
         } catch {
             switch phase {
             case .asking, .confirming: finish(.handshakeFailed(.malformed))
@@ -236,14 +243,14 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         }
     }
 
-    /// False once the connection takes no more.
-    private func take(
+    /// Handles one frame, and returns false once the connection accepts no more.
+    private func handleFrame(
         _ kind: FrameKind, _ stream: UInt32, _ payload: UnsafeRawBufferPointer, _ link: OpenLink
     )
         -> Bool
     {
         if kind == .goodbye {
-            saidGoodbye(Goodbye(rawValue: payload.first ?? 0) ?? .done, link)
+            receivedGoodbye(Goodbye(rawValue: payload.first ?? 0) ?? .done, link)
             return false
         }
         switch phase {
@@ -251,7 +258,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             phase = .open(link)
             opened(link)
         case .asking where kind != .alive:
-            // Nobody has confirmed the link: there is nothing to be said on it.
+            // The peer must not send messages before the link is confirmed.
             finish(.handshakeFailed(.malformed))
             return false
         default: break
@@ -261,7 +268,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
             if let bulk {
                 bulk.receiver.received(.control, stream: stream, payload)
             } else if link.session.purpose == .control {
-                owner.received(Array(payload), stream: stream, on: self, link.session)
+                delegate.received(Array(payload), stream: stream, on: self, link.session)
             }
         case (.data, .open), (.data, .leaving):
             guard let bulk else {
@@ -275,7 +282,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         return true
     }
 
-    private func saidGoodbye(_ reason: Goodbye, _ link: OpenLink) {
+    private func receivedGoodbye(_ reason: Goodbye, _ link: OpenLink) {
         switch phase {
         case .confirming, .asking:
             finish(reason == .duplicate ? .gaveWay : reason == .unwelcome ? .unwelcome : .cut)
@@ -287,7 +294,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         }
     }
 
-    /// Says goodbye and reads on until the peer does.
+    /// Sends a goodbye, and keeps reading until the peer sends one too.
     func leave(_ reason: Goodbye, as loss: LinkLoss) {
         loop.assertInEventLoop()
         switch phase {
@@ -308,7 +315,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         loop.assertInEventLoop()
         guard case .open(let link) = phase else { return false }
         link.send(kind, stream: stream, payload, whenSent: whenSent)
-        if isResting, kind == .data || link.waitingBytes > 0 { scheduleTick(resting: nil) }
+        if isIdle, kind == .data || link.waitingBytes > 0 { scheduleTick(idleUntil: nil) }
         if link.session.purpose == .control, link.waitingBytes > limits.controlQueue {
             end(.cut("the node is too slow, \(link.waitingBytes) bytes are waiting"))
             return false
@@ -338,38 +345,38 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         }
     }
 
-    /// What the kernel says of our sending.
-    func sendingTimes() -> EventLoopFuture<SendingTimes> {
+    /// Reads the kernel's TCP statistics for this connection.
+    func tcpStatistics() -> EventLoopFuture<TCPStatistics> {
         guard let context else { return loop.makeFailedFuture(LinkEnded()) }
-        return SendingTimes.read(of: context.channel)
+        return TCPStatistics.read(of: context.channel)
     }
 
     // MARK: Time
 
-    private func scheduleTick(resting until: NIODeadline?) {
-        ticking?.cancel()
-        isResting = until != nil
-        ticking = loop.scheduleTask(deadline: until ?? .now() + .seconds(1)) { self.tick() }
+    private func scheduleTick(idleUntil until: NIODeadline?) {
+        nextTick?.cancel()
+        isIdle = until != nil
+        nextTick = loop.scheduleTask(deadline: until ?? .now() + .seconds(1)) { self.tick() }
     }
 
     private func tick() {
         guard case .open(let link) = phase else { return }
         let isBusy = link.takeActivity()
-        if isBusy { askKernel(about: link) }
-        if let flaw = link.flaw() { return end(.cut(flaw)) }
+        if isBusy { readTCPInfo(about: link) }
+        if let flaw = link.timeoutReason() { return end(.cut(flaw)) }
         if link.wantsKeepAlive(beforeResting: !isBusy) { link.send(.alive, stream: 0, []) }
-        if isOpen { scheduleTick(resting: isBusy ? nil : link.endOfRest) }
+        if isOpen { scheduleTick(idleUntil: isBusy ? nil : link.nextIdleCheck) }
     }
 
-    private func askKernel(about link: OpenLink) {
-        // Answered at once, on the connection's own loop.
-        sendingTimes().assumeIsolated().whenSuccess { times in
-            link.confirms(times.confirmed)
-            guard times.isLossy, !self.enduresLoss, self.bulk != nil, let context = self.context else {
+    private func readTCPInfo(about link: OpenLink) {
+        // The future completes at once, on this event loop.
+        tcpStatistics().assumeIsolated().whenSuccess { times in
+            link.recordAcknowledged(times.confirmed)
+            guard times.isLossy, !self.usesBBR, self.bulk != nil, let context = self.context else {
                 return
             }
-            self.enduresLoss = true
-            SendingTimes.endureLoss(on: context.channel)
+            self.usesBBR = true
+            TCPStatistics.enableBBR(on: context.channel)
         }
     }
 
@@ -382,7 +389,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         case .handshaking, .asking: finish(.cut)
         case .confirming: finish(.rejected)
         case .open: finish(.link(loss))
-        case .leaving(_, let said): finish(.link(said))
+        case .leaving(_, let loss): finish(.link(loss))
         case .ended: break
         }
     }
@@ -396,9 +403,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
         }
         phase = .ended
         handshakeIsOver()
-        ticking?.cancel()
-        ticking = nil
-        owner.ended(self, link?.session, end, link?.counts ?? FrameCounts())
+        nextTick?.cancel()
+        nextTick = nil
+        delegate.ended(self, link?.session, end, link?.counts ?? FrameCounts())
         if let bulk, case .link(let loss) = end { bulk.receiver.ended(loss) }
         bulk?.link.ended()
         bulk = nil

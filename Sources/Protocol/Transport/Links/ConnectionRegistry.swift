@@ -1,13 +1,11 @@
 import Cluster
 import NIOCore
 
-// What concerns all links together: who is linked by which connection, which dials are out, and what the
-// owner is told. Everything runs on the home loop, which carries no TCP connection, so that gossip and events
-// are never behind bulk bytes.
-
-/// The transport's state. Confined to the home loop, but for what connections report from theirs.
-final class Switchboard: ConnectionOwner, @unchecked Sendable {
-    let home: any EventLoop
+/// Tracks all connections and pending dials of a transport, and reports their events to the node. Its state
+/// is confined to the main event loop, which carries no TCP connection, so that bulk data never delays gossip
+/// or events. Connections call it from their own loops.
+final class ConnectionRegistry: ConnectionDelegate, @unchecked Sendable {
+    let mainLoop: any EventLoop
     private let limits: LinkLimits
     private let report: @Sendable (TransportEvent) -> Void
     private let makeReceiver: @Sendable (BulkLink) -> (any BulkReceiver)?
@@ -17,68 +15,71 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
     private var dials: Set<UInt64> = []
     private var bulkLinks: [NodeID: Int] = [:]
     private(set) var counts = TransportCounts()
-    /// Told once all connections are gone.
+    /// Is called during shutdown, once all connections have closed.
     private var whenEmpty: (() -> Void)?
     private(set) var isClosing = false
 
     init(
-        me: NodeID, home: any EventLoop, limits: LinkLimits,
+        me: NodeID, mainLoop: any EventLoop, limits: LinkLimits,
         makeReceiver: @escaping @Sendable (BulkLink) -> (any BulkReceiver)?,
         report: @escaping @Sendable (TransportEvent) -> Void
     ) {
-        self.home = home
+        self.mainLoop = mainLoop
         self.limits = limits
         self.makeReceiver = makeReceiver
         self.report = report
         table = LinkTable(me: me, crossing: limits.crossing)
     }
 
-    // MARK: Connections report, each on its own loop
+    // MARK: Delegate methods, called on each connection's loop
 
-    func asks(_ connection: Connection, _ session: LinkSession) {
-        home.execute { self.isKnown(connection, session) }
+    func requestDecision(_ connection: Connection, _ session: LinkSession) {
+        mainLoop.execute { self.peerIdentified(connection, session) }
     }
 
     func established(_ connection: Connection, _ session: LinkSession) {
-        home.execute { self.stands(connection, session) }
+        mainLoop.execute { self.linkEstablished(connection, session) }
     }
 
     func received(_ bytes: [UInt8], stream: UInt32, on connection: Connection, _ session: LinkSession) {
-        home.execute {
+        mainLoop.execute {
             guard self.connections[connection.number] != nil else { return }
             self.report(.control(bytes, stream: stream, from: session.peer))
         }
     }
 
-    func ended(_ connection: Connection, _ session: LinkSession?, _ end: Connection.End, _ sums: FrameCounts)
-    {
-        home.execute {
-            self.counts.add(sums)
-            self.isGone(connection, session, end)
+    func ended(
+        _ connection: Connection, _ session: LinkSession?, _ end: Connection.End, _ frameCounts: FrameCounts
+    ) {
+        mainLoop.execute {
+            self.counts.add(frameCounts)
+            self.connectionEnded(connection, session, end)
         }
     }
 
     func bulkReceiver(_ link: BulkLink) -> (any BulkReceiver)? { makeReceiver(link) }
 
-    // MARK: On the home loop
+    // MARK: On the main loop
 
-    private func isKnown(_ connection: Connection, _ session: LinkSession) {
+    private func peerIdentified(_ connection: Connection, _ session: LinkSession) {
         connections[connection.number] = (connection, session)
         guard !isClosing else { return decide(connection.number, .giveWay) }
         let entry = LinkTable.Entry(connection: connection.number, peer: session.peer, at: seconds())
-        for action in session.isCaller ? table.met(entry) : table.called(entry) { run(action) }
+        for action in session.isCaller
+            ? table.outgoingAuthenticated(entry) : table.incomingAuthenticated(entry)
+        { run(action) }
     }
 
-    private func stands(_ connection: Connection, _ session: LinkSession) {
+    private func linkEstablished(_ connection: Connection, _ session: LinkSession) {
         connections[connection.number] = (connection, session)
         guard !isClosing else { return leave(connection, .done, .closedHere) }
-        if session.purpose == .bulk { return bulkStands(connection, session) }
+        if session.purpose == .bulk { return bulkLinkEstablished(connection, session) }
         for action in table.confirmed(connection.number, by: session.peer.id, at: seconds()) { run(action) }
     }
 
-    private func bulkStands(_ connection: Connection, _ session: LinkSession) {
+    private func bulkLinkEstablished(_ connection: Connection, _ session: LinkSession) {
         bulkLinks[session.peer.id, default: 0] += 1
-        _ = settle(connection, session)
+        _ = completeDial(connection, session)
         guard bulkLinks[session.peer.id, default: 0] > limits.bulkLinksPerPeer, !session.isCaller else {
             return
         }
@@ -91,7 +92,7 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
 
     private func run(_ action: LinkTable.Action) {
         switch action {
-        case .prove(let number), .confirm(let number): decide(number, .goOn)
+        case .prove(let number), .confirm(let number): decide(number, .keep)
         case .reject(let number): decide(number, .giveWay)
         case .merge(let number, let link):
             if let (connection, _) = connections[number] { announce(link, to: connection) }
@@ -112,52 +113,52 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
         connection.loop.execute { connection.decide(decision) }
     }
 
-    /// The link stands, and `connection` led to it or to finding it.
+    /// Reports that a link is up. `connection` either became that link or duplicated it.
     private func announce(_ link: UInt64, to connection: Connection) {
         guard let (_, session) = connections[link] else { return }
         report(
             .linkUp(
                 LinkUp(
-                    peer: session.peer, seenAt: connection.remote, dial: settle(connection, session),
+                    peer: session.peer, seenAt: connection.remote, dial: completeDial(connection, session),
                     key: session.key, version: session.version, features: session.features)))
     }
 
-    /// The dial that this connection answers. If it meant another node, it has failed although a link stands.
-    private func settle(_ connection: Connection, _ session: LinkSession) -> UInt64? {
+    /// Completes the connection's dial and returns its number. A dial that reached the wrong node fails.
+    private func completeDial(_ connection: Connection, _ session: LinkSession) -> UInt64? {
         guard let dial = connection.dial, dials.remove(dial) != nil else { return nil }
         guard let expected = connection.expected, expected != session.peer.id else { return dial }
         report(.dialFailed(dial, .otherNode(session.peer.id)))
         return nil
     }
 
-    private func isGone(_ connection: Connection, _ session: LinkSession?, _ end: Connection.End) {
+    private func connectionEnded(_ connection: Connection, _ session: LinkSession?, _ end: Connection.End) {
         if case .link(let loss) = end, let session {
             if session.purpose == .bulk { forgetBulk(session.peer.id) }
             if case .cut(let reason) = loss { report(.refused(connection.remote, reason)) }
             for action in table.ended(connection.number, of: session.peer.id, loss) { run(action) }
         } else {
             if let session {
-                // Told to the owner as a link already, it may be cut before it knows that it is one.
-                let isCut = [.cut, .rejected].contains(end)
-                let loss = isCut ? LinkLoss.broken("closed unexpectedly") : .closedHere
+                // The connection may already have been reported as a link before it learned so itself.
+                let isTruncated = [.cut, .rejected].contains(end)
+                let loss = isTruncated ? LinkLoss.broken("closed unexpectedly") : .closedHere
                 for action in table.ended(connection.number, of: session.peer.id, loss) { run(action) }
             }
-            didNotStand(connection, session, end)
+            linkFailed(connection, session, end)
         }
         connections[connection.number] = nil
-        tellWhenEmpty()
+        notifyIfEmpty()
     }
 
-    private func didNotStand(_ connection: Connection, _ session: LinkSession?, _ end: Connection.End) {
+    private func linkFailed(_ connection: Connection, _ session: LinkSession?, _ end: Connection.End) {
         if end == .gaveWay, let peer = session?.peer.id, let entry = table.entries[peer] {
             if let dial = connection.dial, dials.contains(dial) { announce(entry.connection, to: connection) }
             return
         }
         if end != .gaveWay { counts.handshakesFailed += 1 }
         if let dial = connection.dial {
-            dialFailed(dial, Switchboard.failure(end))
+            dialFailed(dial, ConnectionRegistry.failure(end))
         } else {
-            sayWhy(connection, end)
+            reportRefusal(connection, end)
         }
     }
 
@@ -166,7 +167,7 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
         bulkLinks[peer] = left > 0 ? left : nil
     }
 
-    private func sayWhy(_ connection: Connection, _ end: Connection.End) {
+    private func reportRefusal(_ connection: Connection, _ end: Connection.End) {
         switch end {
         case .handshakeFailed(let failure): report(.refused(connection.remote, failure.description))
         case .handshakeTimedOut:
@@ -193,11 +194,11 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
 
     private func seconds() -> Double { Double(NIODeadline.now().uptimeNanoseconds) * 1e-9 }
 
-    // MARK: The owner asks, on the home loop
+    // MARK: Requests from the transport, on the main loop
 
     func dialBegins(_ dial: UInt64) { dials.insert(dial) }
 
-    /// The dial of that number is over without a link, unless it was settled before.
+    /// Reports that a dial failed, unless it has already completed.
     func dialFailed(_ dial: UInt64, _ failure: FailedDial) {
         if dials.remove(dial) != nil { report(.dialFailed(dial, failure)) }
     }
@@ -207,9 +208,9 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
         report(.refused(address, "too many unfinished handshakes"))
     }
 
-    func refusedStranger(_ address: Address) {
+    func refusedOtherUser(_ address: Address) {
         counts.connectionsTurnedAway += 1
-        report(.refused(address, "it is a program of another user; give both nodes one cluster.key_file"))
+        report(.refused(address, "it runs as another user; give both nodes the same cluster.key_file"))
     }
 
     func send(_ bytes: [UInt8], stream: UInt32, to peer: NodeID) {
@@ -221,15 +222,15 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
 
     func close(_ peer: NodeID) {
         guard let entry = table.close(peer) else { return }
-        // The owner is told, for this may be a newer link than it knows: when it hears of that, it would wait
-        // for answers on a link that is gone.
+        // The loss is reported because the node may not have heard of this link yet. When it does, it would
+        // otherwise wait for answers on a closed link.
         report(.linkLost(entry.peer, .closedHere))
         guard let (connection, _) = connections.removeValue(forKey: entry.connection) else { return }
         leave(connection, .done, .closedHere)
     }
 
-    /// Ends the links that these keys do not admit. A node that the key in use admits is no stranger: only
-    /// the key of its link was retired, and it calls again under the other.
+    /// Closes the links that these keys do not admit. A peer that the current key admits is not reported as
+    /// refused: only its link's key was retired, and it will reconnect.
     func closeUnadmitted(_ keys: SealingKeys) {
         for (connection, session) in connections.values
         where !keys.admits(session.peer.id, under: session.key) {
@@ -242,7 +243,7 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
         }
     }
 
-    func hear(_ datagram: SealedDatagram, from address: Address) {
+    func datagramReceived(_ datagram: SealedDatagram, from address: Address) {
         report(.datagram(datagram, from: address))
     }
 
@@ -252,11 +253,11 @@ final class Switchboard: ConnectionOwner, @unchecked Sendable {
         whenEmpty = done
         for dial in dials { dialFailed(dial, .closing) }
         for (connection, _) in connections.values { leave(connection, .done, .closedHere) }
-        home.scheduleTask(in: limit) { self.tellWhenEmpty(isLate: true) }
-        tellWhenEmpty()
+        mainLoop.scheduleTask(in: limit) { self.notifyIfEmpty(isLate: true) }
+        notifyIfEmpty()
     }
 
-    private func tellWhenEmpty(isLate: Bool = false) {
+    private func notifyIfEmpty(isLate: Bool = false) {
         guard connections.isEmpty || isLate, let done = whenEmpty else { return }
         whenEmpty = nil
         done()

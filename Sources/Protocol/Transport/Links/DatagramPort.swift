@@ -1,17 +1,18 @@
 import Cluster
 import NIOCore
 
-/// The UDP socket: opens packets and hands them on, seals and sends. Confined to the transport's home loop.
+/// The node's UDP socket, which decrypts incoming datagrams and encrypts outgoing ones. It is confined to the
+/// transport's main event loop.
 final class DatagramPort: ChannelInboundHandler, @unchecked Sendable {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
-    /// A datagram that was opened, and from where it came.
+    /// Receives each decrypted datagram with its source address.
     private let received: (SealedDatagram, Address) -> Void
     let names: NameCache
     private var channel: (any Channel)?
     private var family = NIOBSDSocket.ProtocolFamily.inet
     var keys: SealingKeys
-    /// `Transport.Options.isOwnUserOnly`.
+    /// Whether datagrams from other users of this machine, except root, are rejected.
     var isOwnUserOnly = false
     private(set) var counts = TransportCounts()
 
@@ -51,7 +52,7 @@ final class DatagramPort: ChannelInboundHandler, @unchecked Sendable {
         }
     }
 
-    /// Errors of single packets (a port that nobody listens on) end nothing.
+    /// Counts the error of a single packet, such as an unreachable port, and keeps the socket open.
     func errorCaught(context: ChannelHandlerContext, error: any Error) { counts.datagramsUnsent += 1 }
 
     func send(_ datagram: SealedDatagram, to address: Address) {

@@ -1,7 +1,7 @@
 import Synchronization
 
-/// Counts unfinished handshakes, so that a flood of connections costs neither memory nor key agreements
-/// (Numbers.md, Connections). The lock is held for a count and nothing else.
+/// Limits concurrent incoming handshakes, so that a flood of connections costs neither memory nor key
+/// agreements (Numbers.md, Connections). The lock is held only to update the counts.
 final class HandshakeGate: Sendable {
     private struct Counts {
         var byHost: [String: Int] = [:]
@@ -27,7 +27,7 @@ final class HandshakeGate: Sendable {
         }
     }
 
-    /// A handshake that was let in is over.
+    /// Records the end of a handshake that `enter` admitted.
     func leave(_ host: String) {
         counts.withLock { counts in
             counts.all -= 1
@@ -36,6 +36,6 @@ final class HandshakeGate: Sendable {
         }
     }
 
-    /// Unfinished handshakes now.
+    /// The number of handshakes in progress.
     var unfinished: Int { counts.withLock { $0.all } }
 }

@@ -1,17 +1,17 @@
 public import Cluster
 import Sodium
 
-// From a connection to a link. The caller names a cluster key in clear; one that the other side does not hold
-// is refused in clear too, and the caller tries its next key on the same connection. Everything after that is
-// Noise's, and what was said in clear is in its transcript.
+// The handshake that turns a TCP connection into an authenticated link. The caller names a cluster key in
+// plaintext, and tries its next key on the same connection if the responder refuses it. The rest is a Noise
+// handshake whose transcript includes the plaintext preamble. The messages, with sizes in bytes, are:
 //
 //     caller  → preamble 16 | length 2 | first message
 //     answer  ← status 1 | versions 2 | zero 1 | (status 0: length 2 | second message)
 //     caller  → length 2 | third message
 
-/// What a link is made of once both sides have proved themselves.
+/// The result of a successful handshake: the peer, the negotiated parameters and the session ciphers.
 public struct LinkSession: Sendable {
-    /// The other end.
+    /// The node at the other end.
     public let peer: LinkPeer
     /// The cluster key that admitted it.
     public let key: KeyID
@@ -21,88 +21,89 @@ public struct LinkSession: Sendable {
     public let features: UInt32
     /// What the link carries.
     public let purpose: LinkPurpose
-    /// Whether we called.
+    /// Whether this node opened the connection.
     public let isCaller: Bool
     let sending: CipherState
     let receiving: CipherState
-    /// The same on both sides, and for no other link.
+    /// The handshake hash, which is equal on both sides and unique to this link.
     let transcript: [UInt8]
 }
 
-/// One side of a handshake: bytes in any pieces go in, what to do comes out. After `established` or `failed`
-/// it wants no more.
+/// The state machine for one side of a handshake. It consumes received bytes and returns actions, and ignores
+/// input after `established` or `failed`.
 struct LinkHandshake: Sendable {
-    /// What we bring along.
-    struct Own: Sendable {
+    /// The local node's identity, keys and supported versions.
+    struct LocalCredentials: Sendable {
         let identity: NodeIdentity
         let start: StartID
         let keys: SealingKeys
         var terms = LinkTerms.current
     }
 
-    /// What the shell does next.
+    /// An action for the connection to perform.
     enum Action: Sendable {
         case send([UInt8])
-        /// The link's keys, and bytes that came behind the handshake: the first frames.
+        /// The handshake succeeded. `rest` has the bytes received after it, which are the first frames.
         case established(LinkSession, rest: [UInt8])
         case failed(HandshakeFailure)
     }
 
-    /// What the answering side says first.
+    /// The first byte of the responder's reply.
     enum Status: UInt8 {
-        case goOn = 0
+        case accepted = 0
         case unknownKey = 1
         case noCommonVersion = 2
         case busy = 3
     }
 
-    /// calling: → answerAwaited → over; answering: preambleAwaited → proofAwaited → over.
+    /// A caller goes from `answerAwaited` to `over`, and a responder from `preambleAwaited` through
+    /// `proofAwaited` to `over`. The proof is the third message, which authenticates the caller.
     private enum State: Sendable {
-        /// We called with this preamble; the keys are those not tried yet.
+        /// The caller has sent this preamble. `untried` are the cluster keys that it can still offer.
         case answerAwaited(NoiseHandshake, Preamble, untried: [KeyID])
         /// The caller may still name this many keys.
         case preambleAwaited(tries: Int)
-        /// We answered, and chose this version.
+        /// The responder has answered, and chose this version.
         case proofAwaited(NoiseHandshake, Preamble, version: UInt8)
         case over
     }
 
-    /// Bytes of a handshake message at most; ours have 160.
+    /// The maximum size of a handshake message in bytes. Ours have 160.
     static let messageLimit = 1024
-    /// Keys that a caller may name, one after another.
+    /// The maximum number of cluster keys that a caller may try in turn.
     static let maxTries = KeyTable.maxKeys
 
-    private let own: Own
+    private let local: LocalCredentials
     private let purpose: LinkPurpose
     private var state: State
     private var buffer: [UInt8] = []
 
-    /// The answering side.
-    init(answeringAs own: Own) {
-        self.own = own
+    /// Creates the responder's side.
+    init(answeringAs local: LocalCredentials) {
+        self.local = local
         purpose = .control
         state = .preambleAwaited(tries: Self.maxTries)
     }
 
-    /// The calling side, and its first bytes.
-    static func call(as own: Own, purpose: LinkPurpose) -> (LinkHandshake, [Action]) {
-        var handshake = LinkHandshake(calling: own, purpose)
+    /// Creates the caller's side, with the action that sends its first bytes.
+    static func call(as local: LocalCredentials, purpose: LinkPurpose) -> (LinkHandshake, [Action]) {
+        var handshake = LinkHandshake(calling: local, purpose)
         let actions = handshake.attempt { (side) throws(HandshakeFailure) in
-            try side.ask(untried: own.keys.asked)
+            try side.offerNextKey(untried: local.keys.handshakeOrder)
         }
         return (handshake, actions)
     }
 
-    private init(calling own: Own, _ purpose: LinkPurpose) {
-        self.own = own
+    private init(calling local: LocalCredentials, _ purpose: LinkPurpose) {
+        self.local = local
         self.purpose = purpose
         state = .over
     }
 
-    /// The answer to a connection that there is no room for.
+    /// Returns the reply for a connection that exceeds the limit on handshakes.
     static func busyAnswer(_ terms: LinkTerms) -> [UInt8] { answer(.busy, terms) }
 
-    /// The next bytes of the connection.
+    /// Consumes the next bytes from the connection.
     mutating func received(_ bytes: some Sequence<UInt8>) -> [Action] {
         if case .over = state { return [] }
         buffer.append(contentsOf: bytes)
@@ -122,40 +123,40 @@ struct LinkHandshake: Sendable {
         do throws(HandshakeFailure) {
             return try body(&self)
         } catch {
-            let farewell: [Action] =
+            let refusal: [Action] =
                 switch (error, state) {
-                case (.noCommonVersion, .preambleAwaited): [.send(Self.answer(.noCommonVersion, own.terms))]
+                case (.noCommonVersion, .preambleAwaited): [.send(Self.answer(.noCommonVersion, local.terms))]
                 default: []
                 }
             state = .over
             buffer = []
-            return farewell + [.failed(error)]
+            return refusal + [.failed(error)]
         }
     }
 
     private mutating func advance() throws(HandshakeFailure) -> [Action] {
         switch state {
         case .answerAwaited(let noise, let preamble, let untried):
-            return try answered(noise, preamble, untried: untried)
-        case .preambleAwaited(let tries): return try called(tries: tries)
+            return try readAnswer(noise, preamble, untried: untried)
+        case .preambleAwaited(let tries): return try readPreamble(tries: tries)
         case .proofAwaited(let noise, let preamble, let version):
-            return try proved(noise, preamble, version: version)
+            return try readProof(noise, preamble, version: version)
         case .over: return []
         }
     }
 
     // MARK: The calling side
 
-    private mutating func ask(untried: [KeyID]) throws(HandshakeFailure) -> [Action] {
-        guard let key = untried.first, let entry = own.keys[key] else { throw .noCommonKey }
-        let preamble = Preamble(terms: own.terms, key: key)
+    private mutating func offerNextKey(untried: [KeyID]) throws(HandshakeFailure) -> [Action] {
+        guard let key = untried.first, let entry = local.keys[key] else { throw .noCommonKey }
+        let preamble = Preamble(terms: local.terms, key: key)
         var noise = noiseHandshake(preamble, entry, isInitiator: true)
         let message = try Self.noise { () throws(NoiseError) in try noise.write([]) }
         state = .answerAwaited(noise, preamble, untried: Array(untried.dropFirst()))
         return [.send(preamble.bytes + Self.framed(message))]
     }
 
-    private mutating func answered(_ noise: NoiseHandshake, _ preamble: Preamble, untried: [KeyID])
+    private mutating func readAnswer(_ noise: NoiseHandshake, _ preamble: Preamble, untried: [KeyID])
         throws(HandshakeFailure) -> [Action]
     {
         guard buffer.count >= 4 else { return [] }
@@ -165,10 +166,10 @@ struct LinkHandshake: Sendable {
         switch status {
         case .unknownKey:
             buffer.removeFirst(4)
-            return try ask(untried: untried)
+            return try offerNextKey(untried: untried)
         case .noCommonVersion: throw .noCommonVersion(buffer[1]...buffer[2])
         case .busy: throw .busy
-        case .goOn: break
+        case .accepted: break
         }
         guard let message = try message(after: 4) else { return [] }
         buffer.removeFirst(4 + 2 + message.count)
@@ -176,46 +177,46 @@ struct LinkHandshake: Sendable {
         let payload = try Self.noise { () throws(NoiseError) in try noise.read(message) }
         let introduction = try Introduction(payload)
         let peer = try identify(introduction, noise, key: preamble.key)
-        guard own.terms.versions.contains(introduction.version) else { throw .malformed }
+        guard local.terms.versions.contains(introduction.version) else { throw .malformed }
         let ours = Introduction(
-            publicKey: own.identity.publicKey, start: own.start, version: introduction.version,
-            purpose: purpose, features: own.terms.features & introduction.features)
+            publicKey: local.identity.publicKey, start: local.start, version: introduction.version,
+            purpose: purpose, features: local.terms.features & introduction.features)
         let proof = try Self.noise { () throws(NoiseError) in try noise.write(ours.bytes) }
         return [.send(Self.framed(proof))] + establish(noise, peer, preamble.key, ours, isCaller: true)
     }
 
     // MARK: The answering side
 
-    /// The caller asked with keys that we do not hold, and with no other yet.
+    /// Whether the caller has so far offered only keys that this node lacks.
     var lacksCallersKey: Bool {
         if case .preambleAwaited(let tries) = state { tries < Self.maxTries } else { false }
     }
 
-    private mutating func called(tries: Int) throws(HandshakeFailure) -> [Action] {
+    private mutating func readPreamble(tries: Int) throws(HandshakeFailure) -> [Action] {
         guard buffer.starts(with: Preamble.magic.prefix(buffer.count)) else { throw .otherProtocol }
         guard buffer.count >= Preamble.byteCount else { return [] }
         let preamble = try Preamble(Array(buffer.prefix(Preamble.byteCount)))
-        guard let version = own.terms.common(with: preamble.terms.versions) else {
+        guard let version = local.terms.common(with: preamble.terms.versions) else {
             throw .noCommonVersion(preamble.terms.versions)
         }
         guard let message = try message(after: Preamble.byteCount) else { return [] }
         buffer.removeFirst(Preamble.byteCount + 2 + message.count)
-        guard let entry = own.keys[preamble.key] else {
+        guard let entry = local.keys[preamble.key] else {
             guard tries > 1 else { throw .noCommonKey }
             state = .preambleAwaited(tries: tries - 1)
-            return [.send(Self.answer(.unknownKey, own.terms))]
+            return [.send(Self.answer(.unknownKey, local.terms))]
         }
         var noise = noiseHandshake(preamble, entry, isInitiator: false)
         _ = try Self.noise { () throws(NoiseError) in try noise.read(message) }
         let ours = Introduction(
-            publicKey: own.identity.publicKey, start: own.start, version: version, purpose: .control,
-            features: own.terms.features & preamble.terms.features)
+            publicKey: local.identity.publicKey, start: local.start, version: version, purpose: .control,
+            features: local.terms.features & preamble.terms.features)
         let reply = try Self.noise { () throws(NoiseError) in try noise.write(ours.bytes) }
         state = .proofAwaited(noise, preamble, version: version)
-        return [.send(Self.answer(.goOn, own.terms) + Self.framed(reply))]
+        return [.send(Self.answer(.accepted, local.terms) + Self.framed(reply))]
     }
 
-    private mutating func proved(_ noise: NoiseHandshake, _ preamble: Preamble, version: UInt8)
+    private mutating func readProof(_ noise: NoiseHandshake, _ preamble: Preamble, version: UInt8)
         throws(HandshakeFailure) -> [Action]
     {
         guard let message = try message(after: 0) else { return [] }
@@ -224,7 +225,7 @@ struct LinkHandshake: Sendable {
         let payload = try Self.noise { () throws(NoiseError) in try noise.read(message) }
         let introduction = try Introduction(payload)
         guard introduction.version == version,
-            introduction.features == own.terms.features & preamble.terms.features
+            introduction.features == local.terms.features & preamble.terms.features
         else { throw .malformed }
         let peer = try identify(introduction, noise, key: preamble.key)
         return establish(noise, peer, preamble.key, introduction, isCaller: false)
@@ -236,7 +237,7 @@ struct LinkHandshake: Sendable {
         -> NoiseHandshake
     {
         NoiseHandshake(
-            isInitiator: isInitiator, prologue: preamble.prologue, staticKey: own.identity.agreementKey,
+            isInitiator: isInitiator, prologue: preamble.prologue, staticKey: local.identity.agreementKey,
             sharedSecret: entry.link.withBytes { Array($0) })
     }
 
@@ -244,14 +245,14 @@ struct LinkHandshake: Sendable {
     private func identify(_ introduction: Introduction, _ noise: NoiseHandshake, key: KeyID)
         throws(HandshakeFailure) -> LinkPeer
     {
-        guard let proved = noise.remoteStaticKey, introduction.publicKey.agreementKey == proved else {
+        guard let staticKey = noise.remoteStaticKey, introduction.publicKey.agreementKey == staticKey else {
             throw .falseIdentity
         }
         let id = NodeID(of: introduction.publicKey)
-        if introduction.publicKey == own.identity.publicKey {
-            throw introduction.start == own.start ? .ourselves : .otherStart(introduction.start)
+        if introduction.publicKey == local.identity.publicKey {
+            throw introduction.start == local.start ? .ourselves : .otherStart(introduction.start)
         }
-        guard own.keys.admits(id, under: key) else { throw .notAdmitted(id, key) }
+        guard local.keys.admits(id, under: key) else { throw .notAdmitted(id, key) }
         return LinkPeer(id: id, publicKey: introduction.publicKey, start: introduction.start)
     }
 
@@ -268,7 +269,7 @@ struct LinkHandshake: Sendable {
         return [.established(session, rest: buffer)]
     }
 
-    /// The message whose length stands at `offset`; nil while it is not complete.
+    /// Returns the message whose length prefix is at `offset`, or nil while it is incomplete.
     private func message(after offset: Int) throws(HandshakeFailure) -> [UInt8]? {
         guard buffer.count >= offset + 2 else { return nil }
         let length = Int(buffer[offset]) << 8 | Int(buffer[offset + 1])

@@ -1,43 +1,40 @@
-// Every number of the transport in one place. A number is a default, and configurable.
-
-/// How long the transport waits and how much it holds. Times are in seconds.
+/// The configurable timeouts and size limits of connections between nodes. Times are in seconds.
 public struct LinkLimits: Equatable, Sendable {
-    /// A dial without a connection fails after this time (Numbers.md, Connections).
+    /// A connection attempt fails after this time (Numbers.md, Connections).
     public var connect = 3.0
-    /// A connection without a complete handshake is cut after this time, however busily it sends.
+    /// A connection is closed if its handshake takes longer than this, even if bytes keep arriving.
     public var handshake = 5.0
-    /// Unfinished handshakes from one address at a time; further ones are answered "busy".
+    /// The maximum number of concurrent handshakes from one address. Further ones are answered "busy".
     public var handshakesPerAddress = 16
-    /// Unfinished handshakes from all addresses together.
+    /// The maximum number of concurrent handshakes from all addresses together.
     public var handshakes = 512
-    /// Something is sent at least this often.
+    /// An idle link sends a keep-alive at this interval.
     public var keepAlive = 5.0
     /// A link on which nothing arrives for this long is broken.
     public var silence = 20.0
-    /// The same for a bulk link whose peer goes on where a broken one left off, and for such a link in the
-    /// middle of a frame: TCP waits twice as long after each packet that it loses again, and a new connection
-    /// begins at once.
+    /// Shorter timeouts apply to a bulk link whose peer can resume transfers: `bulkSilence` in general and
+    /// `standstill` within a frame. TCP doubles its wait after each repeated loss, so reconnecting is faster.
     public var bulkSilence = 10.0
     public var standstill = 4.0
-    /// A frame that has begun must grow, and bytes that wait must move, within this time. However long all of
-    /// it takes: a lossy way carries some kilobytes a second.
+    /// A partly received frame and unsent bytes must make progress within this time. The total time is not
+    /// limited, because a lossy path carries only a few kilobytes per second.
     public var stall = 15.0
-    /// Bytes by which it must grow: a peer that sends fewer does not try.
+    /// The minimum number of bytes that counts as progress.
     public var minGrowth = 1024
-    /// A link that was told goodbye is cut after this time, whether the peer answers or not.
+    /// A link is closed this long after a goodbye was sent, whether or not the peer answers.
     public var goodbye = 2.0
-    /// A call that crosses ours arrives within this time after ours was confirmed.
+    /// If two nodes dial each other at once, the second connection arrives within this time of the first.
     public var crossing = 5.0
-    /// Bytes that wait for the network: senders of bulk pause above the high mark, until the low one.
+    /// Bulk senders pause when the unsent bytes exceed the high watermark, and resume at the low one.
     public var highWatermark = 4 << 20
     public var lowWatermark = 1 << 20
     /// A control link with more bytes waiting is cut: its peer does not keep up.
     public var controlQueue = 16 << 20
-    /// The largest piece that is read at once.
+    /// The maximum number of bytes in one socket read.
     public var largestRead = 1 << 20
-    /// Bulk links that one peer may have here at a time.
+    /// The maximum number of bulk links per peer.
     public var bulkLinksPerPeer = 8
-    /// Names of which addresses are remembered, and for how long.
+    /// The capacity of the DNS cache, and the lifetime of its entries.
     public var resolvedNames = 4096
     public var resolvedFor = 60.0
 

@@ -1,88 +1,89 @@
 import Cluster
 
-// Which connection is the link to a peer. Two nodes may dial each other in the same moment, and both must
-// keep the same connection, with nothing said on the other. So a connection is not a link before both sides
-// have committed to it: the caller when it proves itself, the answering side when it confirms that. Each side
-// commits to one at a time; where two calls cross, the side with the lower NodeID stands by its own and lets
-// the other's wait, and the higher gives way (LinksAndKeys.md, From a connection to a link).
+// Chooses one connection as the control link to each peer. If two nodes dial each other at once, both must
+// keep the same connection and send no messages on the other. So a connection becomes a link only when both
+// commit to it: the caller by authenticating, and the responder by confirming. Each side commits to one at a
+// time, and the dial of the lower NodeID wins while the other waits (LinksAndKeys.md, From a connection to a
+// link).
 //
-// Later on, a call from a linked peer means that it lost the link, so the new connection takes its place. But
-// right after our call was confirmed it may have set out before that: the lower sends it back, and a peer
-// that did lose the link calls again.
+// A later connection from a linked peer means that the peer lost the link, and replaces it. Right after a
+// confirmation, however, it may be a delayed simultaneous dial. The lower node then rejects it, and a peer
+// that really lost the link dials again.
 
-/// The control links that stand, and those about to.
+/// The established and pending control links.
 struct LinkTable: Equatable, Sendable {
     /// A connection that the transport knows by number.
     struct Entry: Equatable, Sendable {
         let connection: UInt64
         let peer: LinkPeer
-        /// When it was last heard of here, in seconds of a monotonic clock.
+        /// The time of the connection's last handshake step, in seconds of a monotonic clock.
         var at: Double
     }
 
     /// What the transport does next.
     enum Action: Equatable, Sendable {
-        /// We called: prove ourselves there.
+        /// Send the last handshake message on this outgoing connection.
         case prove(UInt64)
-        /// We called, and are linked already: hang up, and tell the owner of the link that stands.
+        /// Close this outgoing connection and report the existing link instead.
         case merge(UInt64, into: UInt64)
-        /// We called, and another call of ours to the same peer is further: hang up.
+        /// Close this outgoing connection, because another one to the same peer is further along.
         case crossed(UInt64)
-        /// We were called: confirm, and the connection is the link.
+        /// Confirm this incoming connection as the link.
         case confirm(UInt64)
-        /// We were called, and our own call won: say so.
+        /// Reject this incoming connection, because the outgoing one won.
         case reject(UInt64)
-        /// The connection is the link now; tell the owner.
+        /// Report that this connection is now the link.
         case up(UInt64)
-        /// The link that was; say goodbye there.
+        /// Close this replaced link with a goodbye.
         case retire(UInt64)
-        /// Tell the owner that the link to this peer ended.
+        /// Report that the link to this peer ended.
         case lost(LinkPeer, LinkLoss)
     }
 
     private let me: NodeID
-    /// A proof that was on its way when our call was confirmed arrives within this time.
+    /// An incoming handshake that overlapped our confirmed dial finishes within this many seconds.
     private let crossing: Double
-    /// Peers whose link we called for.
+    /// The peers whose link this node dialled.
     private var calledByUs: Set<NodeID> = []
     private(set) var entries: [NodeID: Entry] = [:]
-    /// Our calls that were proved and not confirmed.
-    private var calls: [NodeID: Entry] = [:]
-    /// Calls of peers that wait for the end of ours.
-    private var held: [NodeID: Entry] = [:]
+    /// Outgoing connections that await the peer's confirmation.
+    private var pendingOutgoing: [NodeID: Entry] = [:]
+    /// Incoming connections that wait for the outcome of an outgoing one.
+    private var waitingIncoming: [NodeID: Entry] = [:]
 
     init(me: NodeID, crossing: Double) {
         self.me = me
         self.crossing = crossing
     }
 
-    /// Our call met this peer, and could be proved.
-    mutating func met(_ new: Entry) -> [Action] {
+    /// Handles an outgoing connection that has authenticated its peer.
+    mutating func outgoingAuthenticated(_ new: Entry) -> [Action] {
         let id = new.peer.id
         if let old = entries[id], old.peer == new.peer {
             return [.merge(new.connection, into: old.connection)]
         }
-        guard calls[id] == nil else { return [.crossed(new.connection)] }
-        calls[id] = new
+        guard pendingOutgoing[id] == nil else { return [.crossed(new.connection)] }
+        pendingOutgoing[id] = new
         return [.prove(new.connection)]
     }
 
-    /// The peer confirmed our call.
+    /// Handles the peer's confirmation of an outgoing connection.
     mutating func confirmed(_ connection: UInt64, by peer: NodeID, at now: Double) -> [Action] {
-        guard var call = calls[peer], call.connection == connection else { return [] }
-        calls[peer] = nil
+        guard var call = pendingOutgoing[peer], call.connection == connection else { return [] }
+        pendingOutgoing[peer] = nil
         call.at = now
-        let waiting = held.removeValue(forKey: peer).map { [Action.reject($0.connection)] } ?? []
+        let waiting = waitingIncoming.removeValue(forKey: peer).map { [Action.reject($0.connection)] } ?? []
         let lost = replace(with: call)
         calledByUs.insert(peer)
         return lost + [.up(connection)] + waiting
     }
 
-    /// A peer called us and proved itself.
-    mutating func called(_ new: Entry) -> [Action] {
+    /// Handles an incoming connection whose peer has authenticated itself.
+    mutating func incomingAuthenticated(_ new: Entry) -> [Action] {
         let id = new.peer.id
-        if calls[id] != nil, me < id {
-            let older = held.updateValue(new, forKey: id).map { [Action.reject($0.connection)] } ?? []
+        if pendingOutgoing[id] != nil, me < id {
+            let older =
+                waitingIncoming.updateValue(new, forKey: id).map { [Action.reject($0.connection)] } ?? []
             return older
         }
         if let old = entries[id], old.peer == new.peer, calledByUs.contains(id), me < id,
@@ -95,10 +96,10 @@ struct LinkTable: Equatable, Sendable {
 
     /// A connection ended.
     mutating func ended(_ connection: UInt64, of peer: NodeID, _ loss: LinkLoss) -> [Action] {
-        if held[peer]?.connection == connection { held[peer] = nil }
-        if calls[peer]?.connection == connection {
-            calls[peer] = nil
-            return held.removeValue(forKey: peer).map { accept($0) } ?? []
+        if waitingIncoming[peer]?.connection == connection { waitingIncoming[peer] = nil }
+        if pendingOutgoing[peer]?.connection == connection {
+            pendingOutgoing[peer] = nil
+            return waitingIncoming.removeValue(forKey: peer).map { accept($0) } ?? []
         }
         guard let entry = entries[peer], entry.connection == connection else { return [] }
         entries[peer] = nil
@@ -106,7 +107,7 @@ struct LinkTable: Equatable, Sendable {
         return [.lost(entry.peer, loss)]
     }
 
-    /// The owner wants no link to this peer: the one that stood.
+    /// Removes and returns the link to a peer.
     mutating func close(_ peer: NodeID) -> Entry? {
         calledByUs.remove(peer)
         return entries.removeValue(forKey: peer)

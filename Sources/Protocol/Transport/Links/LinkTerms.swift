@@ -1,26 +1,26 @@
 public import Cluster
 public import Sodium
 
-// What two nodes agree on before they talk, in the words of the first sixteen bytes:
+// The parameters that two nodes negotiate when they connect. The caller offers them in a 16-byte preamble:
 //
 //     "ARBU" 4 | oldest version 1 | newest version 1 | zero 2 | features 4 | key id 4
 //
-// They are in clear and the first thing in the transcript, so whoever changes them breaks the handshake.
+// The preamble is plaintext, but it starts the Noise transcript, so tampering makes the handshake fail.
 
 /// The versions and features that a node offers; nodes of version N talk to those of N − 1.
 public struct LinkTerms: Equatable, Sendable {
     /// Versions that the node speaks.
     public var versions: ClosedRange<UInt8>
-    /// Bits of optional abilities; both sides use those that both have.
+    /// A bit set of optional features. A link uses those that both sides have.
     public var features: UInt32
 
-    /// What was asked for over a bulk link that broke goes on over the next one where it was.
-    public static let goingOn: UInt32 = 1
+    /// The feature bit for resuming an interrupted bulk transfer on a new link.
+    public static let resumableTransfers: UInt32 = 1
 
-    /// What this program offers.
-    public static let current = LinkTerms(versions: 1...1, features: goingOn)
+    /// The versions and features of this release.
+    public static let current = LinkTerms(versions: 1...1, features: resumableTransfers)
 
-    /// Terms of another program, for tests of mixed versions.
+    /// Creates the offer of another release, for tests of mixed versions.
     public init(versions: ClosedRange<UInt8>, features: UInt32) {
         self.versions = versions
         self.features = features
@@ -33,25 +33,25 @@ public struct LinkTerms: Equatable, Sendable {
     }
 }
 
-/// What a link carries. Bulk bytes have links of their own, so that control is never behind them.
+/// The traffic that a link carries. Bulk data has separate links, so that it never delays control messages.
 public enum LinkPurpose: UInt8, Sendable {
     case control = 0
     case bulk = 1
 }
 
-/// Who is at the other end of a link, as the handshake proved it.
+/// The authenticated node at the other end of a link.
 public struct LinkPeer: Hashable, Sendable {
-    /// The peer's name.
+    /// The peer's ID.
     public let id: NodeID
-    /// The key that the name is the hash of.
+    /// The key from which the ID is derived.
     public let publicKey: SigningPublicKey
-    /// The peer's start.
+    /// Identifies the peer's process, and changes when it restarts.
     public let start: StartID
 }
 
 /// Why a handshake led to no link.
 public enum HandshakeFailure: Error, Equatable, Sendable, CustomStringConvertible {
-    /// What came first is not this protocol.
+    /// The first bytes belong to another protocol.
     case otherProtocol
     /// The two sides hold no cluster key in common, or the peer says so.
     case noCommonKey
@@ -59,17 +59,17 @@ public enum HandshakeFailure: Error, Equatable, Sendable, CustomStringConvertibl
     case noCommonVersion(ClosedRange<UInt8>)
     /// The peer has too many unfinished handshakes.
     case busy
-    /// A message was not what Noise makes.
+    /// The Noise handshake rejected a message.
     case noise(NoiseError)
     /// A message of an impossible size or with impossible fields.
     case malformed
     /// The Ed25519 key that the peer shows is not the one that it proved.
     case falseIdentity
-    /// Denied, or under an old key and never a member.
+    /// The node is banned, or uses an old key without having been a member.
     case notAdmitted(NodeID, KeyID)
-    /// We met ourselves: our key and our start.
+    /// This process connected to itself.
     case ourselves
-    /// We met our key with another start.
+    /// Another process uses this node's key.
     case otherStart(StartID)
 
     public var description: String {
@@ -80,7 +80,7 @@ public enum HandshakeFailure: Error, Equatable, Sendable, CustomStringConvertibl
         case .noCommonVersion(let theirs):
             "the other node supports protocol versions \(theirs.lowerBound) to "
                 + "\(theirs.upperBound), none of which this node supports; run releases that are at "
-                + "most one apart"
+                + "most one release apart"
         case .busy: "the other node has too many unfinished handshakes; retrying"
         case .noise(let error): "the handshake failed: \(error)"
         case .malformed: "the handshake failed: invalid message"
@@ -112,7 +112,7 @@ struct Preamble: Equatable {
         return writer.bytes
     }
 
-    /// What the transcript begins with.
+    /// The Noise prologue, which starts the transcript.
     var prologue: [UInt8] { Array("arbutus link 1\n".utf8) + bytes }
 
     init(terms: LinkTerms, key: KeyID) {
@@ -132,7 +132,7 @@ struct Preamble: Equatable {
     }
 }
 
-/// What each side tells the other under the handshake's seal.
+/// The identity and parameters that each side sends as its encrypted handshake payload.
 struct Introduction: Equatable {
     let publicKey: SigningPublicKey
     let start: StartID

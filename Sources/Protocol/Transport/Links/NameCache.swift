@@ -2,16 +2,16 @@ import Cluster
 import NIOCore
 import NIOPosix
 
-/// Where datagrams to an address go. Names are looked up on a thread that may wait, and remembered for a
-/// while. Confined to the transport's home loop.
+/// A DNS cache for the destinations of datagrams. Lookups run on a thread that may block, and the cache is
+/// confined to the transport's main event loop.
 final class NameCache {
     private enum Entry {
         case known(SocketAddress?, until: NIODeadline)
-        /// Being looked up; the callers wait.
-        case sought([(SocketAddress?) -> Void])
+        /// A lookup is in progress, and these callbacks wait for it.
+        case resolving([(SocketAddress?) -> Void])
     }
 
-    /// Callers that may wait for one name; further datagrams are dropped, as the network would.
+    /// The maximum number of datagrams that wait for one name. Further ones are dropped, as a network would.
     private static let maxWaiting = 32
 
     private var entries: [Address: Entry] = [:]
@@ -33,51 +33,51 @@ final class NameCache {
         let now = NIODeadline.now()
         switch entries[address] {
         case .known(let socket, let until) where until > now: return use(socket)
-        case .sought(var callers):
+        case .resolving(var callers):
             guard callers.count < Self.maxWaiting else { return use(nil) }
             callers.append(use)
-            entries[address] = .sought(callers)
+            entries[address] = .resolving(callers)
             return
         case .known, nil: break
         }
-        guard let (host, port) = address.parts else { return use(nil) }
+        guard let (host, port) = address.hostAndPort else { return use(nil) }
         if let literal = Self.literal(host, port) {
             return remember(literal.usable(from: family), address, use)
         }
-        makeRoom(now)
-        entries[address] = .sought([use])
+        evictIfFull(now)
+        entries[address] = .resolving([use])
         let found = pool.runIfActive(eventLoop: loop) { try Self.lookUp(host, port, family) }
         found.assumeIsolated().whenComplete { result in
             let socket: SocketAddress? = if case .success(let socket) = result { socket } else { nil }
-            guard case .sought(let callers) = self.entries[address] else { return }
+            guard case .resolving(let callers) = self.entries[address] else { return }
             self.remember(socket, address) { socket in
                 for caller in callers { caller(socket) }
             }
         }
     }
 
-    /// A datagram to it could not be sent, or met another node: look it up anew next time.
+    /// Drops a cached address, after a datagram could not be sent there or reached the wrong node.
     func forget(_ address: Address) {
         if case .known = entries[address] { entries[address] = nil }
     }
 
     private func remember(_ socket: SocketAddress?, _ address: Address, _ use: (SocketAddress?) -> Void) {
         let now = NIODeadline.now()
-        makeRoom(now)
+        evictIfFull(now)
         // A name that was not found is asked for again sooner.
         let seconds = socket == nil ? min(5, limits.resolvedFor) : limits.resolvedFor
         entries[address] = .known(socket, until: now + .nanoseconds(seconds: seconds))
         use(socket)
     }
 
-    private func makeRoom(_ now: NIODeadline) {
+    private func evictIfFull(_ now: NIODeadline) {
         guard entries.count >= limits.resolvedNames else { return }
         entries = entries.filter {
             if case .known(_, let until) = $0.value { return until > now }
             return true
         }
         if entries.count >= limits.resolvedNames {
-            entries = entries.filter { if case .sought = $0.value { true } else { false } }
+            entries = entries.filter { if case .resolving = $0.value { true } else { false } }
         }
     }
 
@@ -89,7 +89,7 @@ final class NameCache {
         }
     }
 
-    /// getaddrinfo, which may block for seconds.
+    /// Calls getaddrinfo, which may block for seconds.
     private static func lookUp(_ host: String, _ port: Int, _ family: NIOBSDSocket.ProtocolFamily)
         throws -> SocketAddress?
     {

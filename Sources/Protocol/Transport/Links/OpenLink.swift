@@ -1,7 +1,7 @@
 import NIOCore
 
-/// The two directions of a link whose handshake is complete: keys, counters, and when something last moved.
-/// Confined to its connection's event loop.
+/// Sends and receives the encrypted frames of a connection after its handshake, and tracks their progress to
+/// detect timeouts. It is confined to the connection's event loop.
 final class OpenLink {
     let session: LinkSession
     private let context: ChannelHandlerContext
@@ -9,23 +9,23 @@ final class OpenLink {
     private var sealer: FrameSealer
     private let opener: FrameOpener
     /// Buffers that were written, to be used again.
-    private var spare: [ByteBuffer] = []
+    private var spareBuffers: [ByteBuffer] = []
     private static let maxSpare = 8
 
-    /// Sealed bytes that the network has not taken.
+    /// The number of encrypted bytes not yet written to the socket.
     private(set) var waitingBytes = 0
-    /// False while the owner has stopped reading: then silence says nothing about the peer.
+    /// Is false while the receiver has paused reading, which suspends the receive timeouts.
     var isReading = true {
-        didSet { lastHeard = .now() }
+        didSet { lastReceived = .now() }
     }
-    private var lastHeard = NIODeadline.now()
-    private var lastSaid = NIODeadline.now()
-    /// When the network last took bytes, or had none to take.
-    private var lastMoved = NIODeadline.now()
-    /// When the frame that is still incomplete began or grew last, and how much of it was there.
+    private var lastReceived = NIODeadline.now()
+    private var lastSent = NIODeadline.now()
+    /// The time when a write last completed, or was queued with none pending.
+    private var lastWriteProgress = NIODeadline.now()
+    /// When the incomplete frame began or last grew, and its size at that time.
     private var partial: (since: NIODeadline, bytes: Int)?
-    /// Bytes that the peer's machine has confirmed, and when it confirmed more.
-    private var confirmed = (bytes: UInt64(0), at: NIODeadline.now())
+    /// The bytes that the peer's TCP stack has acknowledged, and when that count last grew.
+    private var acknowledged = (bytes: UInt64(0), at: NIODeadline.now())
     /// The bytes that had been sent at the last call of `takeActivity`.
     private var sentBefore = 0
     private(set) var counts = FrameCounts()
@@ -38,11 +38,11 @@ final class OpenLink {
         opener = FrameOpener(session.receiving)
     }
 
-    /// Bytes from the network; whole frames go to `deliver` until it returns false.
+    /// Consumes received bytes, and passes complete frames to `deliver` until it returns false.
     func feed(
         _ bytes: UnsafeRawBufferPointer, _ deliver: (FrameKind, UInt32, UnsafeRawBufferPointer) -> Bool
     ) throws(FrameError) {
-        lastHeard = .now()
+        lastReceived = .now()
         var hasFrame = false
         try opener.feed(bytes) { kind, stream, payload in
             hasFrame = true
@@ -54,7 +54,7 @@ final class OpenLink {
         if bytes == 0 {
             partial = nil
         } else if hasFrame || partial.map({ bytes >= $0.bytes + limits.minGrowth }) ?? true {
-            partial = (lastHeard, bytes)
+            partial = (lastReceived, bytes)
         }
     }
 
@@ -63,7 +63,7 @@ final class OpenLink {
         _ kind: FrameKind, stream: UInt32, _ payload: [UInt8], whenSent: (() -> Void)? = nil
     ) {
         let size = FrameSealer.size(payloadCount: payload.count)
-        var buffer = spare.popLast() ?? context.channel.allocator.buffer(capacity: size)
+        var buffer = spareBuffers.popLast() ?? context.channel.allocator.buffer(capacity: size)
         buffer.clear(minimumCapacity: size)
         var failure: NoiseError?
         payload.withUnsafeBytes { payload in
@@ -81,8 +81,8 @@ final class OpenLink {
         }
         guard failure == nil else { return context.close(promise: nil) }
         let now = NIODeadline.now()
-        if waitingBytes == 0 { lastMoved = now }
-        lastSaid = now
+        if waitingBytes == 0 { lastWriteProgress = now }
+        lastSent = now
         waitingBytes += size
         counts.framesSent += 1
         counts.bytesSent += payload.count
@@ -90,16 +90,16 @@ final class OpenLink {
         context.writeAndFlush(NIOAny(buffer), promise: promise)
         promise.futureResult.assumeIsolated().whenComplete { [buffer] _ in
             self.waitingBytes -= size
-            self.lastMoved = .now()
-            if self.spare.count < Self.maxSpare { self.spare.append(buffer) }
+            self.lastWriteProgress = .now()
+            if self.spareBuffers.count < Self.maxSpare { self.spareBuffers.append(buffer) }
             whenSent?()
         }
     }
 
-    /// The peer's machine has so many bytes of ours. It confirms for a process that hangs, too, until its
-    /// memory is full: signs of life are too few bytes to count.
-    func confirms(_ bytes: UInt64) {
-        if bytes >= confirmed.bytes + UInt64(limits.minGrowth) { confirmed = (bytes, .now()) }
+    /// Records the bytes acknowledged by TCP. A kernel acknowledges for a hung process too, until its buffer
+    /// is full, so the few bytes of keep-alives do not count as progress.
+    func recordAcknowledged(_ bytes: UInt64) {
+        if bytes >= acknowledged.bytes + UInt64(limits.minGrowth) { acknowledged = (bytes, .now()) }
     }
 
     /// Whether a part of a frame has arrived.
@@ -109,45 +109,48 @@ final class OpenLink {
     func takeActivity() -> Bool {
         defer { sentBefore = counts.bytesSent }
         return isInFrame || waitingBytes > 0 || counts.bytesSent >= sentBefore + limits.minGrowth
-            || NIODeadline.now() - lastHeard > .nanoseconds(seconds: limits.keepAlive + 1)
+            || NIODeadline.now() - lastReceived > .nanoseconds(seconds: limits.keepAlive + 1)
     }
 
     /// When an idle link is checked next. All links use the same moments, so their thread wakes once for
     /// them.
-    var endOfRest: NIODeadline {
+    var nextIdleCheck: NIODeadline {
         let period = UInt64(max(1, limits.keepAlive) * 1e9)
         let next = NIODeadline.uptimeNanoseconds((NIODeadline.now().uptimeNanoseconds / period + 1) * period)
         return min(
             next,
             max(
                 .now() + .seconds(1),
-                lastHeard + .nanoseconds(seconds: min(limits.silence, limits.bulkSilence))))
+                lastReceived + .nanoseconds(seconds: min(limits.silence, limits.bulkSilence))))
     }
 
-    /// Why the link should be cut, if it should.
-    func flaw() -> String? {
+    /// Returns the reason to close the link if a timeout has expired.
+    func timeoutReason() -> String? {
         let now = NIODeadline.now()
-        let goesOn = session.purpose == .bulk && session.features & LinkTerms.goingOn != 0
-        let silence = goesOn ? limits.bulkSilence : limits.silence
-        let heard = goesOn ? max(lastHeard, confirmed.at) : lastHeard
-        if isReading, now - heard > .nanoseconds(seconds: silence) {
+        let canResume = session.purpose == .bulk && session.features & LinkTerms.resumableTransfers != 0
+        let silence = canResume ? limits.bulkSilence : limits.silence
+        let lastSignOfLife = canResume ? max(lastReceived, acknowledged.at) : lastReceived
+        if isReading, now - lastSignOfLife > .nanoseconds(seconds: silence) {
             return "no data for \(silence) s"
         }
-        if isReading, goesOn, partial != nil, now - lastHeard > .nanoseconds(seconds: limits.standstill) {
+        if isReading, canResume, partial != nil, now - lastReceived > .nanoseconds(seconds: limits.standstill)
+        {
             return "a frame made no progress for \(limits.standstill) s"
         }
         if isReading, let partial, now - partial.since > .nanoseconds(seconds: limits.stall) {
-            return "a frame did not grow for \(limits.stall) s"
+            return "no more of a frame arrived for \(limits.stall) s"
         }
-        if waitingBytes > 0, now - max(lastMoved, confirmed.at) > .nanoseconds(seconds: limits.stall) {
+        if waitingBytes > 0,
+            now - max(lastWriteProgress, acknowledged.at) > .nanoseconds(seconds: limits.stall)
+        {
             return "the node accepted no data for \(limits.stall) s, \(waitingBytes) bytes are waiting"
         }
         return nil
     }
 
-    /// Whether the peer has heard nothing for as long as it should, or would have by the end of a rest.
+    /// Returns whether a keep-alive is due now, or with `beforeResting` by the next check of an idle link.
     func wantsKeepAlive(beforeResting: Bool) -> Bool {
-        (beforeResting ? endOfRest - .milliseconds(500) : .now()) - lastSaid
+        (beforeResting ? nextIdleCheck - .milliseconds(500) : .now()) - lastSent
             >= .nanoseconds(seconds: limits.keepAlive)
     }
 }
