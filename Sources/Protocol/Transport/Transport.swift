@@ -3,37 +3,36 @@ import NIOCore
 import NIOPosix
 import Synchronization
 
-// Value → sealed bytes → peer. One port number carries TCP for links and UDP for datagrams; what is said
-// there is the protocol's affair (LinksAndKeys.md). The owner hears events in one order from one thread,
-// and asks from any thread.
+// Carries encrypted messages between nodes without interpreting them (LinksAndKeys.md). One port number
+// serves TCP links and UDP datagrams. Methods may be called from any thread, and events are reported in order
+// from one thread.
 
-/// Why the transport could not listen; a sentence.
+/// An error in binding the transport's listening address.
 public struct ListenFailure: Error, Equatable, Sendable, CustomStringConvertible {
     /// What failed, at which address, why, and what to do.
     public let description: String
 }
 
-/// A node's connection to the other nodes. It has threads of its own from its making until `shutDown`, which
-/// is to be called also when `open` fails.
+/// A node's network endpoint. It starts threads when it is created, so call `shutDown` even if `open` fails.
 public final class Transport: Sendable {
-    /// Who we are and how we behave.
+    /// The node's identity and network settings.
     public struct Options: Sendable {
         /// The node's key.
         public var identity: NodeIdentity
-        /// This start of the process.
+        /// Identifies this process, and changes when the node restarts.
         public var start: StartID
         /// The cluster keys.
         public var keys: SealingKeys
         /// Where to listen, "0.0.0.0:7480"; port 0 takes a free one.
         public var listen: Address
-        /// Times and bounds.
+        /// The timeouts and size limits.
         public var limits = LinkLimits()
-        /// Versions and features.
+        /// The protocol versions and features to offer.
         public var terms = LinkTerms.current
         /// Threads for connections; one more carries datagrams and events.
         public var threads = 2
-        /// Whether nodes that other users of this machine run are refused, root's excepted: for a key that is
-        /// no secret.
+        /// Whether to refuse nodes run by other users of this machine, except root. This protects a cluster
+        /// whose key is not secret.
         public var isOwnUserOnly = false
 
         /// Options with the defaults for the rest.
@@ -51,36 +50,36 @@ public final class Transport: Sendable {
     }
 
     private let options: Options
-    private let homeGroup: MultiThreadedEventLoopGroup
+    private let mainGroup: MultiThreadedEventLoopGroup
     private let group: MultiThreadedEventLoopGroup
-    private let names: NIOThreadPool
-    private let board: Switchboard
+    private let dnsPool: NIOThreadPool
+    private let connections: ConnectionRegistry
     private let gate: HandshakeGate
     private let port: DatagramPort
     private let state: Mutex<State>
 
     /// - Parameters:
-    ///   - options: who we are.
-    /// - bulk: called for each bulk link that stands, on its event loop: who takes its frames; nil refuses
-    ///   it.
+    ///   - options: the node's identity and network settings.
+    ///   - bulk: returns the receiver for a new bulk link, or nil to refuse it. It runs on the link's loop.
     ///   - report: called for each event, one at a time and in order, on one thread that must not block.
     public init(
         _ options: Options, bulk: @escaping @Sendable (BulkLink) -> (any BulkReceiver)?,
         report: @escaping @Sendable (TransportEvent) -> Void
     ) {
         self.options = options
-        homeGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        mainGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         group = MultiThreadedEventLoopGroup(numberOfThreads: max(1, options.threads))
-        names = NIOThreadPool(numberOfThreads: 1)
-        names.start()
-        let home = homeGroup.next()
-        let board = Switchboard(
-            me: options.identity.id, home: home, limits: options.limits, makeReceiver: bulk, report: report)
-        self.board = board
+        dnsPool = NIOThreadPool(numberOfThreads: 1)
+        dnsPool.start()
+        let mainLoop = mainGroup.next()
+        let connections = ConnectionRegistry(
+            me: options.identity.id, mainLoop: mainLoop, limits: options.limits, makeReceiver: bulk,
+            report: report)
+        self.connections = connections
         gate = HandshakeGate(options.limits)
         state = Mutex(State(keys: options.keys))
-        let cache = NameCache(loop: home, pool: names, limits: options.limits)
-        port = DatagramPort(keys: options.keys, names: cache) { board.hear($0, from: $1) }
+        let cache = NameCache(loop: mainLoop, pool: dnsPool, limits: options.limits)
+        port = DatagramPort(keys: options.keys, names: cache) { connections.datagramReceived($0, from: $1) }
         port.isOwnUserOnly = options.isOwnUserOnly
     }
 
@@ -91,18 +90,18 @@ public final class Transport: Sendable {
     /// - Returns: the port, the same for both.
     /// - Throws: `ListenFailure` when the address cannot be bound.
     public func open() async throws(ListenFailure) -> Int {
-        guard let (host, wanted) = options.listen.listeningParts else {
+        guard let (host, requestedPort) = options.listen.listeningHostAndPort else {
             throw ListenFailure(
                 description:
                     "cannot listen on \(options.listen): it is not an address with a port, such "
                     + "as 0.0.0.0:7480")
         }
         // A free port of TCP need not be free for UDP; a few tries find one that is.
-        var triesLeft = wanted == 0 ? 16 : 1
+        var triesLeft = requestedPort == 0 ? 16 : 1
         while true {
             triesLeft -= 1
             do {
-                let listener = try await bindLinks(host, wanted)
+                let listener = try await bindLinks(host, requestedPort)
                 guard let port = listener.localAddress?.port else {
                     throw ListenFailure(
                         description: "cannot listen on \(options.listen): the socket has no port")
@@ -122,7 +121,7 @@ public final class Transport: Sendable {
     }
 
     private func bindLinks(_ host: String, _ port: Int) async throws -> any Channel {
-        try await ServerBootstrap(group: homeGroup, childGroup: group)
+        try await ServerBootstrap(group: mainGroup, childGroup: group)
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -133,7 +132,7 @@ public final class Transport: Sendable {
     }
 
     private func bindDatagrams(_ host: String, _ port: Int) async throws -> any Channel {
-        try await DatagramBootstrap(group: homeGroup)
+        try await DatagramBootstrap(group: mainGroup)
             .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 2048))
             .channelInitializer { channel in channel.pipeline.addHandler(self.port) }
             .bind(host: host, port: port).get()
@@ -147,8 +146,8 @@ public final class Transport: Sendable {
         AdaptiveRecvByteBufferAllocator(minimum: 2048, initial: 16_384, maximum: options.limits.largestRead)
     }
 
-    private var own: LinkHandshake.Own {
-        LinkHandshake.Own(
+    private var localNode: LinkHandshake.LocalCredentials {
+        LinkHandshake.LocalCredentials(
             identity: options.identity, start: options.start, keys: state.withLock { $0.keys },
             terms: options.terms)
     }
@@ -170,37 +169,37 @@ public final class Transport: Sendable {
         let remote = Address(channel.remoteAddress)
         let host = channel.remoteAddress.flatMap(Address.host) ?? ""
         guard isWelcome(channel) else {
-            board.home.execute { self.board.refusedStranger(remote) }
+            connections.mainLoop.execute { self.connections.refusedOtherUser(remote) }
             return channel.close()
         }
         let handler: any ChannelHandler & Sendable
         if gate.enter(host) {
             handler = Connection(
-                number: nextNumber(), handshake: LinkHandshake(answeringAs: own), remote: remote,
-                loop: channel.eventLoop, limits: options.limits, gate: (gate, host), owner: board)
+                number: nextNumber(), handshake: LinkHandshake(answeringAs: localNode), remote: remote,
+                loop: channel.eventLoop, limits: options.limits, gate: (gate, host), delegate: connections)
         } else {
-            handler = TurnedAway(LinkHandshake.busyAnswer(options.terms))
-            board.home.execute { self.board.turnedAway(remote) }
+            handler = BusyResponder(LinkHandshake.busyAnswer(options.terms))
+            connections.mainLoop.execute { self.connections.turnedAway(remote) }
         }
         return channel.pipeline.addHandler(handler)
     }
 
     // MARK: Dialling
 
-    /// Calls a node. The answer is an event: a link that is up with this number, or why not.
+    /// Connects to a node. The outcome is reported as an event with this number.
     ///
     /// - Parameters:
-    ///   - number: the caller's; unique among the dials of this process.
-    ///   - expected: the node that is meant; a link to another one stands, and the dial has failed.
+    ///   - number: identifies the dial, and must be unique within this process.
+    ///   - expected: the node to reach. If another node answers, the link stays but the dial fails.
     public func dial(
         _ number: UInt64, _ address: Address, expecting expected: NodeID? = nil,
         purpose: LinkPurpose = .control
     ) {
-        board.home.execute {
-            self.board.dialBegins(number)
-            guard !self.board.isClosing else { return self.board.dialFailed(number, .closing) }
-            guard let (host, port) = address.parts else {
-                return self.board.dialFailed(number, .unresolved(address.text))
+        connections.mainLoop.execute {
+            self.connections.dialBegins(number)
+            guard !self.connections.isClosing else { return self.connections.dialFailed(number, .closing) }
+            guard let (host, port) = address.hostAndPort else {
+                return self.connections.dialFailed(number, .unresolved(address.text))
             }
             let connected = ClientBootstrap(group: self.group)
                 .connectTimeout(.nanoseconds(seconds: self.options.limits.connect))
@@ -210,12 +209,14 @@ public final class Transport: Sendable {
                 .connect(host: host, port: port)
                 .flatMap { self.call($0, number, address, expected, purpose) }
             connected.whenFailure { error in
-                self.board.home.execute { self.board.dialFailed(number, FailedDial(error, address)) }
+                self.connections.mainLoop.execute {
+                    self.connections.dialFailed(number, FailedDial(error, address))
+                }
             }
         }
     }
 
-    /// The name may have had several addresses: only the connection that stands begins a handshake.
+    /// Starts the handshake. A host may have several addresses, so this waits for the one that connects.
     private func call(
         _ channel: any Channel, _ number: UInt64, _ address: Address, _ expected: NodeID?,
         _ purpose: LinkPurpose
@@ -223,58 +224,60 @@ public final class Transport: Sendable {
         if options.isOwnUserOnly,
             !SocketOwner.isOwnOrRoot(channel.remoteAddress.flatMap(SocketOwner.ofListener))
         {
-            board.home.execute {
-                self.board.refusedStranger(address)
-                self.board.dialFailed(number, .cut)
+            connections.mainLoop.execute {
+                self.connections.refusedOtherUser(address)
+                self.connections.dialFailed(number, .cut)
             }
             return channel.close()
         }
-        let (handshake, actions) = LinkHandshake.call(as: own, purpose: purpose)
+        let (handshake, actions) = LinkHandshake.call(as: localNode, purpose: purpose)
         return channel.pipeline.addHandler(
             Connection(
                 number: nextNumber(), handshake: handshake, actions: actions, dial: number,
                 expected: expected,
                 remote: Address(channel.remoteAddress), loop: channel.eventLoop, limits: options.limits,
-                owner: board))
+                delegate: connections))
     }
 
-    // MARK: Talking
+    // MARK: Sending
 
     /// Sends a control message over the link to a peer; nothing happens without one.
     ///
     /// - Parameter bytes: at most 1 MiB.
     public func send(_ bytes: [UInt8], stream: UInt32 = 0, to peer: NodeID) {
         precondition(bytes.count <= FrameKind.control.payloadLimit, "a message of \(bytes.count) bytes")
-        board.home.execute { self.board.send(bytes, stream: stream, to: peer) }
+        connections.mainLoop.execute { self.connections.send(bytes, stream: stream, to: peer) }
     }
 
     /// Seals a datagram and sends it to an address, which is resolved if it is a name. It may be lost.
     public func send(_ body: [UInt8], to target: NodeID, at address: Address) {
         let datagram = SealedDatagram(
             sender: options.identity.id, start: options.start, target: target, body: body)
-        board.home.execute { self.port.send(datagram, to: address) }
+        connections.mainLoop.execute { self.port.send(datagram, to: address) }
     }
 
-    /// The next datagram to this address has its name looked up anew, however long it was to be remembered.
-    public func forget(_ address: Address) { board.home.execute { self.port.names.forget(address) } }
+    /// Removes an address from the DNS cache, so that the next datagram resolves it again.
+    public func forget(_ address: Address) {
+        connections.mainLoop.execute { self.port.names.forget(address) }
+    }
 
-    /// Says goodbye to a peer and ends the control link; no event follows.
-    public func close(_ peer: NodeID) { board.home.execute { self.board.close(peer) } }
+    /// Closes the control link to a peer with a goodbye, and reports the link as lost.
+    public func close(_ peer: NodeID) { connections.mainLoop.execute { self.connections.close(peer) } }
 
     /// Uses these keys from now on, and ends the links that they do not admit.
     public func use(_ keys: SealingKeys) {
         state.withLock { $0.keys = keys }
-        board.home.execute {
+        connections.mainLoop.execute {
             self.port.keys = keys
-            self.board.closeUnadmitted(keys)
+            self.connections.closeUnadmitted(keys)
         }
     }
 
-    /// What went over the network so far.
+    /// Returns the traffic counters.
     public func counts() async -> TransportCounts {
         await withCheckedContinuation { continuation in
-            board.home.execute {
-                continuation.resume(returning: self.port.counts.adding(self.board.counts))
+            connections.mainLoop.execute {
+                continuation.resume(returning: self.port.counts.adding(self.connections.counts))
             }
         }
     }
@@ -288,31 +291,31 @@ public final class Transport: Sendable {
         }
         guard let channels else { return }
         await withCheckedContinuation { continuation in
-            board.home.execute {
+            connections.mainLoop.execute {
                 let limit = TimeAmount.nanoseconds(seconds: self.options.limits.goodbye)
-                self.board.shutDown(within: limit) { continuation.resume() }
+                self.connections.shutDown(within: limit) { continuation.resume() }
             }
         }
         for channel in channels {
-            // Its threads must not end under a listener that still accepts.
+            // The event loops must not stop while a listener still accepts connections.
             await withCheckedContinuation { continuation in
                 channel.closeFuture.whenComplete { _ in continuation.resume() }
                 channel.close(promise: nil)
             }
         }
-        for group in [group, homeGroup] {
+        for group in [group, mainGroup] {
             await withCheckedContinuation { continuation in
                 group.shutdownGracefully { _ in continuation.resume() }
             }
         }
         await withCheckedContinuation { continuation in
-            names.shutdownGracefully { _ in continuation.resume() }
+            dnsPool.shutdownGracefully { _ in continuation.resume() }
         }
     }
 }
 
-/// A connection that there is no room for: it is told so and closed.
-final class TurnedAway: ChannelInboundHandler, Sendable {
+/// Answers "busy" to a connection that exceeds the limit on handshakes, and closes it.
+final class BusyResponder: ChannelInboundHandler, Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 

@@ -7,7 +7,7 @@ public enum SocketOwner {
     /// The user who has the socket at `remote` that is connected to `local`; nil when there is none on this
     /// machine, or its program has closed it.
     public static func ofConnection(from remote: SocketAddress, to local: SocketAddress) -> UInt32? {
-        guard let from = spellings(remote), let to = spellings(local) else { return nil }
+        guard let from = procNetForms(remote), let to = procNetForms(local) else { return nil }
         return owner(in: "tcp") { from.contains($0) && to.contains($1) }
     }
 
@@ -18,19 +18,19 @@ public enum SocketOwner {
     static func ofListener(_ remote: SocketAddress) -> UInt32? { ofUnconnected(remote, in: "tcp") }
 
     private static func ofUnconnected(_ address: SocketAddress, in table: String) -> UInt32? {
-        guard let forms = spellings(address), let port = forms.first?.suffix(5) else { return nil }
-        return owner(in: table) { own, other in
-            let isEverywhere = own.hasSuffix(port) && own.dropLast(5).allSatisfy { $0 == "0" }
-            return other.hasSuffix(":0000") && (isEverywhere || forms.contains(own))
+        guard let forms = procNetForms(address), let port = forms.first?.suffix(5) else { return nil }
+        return owner(in: table) { localAddress, remoteAddress in
+            let isWildcard = localAddress.hasSuffix(port) && localAddress.dropLast(5).allSatisfy { $0 == "0" }
+            return remoteAddress.hasSuffix(":0000") && (isWildcard || forms.contains(localAddress))
         }
     }
 
     /// Whether a user is that of this process, or root.
     public static func isOwnOrRoot(_ user: UInt32?) -> Bool { user == 0 || user == geteuid() }
 
-    /// An address as the tables write it, words in the machine's byte order: `0100007F:2120`. One of IPv4 may
-    /// also belong to a socket of IPv6.
-    private static func spellings(_ address: SocketAddress) -> [Substring]? {
+    /// Formats an address as /proc/net does, in host byte order: `0100007F:2120`. An IPv4 address also gets
+    /// its mapped form, because it may belong to an IPv6 socket.
+    private static func procNetForms(_ address: SocketAddress) -> [Substring]? {
         guard let host = address.ipAddress else { return nil }
         var words = [UInt32](repeating: 0, count: 4)
         guard inet_pton(AF_INET6, host.contains(":") ? host : "::ffff:" + host, &words) == 1 else {
@@ -45,14 +45,14 @@ public enum SocketOwner {
     }
 
     private static func owner(in table: String, where fits: (Substring, Substring) -> Bool) -> UInt32? {
-        // A table that changes while it is read may skip a row.
+        // The IPv4 and IPv6 tables are read twice, because a table that changes meanwhile may skip a row.
         for name in [table, table + "6", table, table + "6"] {
             guard let file = fopen("/proc/net/" + name, "re") else { continue }
             defer { fclose(file) }
             var line = [CChar](repeating: 0, count: 512)
             while fgets(&line, Int32(line.count), file) != nil {
                 let bytes = line.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
-                // Number, own address, other address, four more, user, timeout, inode.
+                // The columns are number, local and remote address, four others, user, timeout and inode.
                 let row = bytes.split(separator: UInt8(ascii: " "), maxSplits: 10)
                 func text(_ column: Int) -> Substring { String(decoding: row[column], as: UTF8.self)[...] }
                 // A socket that was closed has no inode, and is listed as root's.

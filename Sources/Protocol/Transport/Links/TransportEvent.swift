@@ -1,34 +1,31 @@
 public import Cluster
 
-// What the transport tells its owner. All events come from one thread, in the order in which they happened,
-// so the owner can feed them straight into `Cluster.Node`; it must not block there.
-
-/// Something that happened on the network.
+/// A network event that the transport reports. Events come in order from one thread, so the handler can feed
+/// them straight into `Cluster.Node`. The handler must not block.
 public enum TransportEvent: Sendable {
-    /// The control link to a peer stands. It may be said again while it stands: another dial met the same
-    /// peer.
+    /// The control link to a peer is established. The event repeats if another dial reaches the same peer.
     case linkUp(LinkUp)
     /// The control link ended.
     case linkLost(LinkPeer, LinkLoss)
-    /// The dial of that number led to no link.
+    /// The connection attempt (dial) with this number failed.
     case dialFailed(UInt64, FailedDial)
     /// A control frame's payload.
     case control([UInt8], stream: UInt32, from: LinkPeer)
-    /// A datagram, opened; for us or, by its target, for another node that had our address.
+    /// A datagram was decrypted. Its target may be another node that had this address before.
     case datagram(SealedDatagram, from: Address)
-    /// A connection or a link was refused or cut for what the peer did; for the log.
+    /// A connection was refused or closed because of the peer's behaviour. The reason is for the log.
     case refused(Address, String)
 }
 
-/// A link that stands.
+/// Describes an established link.
 public struct LinkUp: Sendable {
-    /// Who is at the other end.
+    /// The node at the other end.
     public let peer: LinkPeer
-    /// Where we see the peer: its address with the port of its connection, not of its listener, if it called.
+    /// The remote address. For an incoming connection, its port is not the peer's listening port.
     public let seenAt: Address
     /// The number of the dial that led to it; nil when the peer called.
     public let dial: UInt64?
-    /// The cluster key that admitted it. If it is not the one in use, the peer is to be given that.
+    /// The cluster key of the handshake. If it is not the current key, the peer needs to be sent that one.
     public let key: KeyID
     /// The version that both speak.
     public let version: UInt8
@@ -38,15 +35,16 @@ public struct LinkUp: Sendable {
 
 /// How a link ended.
 public enum LinkLoss: Equatable, Sendable, CustomStringConvertible {
-    /// The peer said so.
+    /// The peer closed the link with a goodbye.
     case goodbye(Goodbye)
-    /// We said so.
+    /// This node closed the link.
     case closedHere
     /// Another connection of the same peer took its place.
     case replaced
-    /// Without a word; why is for the log.
+    /// The connection broke without a goodbye. The reason is for the log.
     case broken(String)
-    /// We ended it without a goodbye, because the peer broke a rule or does not keep up; how is for the log.
+    /// This node closed the link without a goodbye, because the peer broke a rule or does not keep up. The
+    /// reason is for the log.
     case cut(String)
 
     public var description: String {
@@ -60,11 +58,11 @@ public enum LinkLoss: Equatable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What a goodbye says.
+/// The reason that a node gives for closing a link.
 public enum Goodbye: UInt8, Sendable {
     /// The link is not needed, or the process ends.
     case done = 0
-    /// Two dials crossed, and the other link stays.
+    /// Both nodes dialled at once, and the other link is kept.
     case duplicate = 1
     /// The peer may not have a link, or not another one.
     case unwelcome = 2
@@ -74,22 +72,22 @@ public enum Goodbye: UInt8, Sendable {
 public enum FailedDial: Error, Equatable, Sendable, CustomStringConvertible {
     /// The host answers and nobody listens there.
     case refused
-    /// Silence for the connect limit.
+    /// The host did not answer within the connect timeout.
     case timedOut
-    /// The host took the connection, and nobody spoke within the handshake limit: a process that is stopped.
+    /// The host accepted the connection, but the handshake timed out, as with a stopped process.
     case mute
-    /// The network knows no way there.
+    /// There is no route to the host.
     case unreachable(String)
     /// The name has no address.
     case unresolved(String)
-    /// Somebody listens, but no link came of it.
+    /// The connection was accepted, but the handshake failed.
     case handshake(HandshakeFailure)
-    /// A link stands, but to another node than the one that was dialled.
+    /// A link was established, but to a different node than expected.
     case otherNode(NodeID)
-    /// The connection ended before the link stood.
+    /// The connection closed before the link was established.
     case cut
-    /// The node ended the connection when it knew who calls: we are banned or hold an old cluster key, unless
-    /// it died just then.
+    /// The peer closed the connection after learning this node's identity. This node is banned or has an old
+    /// cluster key, unless the peer died at that moment.
     case rejected
     /// Another dial to the same node is under way.
     case crossed
@@ -104,13 +102,13 @@ public enum FailedDial: Error, Equatable, Sendable, CustomStringConvertible {
         case .timedOut: "no answer in time"
         case .mute: "the machine answers, but the node does not"
         case .unreachable(let reason): "no route: \(reason)"
-        case .unresolved(let name): "the host name \(name) has no address"
+        case .unresolved(let name): "the host name \(name) cannot be resolved"
         case .handshake(let failure): failure.description
         case .otherNode(let node): "the address belongs to node \(node)"
         case .cut: "the connection closed during the handshake"
         case .rejected:
-            "the node closed the connection when it knew who called; this node may be banned, or have an old "
-                + "cluster key"
+            "the node closed the connection after this node identified itself; this node may be banned, or "
+                + "have an old cluster key"
         case .crossed: "another connection to the same node is being opened"
         case .unwelcome: "the node accepts no more connections"
         case .closing: "this node is shutting down"
@@ -126,7 +124,7 @@ public struct TransportCounts: Equatable, Sendable {
     /// Datagrams that could be opened, and their bytes.
     public var datagramsReceived = 0
     public var datagramBytesReceived = 0
-    /// Packets that were dropped, by why.
+    /// The numbers of dropped packets, by reason.
     public var datagramsOfWrongSize = 0
     public var datagramsOfOtherVersion = 0
     public var datagramsUnderUnknownKey = 0
@@ -137,12 +135,12 @@ public struct TransportCounts: Equatable, Sendable {
     public var connectionsTurnedAway = 0
     /// Handshakes that failed.
     public var handshakesFailed = 0
-    /// Of links that have ended; a running link is added when it ends.
+    /// The frames of closed links. An open link is added when it closes.
     public var frames = FrameCounts()
 
     public init() {}
 
-    /// The datagrams of these counts with the links of those.
+    /// Combines these datagram counts with the connection counts of `links`.
     func adding(_ links: TransportCounts) -> TransportCounts {
         var all = self
         all.connectionsTurnedAway = links.connectionsTurnedAway

@@ -1,40 +1,39 @@
 import Cipher
 import Sodium
 
-// The Noise Protocol Framework (noiseprotocol.org, revision 34), as far as XXpsk0 over X25519,
-// ChaCha20-Poly1305 and BLAKE2b needs it. Values over bytes: no socket, no clock. What a peer can do wrong is
-// a `NoiseError`.
+// This folder implements the Noise Protocol Framework (noiseprotocol.org, revision 34), as far as XXpsk0 over
+// X25519, ChaCha20-Poly1305 and BLAKE2b needs it. It does no I/O, and throws `NoiseError` on invalid input.
 
-/// Why a Noise message was not made or not taken. The handshake or the link ends with it.
+/// The reason why a Noise message could not be written or read. It ends the handshake or the link.
 public enum NoiseError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// Fewer bytes than the message must have.
+    /// The message is too short.
     case truncated
-    /// More bytes than a Noise message may have.
+    /// The message is longer than Noise allows.
     case tooLong
-    /// The seal does not fit: another key, another transcript, changed bytes, or a message out of order.
+    /// Authentication failed: the key or transcript differs, or the message was altered or reordered.
     case notAuthentic
     /// A public key of low order, with which no secret can be shared.
     case uselessKey
     /// It was the other side's turn.
     case outOfTurn
-    /// The key has sealed all the messages that it may.
+    /// The key's nonces are used up.
     case exhausted
 
     public var description: String {
         switch self {
-        case .truncated: "a message was cut short"
+        case .truncated: "a message was truncated"
         case .tooLong: "a message is longer than Noise allows"
-        case .notAuthentic: "a message was sealed with another key, or changed on its way"
+        case .notAuthentic: "a message was encrypted with another key, or altered in transit"
         case .uselessKey: "the peer sent a public key of low order"
-        case .outOfTurn: "a message came out of turn"
-        case .exhausted: "a key has sealed as many messages as it may"
+        case .outOfTurn: "a message arrived out of order"
+        case .exhausted: "a key has reached its limit of encrypted messages"
         }
     }
 }
 
 /// One direction's key and the number of its next message (Noise section 5.1).
 ///
-/// A copy would use a number twice: there is one owner, and it moves the value along.
+/// Never use two copies of a value, because they would reuse a nonce.
 public struct CipherState: Sendable {
     private var key: Secret?
     /// How many messages were sealed or opened under the link's keys so far; rekeying does not reset it.
@@ -62,7 +61,7 @@ public struct CipherState: Sendable {
         number += 1
     }
 
-    /// Opens `sealed` into `output`, which is 16 bytes shorter. The number moves on only if the seal fits.
+    /// Decrypts `sealed` into `output`, which is 16 bytes shorter. The nonce advances only on success.
     mutating func open(
         _ sealed: UnsafeRawBufferPointer, header: UnsafeRawBufferPointer,
         into output: UnsafeMutableRawBufferPointer
@@ -75,7 +74,7 @@ public struct CipherState: Sendable {
         number += 1
     }
 
-    /// Seals, or passes on when there is no key yet: EncryptWithAd.
+    /// Encrypts, or returns the input unchanged if there is no key yet (Noise's EncryptWithAd).
     mutating func encrypt(_ plaintext: [UInt8], header: [UInt8]) throws(NoiseError) -> [UInt8] {
         guard let key else { return plaintext }
         guard number < Self.reserved else { throw .exhausted }
@@ -83,7 +82,7 @@ public struct CipherState: Sendable {
         return ChaChaPoly.seal(plaintext, header: header, key: key, number: number)
     }
 
-    /// Opens, or passes on when there is no key yet: DecryptWithAd.
+    /// Decrypts, or returns the input unchanged if there is no key yet (Noise's DecryptWithAd).
     mutating func decrypt(_ sealed: ArraySlice<UInt8>, header: [UInt8]) throws(NoiseError) -> [UInt8] {
         guard let key else { return Array(sealed) }
         guard sealed.count >= ChaChaPoly.tagByteCount else { throw .truncated }

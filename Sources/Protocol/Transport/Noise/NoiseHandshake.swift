@@ -1,8 +1,8 @@
 import Cipher
 import Sodium
 
-/// A handshake between two sides that take turns (Noise section 5.3): messages in, messages out, and in the
-/// end two ciphers.
+/// One side of a Noise handshake (HandshakeState, Noise section 5.3). It writes and reads messages in turn,
+/// and finally yields a cipher for each direction.
 struct NoiseHandshake: Sendable {
     /// A Noise message has at most this many bytes (section 3).
     static let messageLimit = 65_535
@@ -13,15 +13,15 @@ struct NoiseHandshake: Sendable {
     private let sharedSecret: [UInt8]
     private var freshKey: AgreementKey
     private var symmetric: SymmetricState
-    private var next = 0
-    /// The other side's static key, once it was received and the message's seal was good.
+    private var messageIndex = 0
+    /// The peer's static key, once it has been received and authenticated.
     private(set) var remoteStaticKey: AgreementPublicKey?
-    private var remoteFreshKey: AgreementPublicKey?
+    private var remoteEphemeralKey: AgreementPublicKey?
 
     /// - Parameters:
-    ///   - prologue: what both sides must have seen alike before the first message.
+    ///   - prologue: data that must be identical on both sides.
     ///   - sharedSecret: 32 bytes.
-    ///   - freshKey: for known answers in tests; every real handshake draws its own.
+    ///   - freshKey: the ephemeral key. Only tests with known answers pass one.
     init(
         _ pattern: NoisePattern = .xxpsk0, isInitiator: Bool, prologue: [UInt8], staticKey: AgreementKey,
         sharedSecret: [UInt8], freshKey: AgreementKey = .random()
@@ -36,23 +36,23 @@ struct NoiseHandshake: Sendable {
         symmetric.mixHash(prologue)
     }
 
-    /// All messages were exchanged.
-    var isComplete: Bool { next == pattern.messages.count }
+    /// Whether all messages have been exchanged.
+    var isComplete: Bool { messageIndex == pattern.messages.count }
     /// The transcript's hash.
     var transcript: [UInt8] { symmetric.hash }
 
-    private var isOurTurn: Bool { !isComplete && (next % 2 == 0) == isInitiator }
+    private var isOurTurn: Bool { !isComplete && (messageIndex % 2 == 0) == isInitiator }
 
-    /// Our next message.
+    /// Returns the next message to send.
     mutating func write(_ payload: [UInt8]) throws(NoiseError) -> [UInt8] {
         guard isOurTurn else { throw .outOfTurn }
         var message: [UInt8] = []
-        for token in pattern.messages[next] {
+        for token in pattern.messages[messageIndex] {
             switch token {
             case .e:
                 let bytes = freshKey.publicKey.bytes
                 message += bytes
-                mixFreshKey(bytes)
+                mixEphemeralKey(bytes)
             case .s: message += try symmetric.encryptAndHash(staticKey.publicKey.bytes)
             case .psk: symmetric.mixKeyAndHash(sharedSecret)
             case .ee, .es, .se, .ss: try agree(token)
@@ -60,21 +60,21 @@ struct NoiseHandshake: Sendable {
         }
         message += try symmetric.encryptAndHash(payload)
         guard message.count <= Self.messageLimit else { throw .tooLong }
-        next += 1
+        messageIndex += 1
         return message
     }
 
-    /// The other side's next message; its payload. After an error the handshake is of no use any more.
+    /// Reads the peer's next message and returns its payload. After an error, the handshake is unusable.
     mutating func read(_ message: [UInt8]) throws(NoiseError) -> [UInt8] {
         guard !isComplete, !isOurTurn else { throw .outOfTurn }
         guard message.count <= Self.messageLimit else { throw .tooLong }
         var rest = message[...]
-        for token in pattern.messages[next] {
+        for token in pattern.messages[messageIndex] {
             switch token {
             case .e:
                 let bytes = try Self.take(32, of: &rest)
-                remoteFreshKey = AgreementPublicKey(bytes: Array(bytes))
-                mixFreshKey(Array(bytes))
+                remoteEphemeralKey = AgreementPublicKey(bytes: Array(bytes))
+                mixEphemeralKey(Array(bytes))
             case .s:
                 let size = symmetric.cipher.hasKey ? 32 + ChaChaPoly.tagByteCount : 32
                 let sealed = try Self.take(size, of: &rest)
@@ -84,18 +84,18 @@ struct NoiseHandshake: Sendable {
             }
         }
         let payload = try symmetric.decryptAndHash(rest)
-        next += 1
+        messageIndex += 1
         return payload
     }
 
     /// The ciphers of a complete handshake.
     func split() -> (sending: CipherState, receiving: CipherState) {
-        precondition(isComplete, "a handshake is split after \(next) messages")
+        precondition(isComplete, "a handshake is split after \(messageIndex) messages")
         let (first, second) = symmetric.split()
         return isInitiator ? (first, second) : (second, first)
     }
 
-    private mutating func mixFreshKey(_ bytes: [UInt8]) {
+    private mutating func mixEphemeralKey(_ bytes: [UInt8]) {
         symmetric.mixHash(bytes)
         if pattern.usesSharedSecret { symmetric.mixKey(bytes) }
     }
@@ -110,7 +110,7 @@ struct NoiseHandshake: Sendable {
         case .se: (oursIsStatic, theirsIsStatic) = (isInitiator, !isInitiator)
         case .e, .s, .psk: preconditionFailure("\(token) is no key agreement")
         }
-        guard let theirs = theirsIsStatic ? remoteStaticKey : remoteFreshKey else {
+        guard let theirs = theirsIsStatic ? remoteStaticKey : remoteEphemeralKey else {
             preconditionFailure("\(pattern.name) agrees on \(token) before the key was sent")
         }
         guard let shared = (oursIsStatic ? staticKey : freshKey).agree(with: theirs) else {

@@ -1,6 +1,6 @@
 import Sodium
 
-/// The chaining key and the hash of everything said so far (Noise section 5.2).
+/// The chaining key and transcript hash of a Noise handshake, which yield its ciphers (Noise section 5.2).
 struct SymmetricState: Sendable {
     private(set) var cipher = CipherState()
     private var chainingKey: [UInt8]

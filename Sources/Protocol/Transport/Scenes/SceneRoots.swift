@@ -1,24 +1,23 @@
 import Foundation
 import Glibc
 
-// Other nodes may read scenes from this node's disk: from the folders that its configuration lists, and from
-// nowhere else. A path is walked folder by folder from a root, and whatever could lead elsewhere is refused:
-// `..`, links of any kind, devices, pipes, sockets. What is checked is what is opened, so nobody can swap it
-// between.
+// Lets other nodes read scene files from this node's configured folders (scene roots), and from nowhere else.
+// A path is opened one component at a time, and `..`, symbolic links, devices, pipes and sockets are refused.
+// The checks apply to the open descriptor, so a file cannot be swapped in after them.
 
-/// Why a path is not read for a peer. The peer is told no more than "nothing there".
+/// The reason why a peer may not read a path. The peer is only told that the path does not exist.
 public enum SceneRefusal: Error, Equatable, Sendable, CustomStringConvertible {
-    /// Below none of the roots, or not an absolute path.
+    /// The path is relative or outside all roots.
     case outside(String)
-    /// A part of the path that could lead elsewhere.
+    /// The path contains `.`, `..` or a symbolic link.
     case detour(String)
-    /// Nothing is there.
+    /// The path does not exist.
     case absent(String)
-    /// It is neither a file nor a folder, or not the one of both that was asked for.
+    /// The path is a special file, a folder where a file was expected, or the reverse.
     case wrongKind(String)
-    /// The file is not the one that the reader began with.
+    /// The file has changed since the peer began to read it.
     case changed(String)
-    /// The system refused; why.
+    /// The operating system returned an error.
     case unreadable(String, reason: String)
 
     public var description: String {
@@ -36,23 +35,23 @@ public enum SceneRefusal: Error, Equatable, Sendable, CustomStringConvertible {
 
 /// The folders from which other nodes may read.
 public struct SceneRoots: Sendable {
-    /// What is at a path.
+    /// The metadata of a file or folder.
     public struct Status: Equatable, Sendable {
         /// Bytes; 0 for a folder.
         public let size: Int
         /// Nanoseconds since 1970.
         public let modified: Int
         public let isFolder: Bool
-        /// Changes with the file: of its size, its times to the nanosecond, and its place on the disk.
+        /// A hash of the file's size, nanosecond timestamps, device and inode, which changes with the file.
         public let version: UInt64
     }
 
-    /// Absolute, without a slash at the end, the longest first.
+    /// The absolute paths of the roots, without trailing slashes, longest first.
     public let roots: [String]
 
-    /// Names in a folder that are listed at most.
+    /// The maximum number of names in a folder listing.
     public static let maxNames = 100_000
-    /// Bytes that are read at once at most.
+    /// The maximum number of bytes in one read.
     public static let maxBytes = 4 << 20
 
     /// - Parameter roots: absolute paths of folders, as the configuration lists them. They may be links
@@ -65,16 +64,16 @@ public struct SceneRoots: Sendable {
         }.sorted { $0.utf8.count > $1.utf8.count }
     }
 
-    /// What is at the path.
+    /// Returns the metadata of a file or folder below a root.
     public func status(_ path: String) throws(SceneRefusal) -> Status {
         let file = try open(path)
         defer { close(file) }
         return try status(file, path)
     }
 
-    /// Opens a file for reading a range, if it is still of that version. The caller closes the descriptor.
+    /// Opens a file for reading a range, if it still has that version. The caller closes the descriptor.
     ///
-    /// - Returns: also how many of the bytes may be read.
+    /// - Returns: the descriptor, and the number of bytes that may be read.
     public func open(_ path: String, version: UInt64, offset: Int, count: Int) throws(SceneRefusal) -> (
         descriptor: Int32, count: Int
     ) {
@@ -90,12 +89,12 @@ public struct SceneRoots: Sendable {
         }
     }
 
-    /// Returns whether an open file is still of a version.
+    /// Returns whether an open file still has this version.
     public func isStill(_ descriptor: Int32, version: UInt64) -> Bool {
         (try? status(descriptor, ""))?.version == version
     }
 
-    /// At most `count` bytes from `offset` of the file, if it is still of that version.
+    /// Reads up to `count` bytes from `offset`, if the file still has that version.
     public func read(_ path: String, version: UInt64, offset: Int, count: Int) throws(SceneRefusal) -> [UInt8]
     {
         let (file, wanted) = try open(path, version: version, offset: offset, count: count)
@@ -139,7 +138,7 @@ public struct SceneRoots: Sendable {
 
     // MARK: The walk
 
-    /// A descriptor of the file or folder, reached without any detour.
+    /// Opens a file or folder below a root without following links, and returns its descriptor.
     private func open(_ path: String) throws(SceneRefusal) -> Int32 {
         guard path.hasPrefix("/"), !path.utf8.contains(0) else { throw .outside(path) }
         guard let root = roots.first(where: { $0 == "/" || path == $0 || path.hasPrefix($0 + "/") }) else {
@@ -157,12 +156,12 @@ public struct SceneRoots: Sendable {
         return at
     }
 
-    /// One step down; closes `folder` when it fails.
+    /// Opens one path component, and closes `folder` on failure.
     private func step(_ folder: Int32, _ name: String, isLast: Bool, _ path: String) throws(SceneRefusal)
         -> Int32
     {
         var found = stat()
-        // Looked at before it is opened: opening a device can already do something.
+        // The type is checked first, because opening a device can have side effects.
         guard fstatat(folder, name, &found, AT_SYMLINK_NOFOLLOW) == 0 else {
             let code = errno
             close(folder)
