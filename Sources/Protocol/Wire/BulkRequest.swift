@@ -1,35 +1,34 @@
 public import Cluster
 
-/// What a node asks another for on a bulk connection; the bytes follow the reply, raw (LinksAndKeys.md).
+/// A request to another node on a bulk data connection. The raw bytes follow its reply (LinksAndKeys.md).
 public indirect enum BulkRequest: Hashable, Sendable {
     /// A request or a plan, by its digest.
     case content(Digest)
     /// A task's blob, by the task's key.
     case blob(key: Digest)
-    /// A task's blob behind its head. The sender checks the digest, so parts of it can be trusted.
+    /// A task's blob, preceded by its header. The sender verifies the digest, so ranges can be trusted.
     case result(key: Digest)
     /// A run's manifest, by the digest that names its outputs.
     case manifest(Digest)
     /// An output file, by its digest.
     case output(Digest)
-    /// What this file or folder below the owner's scene roots is.
+    /// The metadata of a file or folder below the provider's scene roots.
     case sceneStatus(path: String)
-    /// Bytes of a scene file, if it is still of that version; 0: of any.
+    /// A byte range of a scene file, if the file still has that version. Version 0 matches any.
     case sceneRange(path: String, version: UInt64, offset: Int, count: Int)
-    /// What is in a folder below the scene roots.
+    /// The listing of a folder below the scene roots.
     case sceneFolder(path: String)
-    /// What a user of another node wants of this one.
+    /// A user's command, forwarded by another node.
     case instruction(PeerInstruction)
-    /// What the node knows of something; JSON, or a picture.
+    /// A query that is answered with JSON or an image.
     case question(PeerQuestion)
-    /// Of a content, blob, manifest or output the bytes from here on, at least 1: those before came over a
-    /// link that broke. A node of an older version sends all.
+    /// Resumes an interrupted transfer of a content, blob, manifest or output at an offset of at least 1. A
+    /// node of an older version sends the whole item.
     case rest(of: BulkRequest, from: Int)
-    /// Of the same so many bytes from an offset on, or fewer at its end. A node of an older version sends
-    /// all.
+    /// Up to `count` bytes of such an item from an offset. A node of an older version sends the whole item.
     case part(of: BulkRequest, from: Int, count: Int)
 
-    /// Whether a digest names the bytes, so that any holder can send the rest of them.
+    /// Whether a digest identifies the bytes, so that any node with a replica can resume the transfer.
     public var isItem: Bool {
         switch self {
         case .content, .blob, .result, .manifest, .output: true
@@ -37,40 +36,40 @@ public indirect enum BulkRequest: Hashable, Sendable {
         }
     }
 
-    /// Bytes of a path at most.
+    /// The maximum length of a path in bytes.
     public static let pathLimit = 4096
-    /// Bytes of one range at most.
+    /// The maximum size of a range in bytes.
     public static let rangeLimit = 64 << 20
 }
 
 /// The answer to a `BulkRequest`.
 public enum BulkReply: Hashable, Sendable {
-    /// So many bytes follow; fewer than a range asked for when the file ends.
+    /// `length` bytes follow, which is fewer than requested if the file ends within the range.
     case follows(length: Int)
-    /// So many bytes follow: the item's last ones, from the offset that was asked for.
+    /// `length` bytes follow, starting at the requested offset.
     case restFollows(length: Int, from: Int)
-    /// It is not here.
+    /// The node does not have the item.
     case absent
-    /// Why not, in a sentence.
+    /// The request was refused with this error message.
     case refused(reason: String)
     /// The answer to `sceneStatus`.
     case status(SceneStatus)
     /// The answer to `sceneFolder`, sorted by name; `isWhole` is false when there are more entries.
     case folder([SceneEntry], isWhole: Bool)
 
-    /// Entries of a folder in one reply at most.
+    /// The maximum number of folder entries in one reply.
     public static let entryLimit = 10_000
 }
 
-/// What a scene file or folder is. Size and modification tell whether it is still the same (Reading.md).
+/// The metadata of a scene file or folder. Size and modification time reveal changes (Reading.md).
 public struct SceneStatus: Hashable, Sendable {
-    /// A folder has no bytes.
+    /// Whether the path is a folder.
     public let isFolder: Bool
-    /// Bytes.
+    /// The size in bytes, or 0 for a folder.
     public let size: Int
     /// When it was modified: nanoseconds since 1970.
     public let modified: Int64
-    /// Changes whenever the file does, as far as the owner's file system can tell.
+    /// Changes whenever the file does, as far as the provider's file system can tell.
     public let version: UInt64
 
     /// The status of a file or folder.

@@ -7,22 +7,24 @@ internal import SwiftProtobuf
     internal import Foundation
 #endif
 
-// The small steps of every conversion. Those towards the core check; those towards the wire always succeed.
+// Converts single fields between Protocol Buffers and `Cluster` values. Decoding validates each field, and
+// encoding always succeeds.
 
-/// Bounds of the wire format that the core does not state itself.
+/// The limits of the wire format, in addition to those that `Cluster` defines.
 public enum WireLimit {
     /// One past the highest index of a task. The planner makes at most 4,000,000.
     public static let tasks = 1 << 22
-    /// Bytes of a reason, a note or another sentence for people.
-    public static let sentence = 1024
-    /// Seconds a unit of predicted cost.
+    /// The maximum length in bytes of an error message, a note or similar text.
+    public static let textBytes = 1024
+    /// The slowest valid speed of a worker, in seconds per unit of predicted task cost.
     public static let secondsPerCost = 1e9
-    /// The longest time that one message tells of: a hundred years.
+    /// The longest valid duration, which is a hundred years.
     static let microseconds: UInt64 = 100 * 31_557_600 * 1_000_000
-    /// Messages inside each other; ours need five.
+    /// The maximum nesting depth of messages. The protocol needs five levels.
     static let depth = 8
 }
 
+/// Decodes and validates single fields. Each `name` argument identifies the field in error messages.
 enum Field {
     /// Reads a whole message. Fields that this version does not know are skipped.
     static func read<Proto: SwiftProtobuf.Message>(
@@ -38,8 +40,7 @@ enum Field {
         }
     }
 
-    /// A message's bytes. Ours have no required fields and no `Any`, so that only a message of 2 GiB could
-    /// fail.
+    /// Encodes a message. Ours have no required fields and no `Any`, so only one of 2 GiB could fail.
     static func write(_ message: some SwiftProtobuf.Message) -> [UInt8] {
         do {
             return try message.serializedBytes()
@@ -49,22 +50,22 @@ enum Field {
     }
 
     /// The value of an optional field that has to be there.
-    static func given<Value>(_ isGiven: Bool, _ value: Value, _ name: String) throws(WireError) -> Value {
+    static func required<Value>(_ isGiven: Bool, _ value: Value, _ name: String) throws(WireError) -> Value {
         guard isGiven else { throw .missing(name) }
         return value
     }
 
-    /// The value of a case that has to be there. None: a newer version's case, or nothing at all.
-    static func known<Value>(_ value: Value?, _ name: String) throws(WireError) -> Value {
+    /// Unwraps a required `oneof`, which is nil if it is unset or has a case from a newer version.
+    static func requiredCase<Value>(_ value: Value?, _ name: String) throws(WireError) -> Value {
         guard let value else { throw .unknown(name) }
         return value
     }
 
     static func node(_ isGiven: Bool, _ value: UInt64, _ name: String) throws(WireError) -> NodeID {
-        NodeID(short: try given(isGiven, value, name))
+        NodeID(short: try required(isGiven, value, name))
     }
 
-    /// 32 bytes.
+    /// Decodes a digest of exactly 32 bytes.
     static func digest(_ bytes: Data, _ name: String) throws(WireError) -> Digest {
         if bytes.isEmpty { throw .missing(name) }
         guard bytes.count == 32 else { throw .refused(name, "\(bytes.count) bytes instead of 32") }
@@ -75,7 +76,7 @@ enum Field {
         isGiven ? try digest(bytes, name) : nil
     }
 
-    /// Whole digests, one after the other.
+    /// Decodes concatenated digests.
     static func digests(_ bytes: Data) -> [Digest] {
         bytes.withUnsafeBytes { raw in
             (0..<raw.count / 32).map { index in
@@ -89,14 +90,14 @@ enum Field {
         }
     }
 
-    /// 16 bytes.
+    /// Decodes a job ID of exactly 16 bytes.
     static func job(_ bytes: Data, _ name: String) throws(WireError) -> JobID {
         if bytes.isEmpty { throw .missing(name) }
         guard bytes.count == 16 else { throw .refused(name, "\(bytes.count) bytes instead of 16") }
         return jobs(bytes)[0]
     }
 
-    /// Whole job ids, one after the other.
+    /// Decodes concatenated job IDs.
     static func jobs(_ bytes: Data) -> [JobID] {
         bytes.withUnsafeBytes { raw in
             (0..<raw.count / 16).map { index in
@@ -125,7 +126,7 @@ enum Field {
     static func results(
         _ results: ProtoResults, most: Int, _ name: String
     ) throws(WireError) -> [TaskResult] {
-        try count(results.tasks.count, most: most, name)
+        try checkCount(results.tasks.count, most: most, name)
         guard results.digests.count == results.tasks.count * 32 else {
             throw .refused(name, "\(results.digests.count) bytes of digests for \(results.tasks.count) tasks")
         }
@@ -161,7 +162,7 @@ enum Field {
         return Span(nanoseconds: Int64(microseconds) * 1000)
     }
 
-    static func count(_ count: Int, most: Int, _ name: String) throws(WireError) {
+    static func checkCount(_ count: Int, most: Int, _ name: String) throws(WireError) {
         guard count <= most else { throw .refused(name, "\(count) of them, more than \(most)") }
     }
 
@@ -207,7 +208,7 @@ extension Data {
 }
 
 extension Span {
-    /// Whole microseconds, as times are told; never negative.
+    /// The duration in the wire format: whole microseconds, never negative.
     var microseconds: UInt64 { UInt64(max(0, nanoseconds / 1000)) }
 }
 
@@ -224,10 +225,10 @@ extension ProtoResults {
 }
 
 extension String {
-    /// At most as many bytes as a sentence may have; a longer one loses its end.
-    var sentence: String {
-        guard utf8.count > WireLimit.sentence else { return self }
-        var end = utf8.index(utf8.startIndex, offsetBy: WireLimit.sentence - 3)
+    /// The text, truncated to the wire format's limit for messages.
+    var truncatedForWire: String {
+        guard utf8.count > WireLimit.textBytes else { return self }
+        var end = utf8.index(utf8.startIndex, offsetBy: WireLimit.textBytes - 3)
         while end.samePosition(in: unicodeScalars) == nil { end = utf8.index(before: end) }
         return String(self[..<end]) + "…"
     }

@@ -7,15 +7,15 @@ import SwiftProtobuf
     internal import Foundation
 #endif
 
-/// What a user of one node wants of another; the answer are bytes, or a refusal in a sentence.
+/// A user's command that one node forwards to another. The reply is data or an error message.
 public enum PeerInstruction: Hashable, Sendable {
-    /// Hand the work on and leave the cluster, or call that off.
+    /// Hand over all work and leave the cluster, or cancel that drain.
     case drain(DrainOrder)
-    /// Which tasks of the job were rendered there?
+    /// List the tasks of the job that the node rendered.
     case made(JobID)
-    /// Render a task again, without what the store holds, and tell the digest.
+    /// Render a task again, bypassing stored results, and return its digest.
     case render(JobID, plan: Digest, TaskID)
-    /// Read the copy of a job's outputs through, repair it, and tell how it stands.
+    /// Verify and repair the replica of a job's outputs, and report its state.
     case check(JobID)
 }
 
@@ -38,9 +38,9 @@ extension ProtoInstruction {
             }
     }
 
-    /// The instruction as a value.
+    /// Decodes and validates the instruction.
     func instruction() throws(WireError) -> PeerInstruction {
-        switch try Field.known(does, "instruction") {
+        switch try Field.requiredCase(does, "instruction") {
         case .drain(let forced): return .drain(.begin(forced: forced))
         case .stay: return .drain(.cancel)
         case .made(let job): return .made(try Field.job(job, "made"))

@@ -7,53 +7,54 @@ import SwiftProtobuf
     internal import Foundation
 #endif
 
-/// What a node asks another about what it knows, so that any node can answer for the whole cluster
-/// (HttpApi.md). The answer's bytes follow a `BulkReply.follows`.
+/// A query from one node to another, which lets any node serve the HTTP API for the whole cluster
+/// (HttpApi.md). The answer's bytes follow a `BulkReply.follows`. A node of an older version answers `values`
+/// and the cases below `node` as if they were `node`.
 public enum PeerQuestion: Hashable, Sendable {
-    /// What happened to a job after an event: the counter of the coordinator's term and the event's number.
+    /// A job's events after the one with this coordinator term and event number.
     case events(JobID, term: UInt64, number: UInt64)
     /// The state of each task of a job.
     case tasks(JobID)
-    /// A picture of a job's index (its place in the plan) as a web map's tile; nil: in the job's own colours,
-    /// which a node of an older version always paints.
+    /// A web map tile of the job's output at `index` in the plan. Without colours, and on nodes of older
+    /// versions, it has the job's colours.
     case tile(JobID, index: Int, MapTileName, MapColours? = nil)
-    /// How often the values of an index occur in a box. A node of an older version answers `node`.
+    /// The histogram of an output's values within a bounding box.
     case values(JobID, index: Int, MapBox)
-    /// A job's values at a place, in degrees (WGS 84).
+    /// A job's values at a point, in degrees (WGS 84).
     case point(JobID, longitude: Double, latitude: Double)
-    /// The node itself: load, memory, work.
+    /// The node's load, memory and current work.
     case node
-    /// Scenes or signatures that take credentials, as JSON. A node of an older version answers as for `node`.
+    /// A scene search or URL signing that needs the node's credentials, as JSON.
     case service([UInt8])
-    /// The scenes on its disks, unless their list still has this number; nil: the asker has no list. A node
-    /// of an older version answers `node`.
+    /// The scenes on the node's disks, unless their list still has this version. Nil always gets the list.
     case scenes(after: UInt64?)
-    /// How the copy of a job's outputs in object storage stands. A node of an older version answers `node`.
+    /// The state of the copy of a job's outputs in object storage.
     case copy(JobID)
-    /// Of what people added to the map, in words of its own. A node of an older version answers `node`.
+    /// A query about the entries that users added to the map, in the data share's format.
     case entries([UInt8])
-    /// What is remembered of a job; what the asker knows of it comes along as JSON, to be kept. A node of an
-    /// older version answers `node`.
+    /// A job's history. `given` is the sender's part of it as JSON, which the receiver stores.
     case history(JobID, given: [UInt8])
-    /// A part of the planning of a job, as JSON. A node of an older version answers `node`.
+    /// A part of the planning of a job, as JSON.
     case planning([UInt8])
-    /// Whether a change is on its disk, as JSON. A node of an older version answers `node`.
+    /// Whether a change, given as JSON, is on the node's disk.
     case stored([UInt8])
+    /// A question about users' functions, as JSON.
+    case function([UInt8])
 }
 
-/// Which square of a web map (XYZ, EPSG:3857): row 0 is in the north.
+/// The coordinates of a web map tile (XYZ, EPSG:3857). Row 0 is in the north.
 public struct MapTileName: Hashable, Sendable {
-    /// 0 to `deepest`.
+    /// The zoom level, from 0 to 24.
     public let zoom: Int
     public let column: Int
     public let row: Int
 
     /// Zoom levels beyond this have no tiles: a pixel is below two centimetres there.
-    public static let deepest = 24
+    public static let maxZoom = 24
 
     /// Nil when there is no such tile.
     public init?(zoom: Int, column: Int, row: Int) {
-        guard (0...Self.deepest).contains(zoom), (0..<1 << zoom).contains(column),
+        guard (0...Self.maxZoom).contains(zoom), (0..<1 << zoom).contains(column),
             (0..<1 << zoom).contains(row)
         else { return nil }
         (self.zoom, self.column, self.row) = (zoom, column, row)
@@ -66,24 +67,24 @@ public struct MapColours: Hashable, Sendable {
     public let low: Double
     /// The value of the last colour.
     public let high: Double
-    /// As requests name it.
+    /// The colormap's name, as in requests.
     public let colormap: String
 
-    /// Nil when no colours can be spread over the values.
+    /// Returns nil if the range is empty or not finite.
     public init?(low: Double, high: Double, colormap: String) {
         guard low.isFinite, high.isFinite, (Float(high) - Float(low)).isNormal, low < high else { return nil }
         (self.low, self.high, self.colormap) = (low, high, colormap)
     }
 }
 
-/// A box on a map in degrees (WGS 84). `east` is greater than `west`, also where it crosses 180°.
+/// A bounding box in degrees (WGS 84). `east` is greater than `west`, even if the box crosses 180°.
 public struct MapBox: Hashable, Sendable {
     public let west: Double
     public let south: Double
     public let east: Double
     public let north: Double
 
-    /// Nil when it lies beside the globe, or encloses nothing.
+    /// Returns nil if the bounding box is empty or out of range.
     public init?(west: Double, south: Double, east: Double, north: Double) {
         guard west >= -540, west < east, east <= 540, south >= -90, south < north, north <= 90 else {
             return nil
@@ -93,7 +94,7 @@ public struct MapBox: Hashable, Sendable {
 }
 
 extension PeerQuestion {
-    /// The message.
+    /// The query as a Protocol Buffers message. Newer queries also set `node`, which older nodes can answer.
     var proto: ProtoPeerQuestion {
         .with { proto in
             switch self {
@@ -129,8 +130,12 @@ extension PeerQuestion {
             case .stored(let change):
                 proto.node = true
                 proto.stored = Data(change)
+            case .function(let question):
+                proto.node = true
+                proto.function = Data(question)
             case .scenes(let number):
                 proto.node = true
+                // On the wire, 0 means another query, and 1 means that no version is known.
                 proto.scenes = max(1, number ?? 1)
             case .copy(let job):
                 proto.node = true
@@ -154,7 +159,7 @@ extension PeerQuestion {
 
     /// Reads the message.
     init(_ proto: ProtoPeerQuestion) throws(WireError) {
-        switch try Field.known(proto.about, "question") {
+        switch try Field.requiredCase(proto.about, "question") {
         case .events(let events):
             self = .events(
                 try Field.job(events.job, "events.job"), term: events.term, number: events.number)
@@ -174,6 +179,7 @@ extension PeerQuestion {
         case .node where !proto.copy.isEmpty: self = .copy(try Field.job(proto.copy, "copy"))
         case .node where !proto.planning.isEmpty: self = .planning(Array(proto.planning))
         case .node where !proto.stored.isEmpty: self = .stored(Array(proto.stored))
+        case .node where !proto.function.isEmpty: self = .function(Array(proto.function))
         case .node where proto.scenes != 0: self = .scenes(after: proto.scenes > 1 ? proto.scenes : nil)
         case .node where !proto.entries.isEmpty: self = .entries(Array(proto.entries))
         case .node where !proto.history.isEmpty:

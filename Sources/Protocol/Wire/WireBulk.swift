@@ -7,9 +7,9 @@ import SwiftProtobuf
     internal import Foundation
 #endif
 
-/// Bulk requests and the replies before the bytes.
+/// Encodes and decodes the requests and replies that precede a bulk transfer between nodes.
 public enum WireBulk {
-    /// A request's bytes.
+    /// Encodes a request.
     public static func encode(_ request: BulkRequest) -> [UInt8] { Field.write(proto(request)) }
 
     private static func proto(_ request: BulkRequest) -> ProtoBulkRequest {
@@ -31,7 +31,7 @@ public enum WireBulk {
         return proto
     }
 
-    /// Which item or question it is.
+    /// Returns the `oneof` case that names the requested item or query.
     private static func asks(_ request: BulkRequest) -> ProtoBulkRequest.OneOf_Asks? {
         switch request {
         case .content(let digest): .content(Data(digest))
@@ -66,7 +66,7 @@ public enum WireBulk {
     }
 
     private static func request(_ proto: ProtoBulkRequest) throws(WireError) -> BulkRequest {
-        switch try Field.known(proto.asks, "bulk request") {
+        switch try Field.requiredCase(proto.asks, "bulk request") {
         case .content(let digest): return .content(try Field.digest(digest, "content"))
         case .blob(let key): return .blob(key: try Field.digest(key, "blob"))
         case .result(let key): return .result(key: try Field.digest(key, "result"))
@@ -87,14 +87,14 @@ public enum WireBulk {
         }
     }
 
-    /// A reply's bytes. Of a folder at most `BulkReply.entryLimit` entries are told.
+    /// Encodes a reply. A folder listing is truncated to `BulkReply.entryLimit` entries.
     public static func encode(_ reply: BulkReply) -> [UInt8] {
         var proto = ProtoBulkReply()
         proto.says =
             switch reply {
             case .follows(let length), .restFollows(let length, _): .length(UInt64(clamping: length))
             case .absent: .absent(true)
-            case .refused(let reason): .refused(reason.sentence)
+            case .refused(let reason): .refused(reason.truncatedForWire)
             case .status(let status):
                 .status(
                     .with {
@@ -122,21 +122,21 @@ public enum WireBulk {
     /// Reads a reply.
     public static func reply(_ bytes: [UInt8]) throws(WireError) -> BulkReply {
         let proto = try Field.read(ProtoBulkReply.self, bytes, "bulk reply")
-        switch try Field.known(proto.says, "bulk reply") {
+        switch try Field.requiredCase(proto.says, "bulk reply") {
         case .length(let length):
             let (length, offset) = (try Field.int(length, "length"), try Field.int(proto.offset, "offset"))
             guard offset <= Int.max - length else { throw .refused("length", "\(length) bytes at \(offset)") }
             return offset > 0 ? .restFollows(length: length, from: offset) : .follows(length: length)
         case .absent: return .absent
         case .refused(let reason):
-            return .refused(reason: try Field.text(reason, most: WireLimit.sentence, "refused"))
+            return .refused(reason: try Field.text(reason, most: WireLimit.textBytes, "refused"))
         case .status(let status):
             return .status(
                 SceneStatus(
                     isFolder: status.folder, size: try Field.int(status.size, "status.size"),
                     modified: status.modifiedNanoseconds, version: status.version))
         case .folder(let folder):
-            try Field.count(folder.entries.count, most: BulkReply.entryLimit, "folder.entries")
+            try Field.checkCount(folder.entries.count, most: BulkReply.entryLimit, "folder.entries")
             var entries: [SceneEntry] = []
             for entry in folder.entries {
                 entries.append(SceneEntry(name: try name(entry.name), isFolder: entry.folder))
@@ -145,7 +145,7 @@ public enum WireBulk {
         }
     }
 
-    /// Why no node can be asked for a path; nil when one can.
+    /// Returns why a path is invalid in a request, or nil if it is valid.
     public static func flaw(ofPath path: String) -> String? {
         do { _ = try Self.path(path) } catch {
             return path.utf8.count > BulkRequest.pathLimit ? "it is too long" : "it contains `..`"
@@ -153,7 +153,7 @@ public enum WireBulk {
         return nil
     }
 
-    /// A path that stays below where it starts. Links and roots are the owner's to check.
+    /// Validates a path, which must not contain `..`. The provider checks symbolic links and scene roots.
     private static func path(_ path: String) throws(WireError) -> String {
         if path.isEmpty { throw .missing("path") }
         let text = try Field.text(path, most: BulkRequest.pathLimit, "path")
@@ -164,7 +164,7 @@ public enum WireBulk {
         return text
     }
 
-    /// One component of a path.
+    /// Validates one component of a path.
     private static func name(_ name: String) throws(WireError) -> String {
         if name.isEmpty { throw .missing("folder.name") }
         let text = try Field.text(name, most: 255, "folder.name")

@@ -9,12 +9,13 @@ public import struct Cluster.Version
     internal import Foundation
 #endif
 
-/// The body of a sealed datagram: what it says, and rumours. Sender, start and target are in the seal.
+/// Encodes and decodes the body of a UDP datagram: one message and piggybacked membership gossip (rumours).
+/// The transport adds the sender and target when it encrypts the body.
 public enum WireDatagram {
-    /// The bytes of a body.
+    /// Encodes a body.
     ///
-    /// - Parameter limit: the most bytes. The core packs by estimates; should they be too low once, the last
-    ///   rumours are left out: gossip repeats them, and a lost datagram would lose all.
+    /// - Parameter limit: the maximum size in bytes. `Cluster` fills datagrams by estimated sizes. If they
+    /// were too low, the last rumours are dropped rather than the whole datagram, and gossip repeats them.
     public static func encode(
         _ message: Datagram.Message, _ rumours: [Rumour] = [], limit: Int = .max
     ) -> [UInt8] {
@@ -31,7 +32,7 @@ public enum WireDatagram {
     public static func decode(
         _ bytes: [UInt8]
     ) throws(WireError) -> (message: Datagram.Message, rumours: [Rumour]) {
-        try Field.read(ProtoDatagram.self, bytes, "datagram").core()
+        try Field.read(ProtoDatagram.self, bytes, "datagram").decoded()
     }
 }
 
@@ -72,16 +73,16 @@ extension ProtoDatagram {
         self.rumours = rumours.map(ProtoRumour.init)
     }
 
-    func core() throws(WireError) -> (message: Datagram.Message, rumours: [Rumour]) {
+    func decoded() throws(WireError) -> (message: Datagram.Message, rumours: [Rumour]) {
         (try message(), try Rumour.known(rumours))
     }
 
     private func message() throws(WireError) -> Datagram.Message {
-        switch try Field.known(says, "datagram") {
+        switch try Field.requiredCase(says, "datagram") {
         case .ping(let random): return .ping(random)
         case .ack(let random): return .ack(random)
         case .pingRequest(let probe):
-            let (target, random) = try probe.core("pingRequest")
+            let (target, random) = try probe.decoded("pingRequest")
             return .pingRequest(target, random)
         case .nack(let random): return .nack(random)
         case .gossip: return .gossip
@@ -90,14 +91,14 @@ extension ProtoDatagram {
         case .notMe(let wanted): return .notMe(NodeID(short: wanted))
         case .echo(let random): return .echo(random)
         case .echoReply(let reply):
-            let random = try Field.given(reply.hasRandom, reply.random, "echoReply.random")
+            let random = try Field.required(reply.hasRandom, reply.random, "echoReply.random")
             let version = try Field.version(reply.epochAtStart, 0, "echoReply.epochAtStart")
             return .echoReply(random, seniority: version.epoch)
         case .dialRequest(let probe):
-            let (target, random) = try probe.core("dialRequest")
+            let (target, random) = try probe.decoded("dialRequest")
             return .dialRequest(target, random)
         case .dialReport(let report):
-            let random = try Field.given(report.hasRandom, report.random, "dialReport.random")
+            let random = try Field.required(report.hasRandom, report.random, "dialReport.random")
             return .dialReport(random, refused: report.refused)
         case .job(let rumour): return .job(try JobRumour(rumour))
         }
@@ -111,9 +112,9 @@ extension ProtoProbeRequest {
         self.random = random
     }
 
-    func core(_ name: String) throws(WireError) -> (NodeID, UInt64) {
+    func decoded(_ name: String) throws(WireError) -> (NodeID, UInt64) {
         let target = try Field.node(hasTarget, target, name + ".target")
-        return (target, try Field.given(hasRandom, random, name + ".random"))
+        return (target, try Field.required(hasRandom, random, name + ".random"))
     }
 }
 
@@ -149,15 +150,14 @@ extension ProtoEnding {
         incarnation = version.incarnation
     }
 
-    func core(_ name: String) throws(WireError) -> (NodeID, Version) {
+    func decoded(_ name: String) throws(WireError) -> (NodeID, Version) {
         let subject = try Field.node(hasSubject, subject, name + ".subject")
         return (subject, try Field.version(epoch, incarnation, name + ".version"))
     }
 }
 
 extension Rumour {
-    /// The rumours of a datagram but those of a kind, or about records of a format, that a newer version
-    /// made.
+    /// Decodes rumours, skipping those whose kind or record format comes from a newer version.
     static func known(_ protos: [ProtoRumour]) throws(WireError) -> [Rumour] {
         var rumours: [Rumour] = []
         for proto in protos {
@@ -171,14 +171,14 @@ extension Rumour {
     }
 
     init(_ proto: ProtoRumour) throws(WireError) {
-        switch try Field.known(proto.says, "rumour") {
+        switch try Field.requiredCase(proto.says, "rumour") {
         case .alive(let record): self = .alive(try WireRecord.decode([UInt8](record)))
         case .suspect(let suspicion): self = try Self.suspicion(suspicion)
         case .dead(let ending):
-            let (subject, version) = try ending.core("dead")
+            let (subject, version) = try ending.decoded("dead")
             self = .dead(subject, version, hasShutDown: ending.shutDown)
         case .left(let ending):
-            let (subject, version) = try ending.core("left")
+            let (subject, version) = try ending.decoded("left")
             self = .left(subject, version)
         }
     }
@@ -188,7 +188,7 @@ extension Rumour {
         guard let first = proto.by.first else { throw .missing("suspect.by") }
         var by = Suspecters(NodeID(short: first))
         for id in proto.by.dropFirst() where !by.add(NodeID(short: id)) {
-            throw .refused("suspect.by", "more than \(Suspecters.most) nodes, or one of them twice")
+            throw .refused("suspect.by", "more than \(Suspecters.maxCount) nodes, or one of them twice")
         }
         return .suspect(
             subject, try Field.version(proto.epoch, proto.incarnation, "suspect.version"), by: by,
@@ -206,21 +206,21 @@ extension ProtoJobRumour {
         revision = rumour.revision
         stateStamp = rumour.stateStamp
         run = rumour.run.number
-        holders = UInt32(clamping: rumour.holders)
-        holderChanges = rumour.holderChanges
+        holders = UInt32(clamping: rumour.outputReplicaCount)
+        holderChanges = rumour.replicaRemovals
     }
 }
 
 extension JobRumour {
     init(_ proto: ProtoJobRumour) throws(WireError) {
         let node = try Field.node(proto.hasTermNode, proto.termNode, "jobRumour.term.node")
-        let start = try Field.given(proto.hasTermStart, proto.termStart, "jobRumour.term.start")
+        let start = try Field.required(proto.hasTermStart, proto.termStart, "jobRumour.term.start")
         let term = Term(counter: proto.termCounter, node: node, start: start)
         guard term.isPlausible else { throw .refused("jobRumour.term", "\(term) is not valid") }
-        try Field.count(Int(proto.holders), most: JobHeader.holderLimit, "jobRumour.holders")
+        try Field.checkCount(Int(proto.holders), most: JobHeader.maxOutputReplicas, "jobRumour.holders")
         self.init(
             job: try Field.job(proto.job, "jobRumour.job"), term: term, revision: proto.revision,
-            stateStamp: proto.stateStamp, run: RunID(proto.run), holders: Int(proto.holders),
-            holderChanges: proto.holderChanges)
+            stateStamp: proto.stateStamp, run: RunID(proto.run), outputReplicaCount: Int(proto.holders),
+            replicaRemovals: proto.holderChanges)
     }
 }

@@ -1,18 +1,18 @@
-/// Why bytes from another node, or from a disk, are no message.
+/// An error in decoding a message from another node or from disk.
 ///
-/// All but `unknown` are the sender's fault. What is unknown may be said by a newer version, so the message
-/// is ignored and the link stays (LinksAndKeys.md, Versions).
+/// All cases but `unknown` are the sender's fault. Unknown content may come from a newer version, so the
+/// message is ignored and the link stays open (LinksAndKeys.md, Versions).
 public enum WireError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// No Protocol Buffers of this message, or nested more deeply than any of ours.
+    /// The bytes are not valid Protocol Buffers for this message, or are nested too deeply.
     case malformed(String)
-    /// A field without which the message says nothing.
+    /// A required field is missing.
     case missing(String)
     /// A case or a value that this version does not know.
     case unknown(String)
-    /// A field outside its bounds, and how.
+    /// The named field is invalid for the given reason.
     case refused(String, String)
 
-    /// A sentence for the log.
+    /// The error message for the log.
     public var description: String {
         switch self {
         case .malformed(let message): "bytes that are not a \(message) of the protocol"

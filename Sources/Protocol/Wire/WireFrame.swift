@@ -7,9 +7,9 @@ import SwiftProtobuf
     internal import Foundation
 #endif
 
-/// The payload of a control frame on a link.
+/// Encodes and decodes the control messages that nodes exchange over TCP, as Protocol Buffers.
 public enum WireFrame {
-    /// The payload's bytes.
+    /// Encodes a message as the payload of a frame.
     public static func encode(_ frame: Frame) -> [UInt8] {
         var proto = ProtoFrame()
         proto.says =
@@ -26,7 +26,7 @@ public enum WireFrame {
                     })
             case .keys(let table): .keys(ProtoKeyTable(table))
             case .job(let message): .job(ProtoJobMessage(message))
-            case .book(let message): .book(ProtoJobTableMessage(message))
+            case .jobTable(let message): .book(ProtoJobTableMessage(message))
             }
         return Field.write(proto)
     }
@@ -34,36 +34,37 @@ public enum WireFrame {
     /// Reads a payload. Signatures of records are not verified.
     public static func decode(_ bytes: [UInt8]) throws(WireError) -> Frame {
         let proto = try Field.read(ProtoFrame.self, bytes, "frame")
-        switch try Field.known(proto.says, "frame") {
-        case .hello(let hello): return try hello.core()
+        switch try Field.requiredCase(proto.says, "frame") {
+        case .hello(let hello): return try hello.decoded()
         case .packet(let packet):
-            let (message, rumours) = try packet.core()
+            let (message, rumours) = try packet.decoded()
             return .packet(message, rumours)
         case .buckets(let buckets):
-            try Field.count(buckets.digests.count, most: 256, "buckets.digests")
+            try Field.checkCount(buckets.digests.count, most: 256, "buckets.digests")
             return .buckets(buckets.digests)
         case .entries(let entries):
-            try Field.count(entries.wanted.count, most: 256, "entries.wanted")
+            try Field.checkCount(entries.wanted.count, most: 256, "entries.wanted")
             var rows: [TableEntry] = []
             for entry in entries.entries { rows.append(try TableEntry(entry)) }
             return .entries(rows, wanted: [UInt8](entries.wanted))
         case .keys(let table): return .keys(try KeyTable(table))
         case .job(let message): return .job(try JobMessage(message))
-        case .book(let message): return .book(try JobTableMessage(message))
+        case .book(let message): return .jobTable(try JobTableMessage(message))
         }
     }
 
-    /// The records in a frame, whose signatures the shell verifies before the core sees the frame.
+    /// Returns a frame's membership records, whose signatures the runtime verifies before `Cluster` sees
+    /// them.
     public static func records(in frame: Frame) -> [AliveRecord] {
         switch frame {
         case .hello(let record, _, _, let rumour, _): [record] + records(in: rumour.map { [$0] } ?? [])
         case .packet(_, let rumours): records(in: rumours)
         case .entries(let entries, _): entries.map(\.record)
-        case .buckets, .keys, .job, .book: []
+        case .buckets, .keys, .job, .jobTable: []
         }
     }
 
-    /// The records in rumours, likewise.
+    /// Returns the membership records in rumours, whose signatures must be verified too.
     public static func records(in rumours: [Rumour]) -> [AliveRecord] {
         rumours.compactMap { rumour in
             if case .alive(let record) = rumour { record } else { nil }
@@ -84,7 +85,7 @@ extension ProtoHello {
         if let seenAt { self.seenAt = seenAt.text }
     }
 
-    func core() throws(WireError) -> Frame {
+    func decoded() throws(WireError) -> Frame {
         if record.isEmpty { throw .missing("hello.record") }
         let rumours = try Rumour.known(hasOfYou ? [ofYou] : [])
         let seen = hasSeenAt ? Address(try Field.text(seenAt, most: 255, "hello.seenAt")) : nil
@@ -101,7 +102,7 @@ extension ProtoTableEntry {
         epoch = entry.version.epoch
         incarnation = entry.version.incarnation
         standing =
-            switch entry.standing {
+            switch entry.status {
             case .alive: .alive
             case .suspect: .suspect
             case .dead: .dead
@@ -114,7 +115,7 @@ extension ProtoTableEntry {
 extension TableEntry {
     init(_ proto: ProtoTableEntry) throws(WireError) {
         if proto.record.isEmpty { throw .missing("entry.record") }
-        let standing: Standing =
+        let standing: MemberStatus =
             switch proto.standing {
             case .unspecified: throw .missing("entry.standing")
             case .alive: .alive
@@ -125,7 +126,7 @@ extension TableEntry {
             }
         self.init(
             record: try WireRecord.decode([UInt8](proto.record)),
-            version: try Field.version(proto.epoch, proto.incarnation, "entry.version"), standing: standing,
+            version: try Field.version(proto.epoch, proto.incarnation, "entry.version"), status: standing,
             hasShutDown: proto.shutDown && standing == .dead)
     }
 }

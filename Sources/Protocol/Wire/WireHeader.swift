@@ -7,12 +7,16 @@ import SwiftProtobuf
     internal import Foundation
 #endif
 
-/// Headers of jobs, for the journal; on a link they are parts of frames.
+/// Encodes and decodes a job's header, its replicated metadata and state, for the journal on disk. Messages
+/// between nodes embed the same encoding.
+///
+/// The wire format keeps older names: a reign is a `TermState`, keepers are the replicas of the job's record,
+/// holders are the replicas of its outputs, and a book is a job table.
 public enum WireHeader {
-    /// The header's bytes.
+    /// Encodes a header.
     public static func encode(_ header: JobHeader) -> [UInt8] { Field.write(ProtoJobHeader(header)) }
 
-    /// Reads a header that no peer would refuse (`JobHeader.flaw`).
+    /// Decodes a header and validates it as a peer would.
     public static func decode(_ bytes: [UInt8]) throws(WireError) -> JobHeader {
         try JobHeader(Field.read(ProtoJobHeader.self, bytes, "job header"))
     }
@@ -32,7 +36,7 @@ extension Term {
         guard isGiven else { throw .missing(name) }
         self.init(
             counter: proto.counter, node: try Field.node(proto.hasNode, proto.node, name + ".node"),
-            start: try Field.given(proto.hasStart, proto.start, name + ".start"))
+            start: try Field.required(proto.hasStart, proto.start, name + ".start"))
         if !isPlausible { throw .refused(name, "\(self) is not valid") }
     }
 }
@@ -44,12 +48,12 @@ extension ProtoJobHeader {
         title = header.shortTitle ?? header.title
         if header.shortTitle != nil { fullTitle = header.title }
         request = Data(header.request)
-        reign = ProtoReign(header.reign)
+        reign = ProtoReign(header.termState)
         state = ProtoRunState(header.state)
         note = header.note.text
         if let known = ProtoCause(header.note) { cause = known }
-        outputHolders = header.outputHolders.map(\.short)
-        holderChanges = header.holderChanges
+        outputHolders = header.outputReplicas.map(\.short)
+        holderChanges = header.replicaRemovals
         owner = header.owner
         if let known = header.dates {
             dates = .with {
@@ -73,7 +77,8 @@ extension JobHeader {
     init(_ proto: ProtoJobHeader) throws(WireError) {
         guard proto.hasReign else { throw .missing("header.reign") }
         guard proto.hasState else { throw .missing("header.state") }
-        try Field.count(proto.outputHolders.count, most: JobHeader.holderLimit, "header.outputHolders")
+        try Field.checkCount(
+            proto.outputHolders.count, most: JobHeader.maxOutputReplicas, "header.outputHolders")
         let id = try Field.job(proto.id, "header.id")
         let title = proto.fullTitle.isEmpty ? proto.title : proto.fullTitle
         var sheet = proto.isNoSheet ? nil : SheetOrigin(legacy: id, title: title)
@@ -85,9 +90,10 @@ extension JobHeader {
         }
         self.init(
             id: id, title: title,
-            request: try Field.digest(proto.request, "header.request"), reign: try Reign(proto.reign),
+            request: try Field.digest(proto.request, "header.request"), termState: try TermState(proto.reign),
             state: try RunState(proto.state), note: try JobReason(proto.note, proto.cause, "header.cause"),
-            outputHolders: proto.outputHolders.map(NodeID.init(short:)), holderChanges: proto.holderChanges,
+            outputReplicas: proto.outputHolders.map(NodeID.init(short:)),
+            replicaRemovals: proto.holderChanges,
             sheet: sheet)
         owner = proto.owner
         if proto.hasDates {
@@ -101,31 +107,31 @@ extension JobHeader {
 }
 
 extension ProtoReign {
-    init(_ reign: Reign) {
+    init(_ state: TermState) {
         self.init()
-        term = ProtoTerm(reign.term)
-        revision = reign.revision
-        keepers = reign.keepers.map(\.short)
-        phase = ProtoJobPhase(reign.phase)
-        if let digest = reign.plan { plan = Data(digest) }
-        if let digest = reign.fingerprint { fingerprint = Data(digest) }
-        reason = reign.reason.text
-        if let known = ProtoCause(reign.reason) { cause = known }
-        sheetCount = UInt32(clamping: reign.sheets?.count ?? 0)
-        sheetsEnded = UInt32(clamping: reign.sheets?.ended ?? 0)
-        if !reign.deaths.isEmpty { deaths = reign.deaths.counts }
+        term = ProtoTerm(state.term)
+        revision = state.revision
+        keepers = state.recordReplicas.map(\.short)
+        phase = ProtoJobPhase(state.phase)
+        if let digest = state.plan { plan = Data(digest) }
+        if let digest = state.fingerprint { fingerprint = Data(digest) }
+        reason = state.reason.text
+        if let known = ProtoCause(state.reason) { cause = known }
+        sheetCount = UInt32(clamping: state.sheets?.count ?? 0)
+        sheetsEnded = UInt32(clamping: state.sheets?.ended ?? 0)
+        if !state.deaths.isEmpty { deaths = state.deaths.counts }
     }
 }
 
-extension Reign {
+extension TermState {
     init(_ proto: ProtoReign) throws(WireError) {
         self.init(term: try Term(proto.hasTerm, proto.term, "reign.term"))
         revision = proto.revision
-        try Field.count(proto.keepers.count, most: 2, "reign.keepers")
-        keepers = proto.keepers.map(NodeID.init(short:))
-        phase = try proto.phase.core()
+        try Field.checkCount(proto.keepers.count, most: 2, "reign.keepers")
+        recordReplicas = proto.keepers.map(NodeID.init(short:))
+        phase = try proto.phase.decoded()
         reason = try JobReason(proto.reason, proto.cause, "reign.cause")
-        try Field.count(Int(proto.sheetCount), most: SheetOrigin.maxCount, "reign.sheetCount")
+        try Field.checkCount(Int(proto.sheetCount), most: SheetOrigin.maxCount, "reign.sheetCount")
         deaths = PhaseDeaths(proto.deaths)
         if proto.sheetCount > 0 {
             sheets = SheetTally(ended: Int(proto.sheetsEnded), count: Int(proto.sheetCount))
@@ -151,7 +157,7 @@ extension ProtoJobPhase {
             }
     }
 
-    func core() throws(WireError) -> JobPhase {
+    func decoded() throws(WireError) -> JobPhase {
         switch self {
         case .unspecified: throw .missing("reign.phase")
         case .accepted: .accepted
@@ -163,7 +169,7 @@ extension ProtoJobPhase {
         case .assembling: .assembling
         case .ended: .ended
         case .waitingForPlan: .waitingForPlan
-        // A newer version's words for people; the job would otherwise be unknown on every older node.
+        // A newer version's phase is only for display. Rejecting it would hide the job from older nodes.
         case .UNRECOGNIZED: .running
         }
     }
@@ -174,7 +180,7 @@ extension ProtoRunState {
         self.init()
         run = state.run.number
         author = ProtoTerm(state.author)
-        switch state.manifest {
+        switch state.outcome {
         case .running: manifest = .running
         case .cancelled: manifest = .cancelled
         case .partial(let count, _):
@@ -182,20 +188,20 @@ extension ProtoRunState {
             done = UInt32(clamping: count)
         case .complete: manifest = .complete
         }
-        if let digest = state.manifest.outputs { outputs = Data(digest) }
+        if let digest = state.outcome.outputs { outputs = Data(digest) }
     }
 }
 
 extension RunState {
     init(_ proto: ProtoRunState) throws(WireError) {
         let outputs = try Field.digest(proto.hasOutputs, proto.outputs, "state.outputs")
-        let manifest: Manifest
+        let manifest: RunOutcome
         switch proto.manifest {
         case .unspecified: throw .missing("state.manifest")
         case .running: manifest = .running
         case .cancelled: manifest = .cancelled
         case .partial:
-            try Field.count(Int(proto.done), most: WireLimit.tasks, "state.done")
+            try Field.checkCount(Int(proto.done), most: WireLimit.tasks, "state.done")
             manifest = .partial(done: Int(proto.done), outputs: outputs)
         case .complete:
             guard let outputs else { throw .missing("state.outputs") }
@@ -203,7 +209,7 @@ extension RunState {
         case .UNRECOGNIZED(let number): throw .unknown("manifest \(number) of a job")
         }
         self.init(
-            run: RunID(proto.run), manifest: manifest,
+            run: RunID(proto.run), outcome: manifest,
             author: try Term(proto.hasAuthor, proto.author, "state.author"))
     }
 }
@@ -244,17 +250,17 @@ extension ProtoJobTableMessage {
 
 extension JobTableMessage {
     init(_ proto: ProtoJobTableMessage) throws(WireError) {
-        switch try Field.known(proto.says, "book message") {
+        switch try Field.requiredCase(proto.says, "book message") {
         case .root(let root): self = .root(root.high, root.low)
         case .buckets(let buckets):
-            try Field.count(buckets.digests.count, most: 256, "book.buckets")
+            try Field.checkCount(buckets.digests.count, most: 256, "book.buckets")
             self = .buckets(buckets.digests, answer: buckets.answer)
         case .slices(let slices):
-            try Field.count(slices.digests.count, most: JobTable.sliceCount, "book.slices")
-            try Field.count(Int(slices.bucket), most: 255, "book.bucket")
+            try Field.checkCount(slices.digests.count, most: JobTable.sliceCount, "book.slices")
+            try Field.checkCount(Int(slices.bucket), most: 255, "book.bucket")
             self = .slices(UInt8(slices.bucket), slices.digests, answer: slices.answer)
         case .headers(let headers):
-            try Field.count(headers.headers.count, most: JobTable.chunk, "book.headers")
+            try Field.checkCount(headers.headers.count, most: JobTable.chunk, "book.headers")
             var aged: [AgedHeader] = []
             for item in headers.headers {
                 guard item.hasHeader else { throw .missing("book.header") }
@@ -268,7 +274,7 @@ extension JobTableMessage {
             guard want.jobs.count % 16 == 0 else {
                 throw .refused("book.want", "\(want.jobs.count) bytes are not whole ids")
             }
-            try Field.count(want.jobs.count / 16, most: JobTable.chunk, "book.want")
+            try Field.checkCount(want.jobs.count / 16, most: JobTable.chunk, "book.want")
             self = .want(Field.jobs(want.jobs))
         }
     }

@@ -1,32 +1,32 @@
 import Cluster
 
-// Messages about one job, from the wire. Its counterpart is WireJobMessage.swift.
+// Decodes and validates job messages from Protocol Buffers. WireJobMessage.swift encodes them.
 
 extension JobMessage {
     init(_ proto: ProtoJobMessage) throws(WireError) {
         self.init(
             job: try Field.job(proto.job, "job.job"), run: RunID(proto.run),
             term: try Term(proto.hasTerm, proto.term, "job.term"),
-            body: try Body(Field.known(proto.body, "message about a job")))
+            body: try Body(Field.requiredCase(proto.body, "message about a job")))
     }
 }
 
 extension JobMessage.Body {
     init(_ body: ProtoJobMessage.OneOf_Body) throws(WireError) {
         switch body {
-        // The record.
+        // These messages replicate the job's header and results.
         case .keep(let header): self = .order(.keep(try JobHeader(header)))
         case .kept(let kept): self = try Self.kept(kept)
         case .notKept(let reason):
-            self = .report(.notKept(reason: try Field.text(reason, most: WireLimit.sentence, "notKept")))
+            self = .report(.notKept(reason: try Field.text(reason, most: WireLimit.textBytes, "notKept")))
         case .beat(let revision): self = .order(.beat(revision: revision))
-        case .header(let header): self = .talk(.header(try JobHeader(header)))
+        case .header(let header): self = .peer(.header(try JobHeader(header)))
         case .handOver(let header): self = .order(.handOver(try JobHeader(header)))
-        case .probe(let origin): self = .talk(.probe(origin: NodeID(short: origin)))
-        case .coordinating(let origin): self = .talk(.coordinating(origin: NodeID(short: origin)))
+        case .probe(let origin): self = .peer(.probe(origin: NodeID(short: origin)))
+        case .coordinating(let origin): self = .peer(.coordinating(origin: NodeID(short: origin)))
         case .results(let results):
-            let (plan, list) = try results.core("results")
-            self = .talk(.results(plan: plan, list))
+            let (plan, list) = try results.decoded("results")
+            self = .peer(.results(plan: plan, list))
         case .knows(let knows):
             self = .report(
                 .knows(
@@ -37,10 +37,10 @@ extension JobMessage.Body {
                 .wantResults(
                     plan: try Field.digest(want.plan, "wantResults.plan"),
                     try Field.tasks(want.tasks, "wantResults.tasks")))
-        // Work.
+        // These messages distribute tasks.
         case .heartbeat(let beat): self = try Self.heartbeat(beat)
         case .reply(let reply): self = .order(.reply(try HeartbeatReply(reply)))
-        case .ask(let ask): self = .talk(.ask(try AskForWork(ask), asVictim: ask.asVictim))
+        case .ask(let ask): self = .peer(.ask(try AskForWork(ask), asVictim: ask.asVictim))
         case .victim(let referral):
             self = .order(
                 .victim(
@@ -48,14 +48,14 @@ extension JobMessage.Body {
                     request: referral.request))
         case .grant(let grant): self = .order(.grant(try Grant(grant)))
         case .nothing(let nothing):
-            self = .talk(.nothing(request: nothing.request, byVictim: nothing.byVictim))
+            self = .peer(.nothing(request: nothing.request, byVictim: nothing.byVictim))
         case .finished(let finished): self = try Self.finished(finished)
         case .failed(let failed): self = try Self.failed(failed)
-        // Blobs, outputs, users.
+        // These messages concern blobs, outputs and user requests.
         case .holdings(let holdings): self = try Self.holdings(holdings)
         case .holdingsSeen(let sequence): self = .order(.holdingsSeen(sequence: sequence))
-        case .assemble(let order): self = .order(.assemble(try order.core()))
-        case .partition(let report): self = .report(try report.core())
+        case .assemble(let order): self = .order(.assemble(try order.decoded()))
+        case .partition(let report): self = .report(try report.decoded())
         case .damaged(let damaged):
             self = .order(
                 .damaged(
@@ -63,15 +63,16 @@ extension JobMessage.Body {
                     try Field.task(damaged.task, "damaged.task")))
         case .keepOutputs(let outputs): self = .order(.keepOutputs(try Field.digest(outputs, "keepOutputs")))
         case .outputsKept(let outputs): self = .report(.outputsKept(try Field.digest(outputs, "outputsKept")))
-        case .request(let request): self = .talk(.request(try request.kind.core(), number: request.number))
+        case .request(let request): self = .peer(.request(try request.kind.decoded(), number: request.number))
         case .answer(let answer):
-            self = .talk(
+            self = .peer(
                 .answer(
-                    try UserAnswer(Field.known(answer.says, "answer to a user")), number: answer.number))
+                    try UserAnswer(Field.requiredCase(answer.says, "answer to a user")), number: answer.number
+                ))
         case .takeSheet(let order): self = try Self.takeSheet(order)
         case .leaving(let promise): self = try Self.leaving(promise)
         case .staying(let promise):
-            self = .talk(.staying(try Field.digest(promise.files, "staying.files"), drain: promise.drain))
+            self = .peer(.staying(try Field.digest(promise.files, "staying.files"), drain: promise.drain))
         }
     }
 
@@ -87,10 +88,10 @@ extension JobMessage.Body {
     }
 
     private static func leaving(_ proto: ProtoPromise) throws(WireError) -> Self {
-        try Field.count(proto.missing.count, most: 2, "leaving.missing")
+        try Field.checkCount(proto.missing.count, most: 2, "leaving.missing")
         var missing: [Digest] = []
         for content in proto.missing { missing.append(try Field.digest(content, "leaving.missing")) }
-        return .talk(
+        return .peer(
             .leaving(try Field.digest(proto.files, "leaving.files"), missing: missing, drain: proto.drain))
     }
 
@@ -115,12 +116,12 @@ extension JobMessage.Body {
                 plan: try Field.digest(proto.plan, "finished.plan"), result,
                 took: proto.hasTookMicroseconds
                     ? try Field.span(proto.tookMicroseconds, "finished.took") : nil,
-                start: try Field.given(proto.hasStart, proto.start, "finished.start"),
+                start: try Field.required(proto.hasStart, proto.start, "finished.start"),
                 holdSequence: proto.holdSequence))
     }
 
     private static func failed(_ proto: ProtoFailed) throws(WireError) -> Self {
-        let text = try Field.text(proto.reason, most: WireLimit.sentence, "failed.reason")
+        let text = try Field.text(proto.reason, most: WireLimit.textBytes, "failed.reason")
         let reason = try JobReason(text, proto.cause, "failed.cause")
         let kind: FailureKind =
             switch proto.kind {
@@ -141,20 +142,20 @@ extension JobMessage.Body {
             .holdings(
                 plan: try Field.digest(proto.plan, "holdings.plan"),
                 try Field.tasks(proto.tasks, "holdings.tasks"),
-                start: try Field.given(proto.hasStart, proto.start, "holdings.start"),
+                start: try Field.required(proto.hasStart, proto.start, "holdings.start"),
                 sequence: proto.sequence))
     }
 }
 
 extension ProtoPlanResults {
-    func core(_ name: String) throws(WireError) -> (Digest, [TaskResult]) {
+    func decoded(_ name: String) throws(WireError) -> (Digest, [TaskResult]) {
         let digest = try Field.digest(plan, name + ".plan")
         return (digest, try Field.results(results, most: JobMessage.resultLimit, name + ".results"))
     }
 }
 
 extension ProtoUserRequestKind {
-    func core() throws(WireError) -> UserRequest {
+    func decoded() throws(WireError) -> UserRequest {
         switch self {
         case .unspecified: throw .missing("request.kind")
         case .cancel: .cancel
@@ -170,7 +171,7 @@ extension UserAnswer {
         case .accepted: self = .accepted
         case .supersededBy(let run): self = .superseded(by: RunID(run))
         case .refused(let reason):
-            self = .refused(reason: try Field.text(reason, most: WireLimit.sentence, "answer.refused"))
+            self = .refused(reason: try Field.text(reason, most: WireLimit.textBytes, "answer.refused"))
         }
     }
 }

@@ -6,7 +6,7 @@ import Cluster
     internal import Foundation
 #endif
 
-// Messages about one job, towards the wire. Its counterpart is WireJobMessage+Reading.swift.
+// Encodes job messages as Protocol Buffers. WireJobMessage+Reading.swift decodes them.
 
 extension ProtoJobMessage {
     init(_ message: JobMessage) {
@@ -21,31 +21,31 @@ extension ProtoJobMessage {
 extension ProtoJobMessage.OneOf_Body {
     init(_ body: JobMessage.Body) {
         switch body {
-        // The record.
+        // These messages replicate the job's header and results.
         case .order(.keep(let header)): self = .keep(ProtoJobHeader(header))
         case .report(.kept(let term, let revision, let plan, let done, let checksum)):
             self = .kept(ProtoKept(term, revision, plan, done, checksum))
-        case .report(.notKept(let reason)): self = .notKept(reason.sentence)
+        case .report(.notKept(let reason)): self = .notKept(reason.truncatedForWire)
         case .order(.beat(let revision)): self = .beat(revision)
-        case .talk(.header(let header)): self = .header(ProtoJobHeader(header))
+        case .peer(.header(let header)): self = .header(ProtoJobHeader(header))
         case .order(.handOver(let header)): self = .handOver(ProtoJobHeader(header))
-        case .talk(.probe(let origin)): self = .probe(origin.short)
-        case .talk(.coordinating(let origin)): self = .coordinating(origin.short)
-        case .talk(.results(let plan, let results)): self = .results(ProtoPlanResults(plan, results))
+        case .peer(.probe(let origin)): self = .probe(origin.short)
+        case .peer(.coordinating(let origin)): self = .coordinating(origin.short)
+        case .peer(.results(let plan, let results)): self = .results(ProtoPlanResults(plan, results))
         case .report(.knows(let plan, let tasks, let checksum)):
             self = .knows(ProtoKnows(plan, tasks, checksum))
         case .order(.wantResults(let plan, let tasks)): self = .wantResults(ProtoPlanTasks(plan, tasks))
-        // Work.
+        // These messages distribute tasks.
         case .report(.heartbeat(let plan, let beat)): self = .heartbeat(ProtoHeartbeat(plan, beat))
         case .order(.reply(let reply)): self = .reply(ProtoHeartbeatReply(reply))
-        case .talk(.ask(let ask, let asVictim)): self = .ask(ProtoAskForWork(ask, asVictim: asVictim))
+        case .peer(.ask(let ask, let asVictim)): self = .ask(ProtoAskForWork(ask, asVictim: asVictim))
         case .order(.victim(let victim, let request)): self = .victim(ProtoReferral(victim, request))
         case .order(.grant(let grant)): self = .grant(ProtoGrant(grant))
-        case .talk(.nothing(let request, let byVictim)): self = .nothing(ProtoNothing(request, byVictim))
+        case .peer(.nothing(let request, let byVictim)): self = .nothing(ProtoNothing(request, byVictim))
         case .report(.finished(let plan, let result, let took, let start, let sequence)):
             self = .finished(ProtoFinished(plan, result, took, start, sequence))
         case .report(.failed(let plan, let task, let kind)): self = .failed(ProtoFailed(plan, task, kind))
-        // Blobs, outputs, users.
+        // These messages concern blobs, outputs and user requests.
         case .report(.holdings(let plan, let tasks, let start, let sequence)):
             self = .holdings(ProtoHoldings(plan, tasks, start, sequence))
         case .order(.holdingsSeen(let sequence)): self = .holdingsSeen(sequence)
@@ -54,14 +54,14 @@ extension ProtoJobMessage.OneOf_Body {
         case .order(.damaged(let plan, let task)): self = .damaged(ProtoPlanTask(plan, task))
         case .order(.keepOutputs(let outputs)): self = .keepOutputs(Data(outputs))
         case .report(.outputsKept(let outputs)): self = .outputsKept(Data(outputs))
-        case .talk(.request(let kind, let number)): self = .request(ProtoUserRequest(kind, number))
-        case .talk(.answer(let answer, let number)): self = .answer(ProtoUserAnswer(answer, number))
-        // Sheets and leaving.
+        case .peer(.request(let kind, let number)): self = .request(ProtoUserRequest(kind, number))
+        case .peer(.answer(let answer, let number)): self = .answer(ProtoUserAnswer(answer, number))
+        // These messages concern sheets and draining nodes.
         case .order(.takeSheet(let job, let sheet, let plan)):
             self = .takeSheet(ProtoTakeSheet(job, sheet, plan))
-        case .talk(.leaving(let files, let missing, let drain)):
+        case .peer(.leaving(let files, let missing, let drain)):
             self = .leaving(ProtoPromise(files, drain, missing))
-        case .talk(.staying(let files, let drain)): self = .staying(ProtoPromise(files, drain, []))
+        case .peer(.staying(let files, let drain)): self = .staying(ProtoPromise(files, drain, []))
         }
     }
 }
@@ -162,7 +162,7 @@ extension ProtoFailed {
         case .input: kind = .input
         case .error: kind = .error
         }
-        reason = failure.reason.text.sentence
+        reason = failure.reason.text.truncatedForWire
         if let known = ProtoCause(failure.reason) { cause = known }
     }
 }
@@ -197,7 +197,7 @@ extension ProtoUserAnswer {
             switch answer {
             case .accepted: .accepted(true)
             case .superseded(let run): .supersededBy(run.number)
-            case .refused(let reason): .refused(reason.sentence)
+            case .refused(let reason): .refused(reason.truncatedForWire)
             }
     }
 }

@@ -7,9 +7,9 @@ import SwiftProtobuf
     internal import Foundation
 #endif
 
-/// The table of cluster keys, for the journal; on a link it is a frame.
+/// Encodes and decodes the table of cluster keys for the journal on disk. Frames embed the same encoding.
 public enum WireKeys {
-    /// The table's bytes, secrets included.
+    /// Encodes the table, including its secrets.
     public static func encode(_ table: KeyTable) -> [UInt8] { Field.write(ProtoKeyTable(table)) }
 
     /// Reads a table.
@@ -40,6 +40,7 @@ extension ProtoKeyTable {
                 ($0.hash, $0.name, $0.role, $0.revoked) = (
                     Data(token.hash), token.name, token.role.rawValue, token.isRevoked
                 )
+                $0.functions = token.runsFunctions
             }
         }
     }
@@ -47,24 +48,25 @@ extension ProtoKeyTable {
 
 extension KeyTable {
     init(_ proto: ProtoKeyTable) throws(WireError) {
-        try Field.count(proto.keys.count, most: KeyTable.maxKeys, "keys.keys")
-        try Field.count(proto.denied.count, most: KeyTable.maxDenied, "keys.denied")
+        try Field.checkCount(proto.keys.count, most: KeyTable.maxKeys, "keys.keys")
+        try Field.checkCount(proto.denied.count, most: KeyTable.maxDenied, "keys.denied")
         var keys: [ClusterKey] = []
         for key in proto.keys {
-            let id = KeyID(bits: try Field.given(key.hasID, key.id, "keys.id"))
-            keys.append(ClusterKey(id: id, secret: [UInt8](key.secret), stage: try key.stage.core()))
+            let id = KeyID(bits: try Field.required(key.hasID, key.id, "keys.id"))
+            keys.append(ClusterKey(id: id, secret: [UInt8](key.secret), stage: try key.stage.decoded()))
         }
-        try Field.count(proto.tokens.count, most: NamedToken.maxKnown, "keys.tokens")
+        try Field.checkCount(proto.tokens.count, most: NamedToken.maxKnown, "keys.tokens")
         var tokens: [NamedToken] = []
         for token in proto.tokens {
             tokens.append(
                 NamedToken(
                     hash: try Field.digest(token.hash, "keys.hash"), name: token.name,
-                    role: NamedToken.Role(rawValue: token.role) ?? .read, isRevoked: token.revoked))
+                    role: NamedToken.Role(rawValue: token.role) ?? .read, isRevoked: token.revoked,
+                    runsFunctions: token.functions))
         }
         let hosts = Dictionary(proto.hosts.map { ($0.host, $0.changes) }, uniquingKeysWith: max)
         let use = Use(
-            key: KeyID(bits: try Field.given(proto.hasUseKey, proto.useKey, "keys.useKey")),
+            key: KeyID(bits: try Field.required(proto.hasUseKey, proto.useKey, "keys.useKey")),
             round: proto.useRound,
             author: try Field.node(proto.hasUseAuthor, proto.useAuthor, "keys.useAuthor"))
         guard
@@ -88,7 +90,7 @@ extension ProtoKeyStage {
             }
     }
 
-    func core() throws(WireError) -> ClusterKey.Stage {
+    func decoded() throws(WireError) -> ClusterKey.Stage {
         switch self {
         case .unspecified: throw .missing("keys.stage")
         case .installed: .installed

@@ -6,6 +6,7 @@ import Cluster
     internal import Foundation
 #endif
 
+/// Encodes and decodes the order to assemble a partition, which is a group of a job's output files.
 extension ProtoPartitionOrder {
     init(_ order: PartitionOrder) {
         self.init()
@@ -17,20 +18,20 @@ extension ProtoPartitionOrder {
         isolated = order.isIsolated
     }
 
-    func core() throws(WireError) -> PartitionOrder {
+    func decoded() throws(WireError) -> PartitionOrder {
         guard number >= 1, number <= count, count <= SheetOrigin.maxCount else {
             throw .refused("assemble.number", "there is no partition \(number) of \(count)")
         }
         guard sources.count == held.count else {
             throw .refused("assemble.held", "\(held.count) sets for \(sources.count) nodes")
         }
-        var holders: [NodeID: TaskSet] = [:]
+        var tasksByProvider: [NodeID: TaskSet] = [:]
         for (node, tasks) in zip(sources, held) {
-            holders[NodeID(short: node)] = try Field.tasks(tasks, "assemble.held")
+            tasksByProvider[NodeID(short: node)] = try Field.tasks(tasks, "assemble.held")
         }
         var order = PartitionOrder(
             plan: try Field.digest(plan, "assemble.plan"), number: Int(number), count: Int(count),
-            missing: try Field.tasks(missing, "assemble.missing"), sources: holders,
+            missing: try Field.tasks(missing, "assemble.missing"), sources: tasksByProvider,
             replica: hasReplica ? NodeID(short: replica) : nil)
         order.isIsolated = isolated
         return order
@@ -44,13 +45,13 @@ extension ProtoPartitionReport {
         guard let failure else { return }
         fatal = failure.isFatal
         (self.failure, lost, unreachable) = (
-            failure.reason.sentence, Data(failure.lost), Data(failure.unreachable)
+            failure.reason.truncatedForWire, Data(failure.lost), Data(failure.unreachable)
         )
     }
 
-    func core() throws(WireError) -> JobMessage.Report {
+    func decoded() throws(WireError) -> JobMessage.Report {
         var details = PartitionFailure(
-            reason: try Field.text(failure, most: WireLimit.sentence, "partition.failure"),
+            reason: try Field.text(failure, most: WireLimit.textBytes, "partition.failure"),
             lost: try Field.tasks(lost, "partition.lost"),
             unreachable: try Field.tasks(unreachable, "partition.unreachable"))
         details.isFatal = fatal

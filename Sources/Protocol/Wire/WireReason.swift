@@ -1,9 +1,10 @@
 import Cluster
 
-// A reason travels as its text, which every version reads, and beside it as a cause.
+// Encodes and decodes the reason why a job waits or failed. It is sent as text, which every version reads,
+// and also as a structured cause.
 
 extension ProtoCause {
-    /// Nil for a reason that is only a text.
+    /// Returns nil for a reason that has only a text.
     init?(_ reason: JobReason) {
         guard reason.code != .other else { return nil }
         self.init()
@@ -17,9 +18,9 @@ extension ProtoCause {
 }
 
 extension JobReason {
-    /// The values of an unknown code are left out.
+    /// Decodes a reason. If its code is unknown, only the text is kept.
     init(_ text: String, _ cause: ProtoCause, _ name: String) throws(WireError) {
-        try Field.count(cause.nodes.count, most: Self.maxNodes, name + ".nodes")
+        try Field.checkCount(cause.nodes.count, most: Self.maxNodes, name + ".nodes")
         let file = try Field.text(cause.file, most: Self.maxFileBytes, name + ".file")
         guard let code = Code(rawValue: cause.code), code != .other else {
             self.init(text)

@@ -1,21 +1,23 @@
 public import Cluster
 
-// The one part of the wire format that is not Protocol Buffers. A signature needs one encoding of what is
-// signed, and whoever relays a record relays these bytes as they came: a node of version N−1 that knows only
-// the first fields still hands on all of them.
+// Encodes and decodes alive records, the signed statements (claims) with which nodes announce themselves.
+// They alone do not use Protocol Buffers, because a signature needs a canonical encoding. Nodes relay the
+// bytes unchanged, so an older node passes on fields that it does not know. The layout, in bytes, is:
 //
 // - record: public key 32, signature 64, claim
 // - claim: format 1, id 8, start 8, epoch 4, incarnation 4, length 1, address, count 1, key ids 4 each, flags
 //   1; with an engine: fingerprint 32, slots 4, memory 8; if it has a name: length 1, name; if it names scene
-//   roots or supports partitions, the name's length is always there; with roots: count 1, hashes 4 each;
-//   with partitions: the letter P, free bytes 8; then what later versions add
+//   roots, partitions or Python, the name's length is always there; with roots: count 1, hashes 4 each;
+//   with partitions: the letter P, free bytes 8; with Python: the letter Y, fingerprint 8; then what later
+//   versions add
 //
 // Numbers are big endian. Flags: 1 an engine follows, 2 it takes work, 4 it is newer than release 0.3.0, 8 it
-// is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are. Key ids ascend.
+// is being drained, 16 scene roots follow, 32 it is a guest, 64 it knows what guests are, 128 it keeps old
+// jobs. Key ids ascend.
 
 extension AliveClaim {
-    /// What the subject signs: the canonical bytes of the claim. The address has at most 255 bytes, and at
-    /// most `KeyTable.maxKeys` keys are named; the settings and the key table see to it.
+    /// The canonical bytes that the node signs. The settings limit the address to 255 bytes, and the key
+    /// table limits the keys to `KeyTable.maxKeys`.
     public var signedBytes: [UInt8] {
         let text = Array(address.text.utf8)
         precondition(text.count <= 255 && keys.count <= 255, "a claim that cannot be told: \(self)")
@@ -29,18 +31,23 @@ extension AliveClaim {
         bytes.append(UInt8(keys.count))
         for key in keys { bytes.append(number: key.bits) }
         guard let engine else { return bytes + [0] + signedName }
-        let flags = [
+        let flags: [(isSet: Bool, bit: UInt8)] = [
             (engine.takesWork, WireRecord.roomFlag), (!engine.isLegacy, WireRecord.currentFlag),
             (engine.isDraining, WireRecord.drainFlag), (engine.sceneRoots != nil, WireRecord.rootsFlag),
             (engine.isGuest, WireRecord.guestFlag), (engine.knowsGuests, WireRecord.knowsGuestsFlag),
             (engine.keepsJobs, WireRecord.keepsJobsFlag),
         ]
-        bytes.append(flags.reduce(WireRecord.engineFlag) { $1.0 ? $0 | $1.1 : $0 })
-        let print = engine.fingerprint.words
-        for word in [print.0, print.1, print.2, print.3] { bytes.append(number: word) }
+        bytes.append(
+            flags.reduce(WireRecord.engineFlag) { bits, flag in flag.isSet ? bits | flag.bit : bits })
+        let fingerprint = engine.fingerprint.words
+        for word in [fingerprint.0, fingerprint.1, fingerprint.2, fingerprint.3] {
+            bytes.append(number: word)
+        }
         bytes.append(number: UInt32(clamping: engine.slots))
         bytes.append(number: UInt64(clamping: engine.memory))
-        guard engine.sceneRoots != nil || engine.supportsPartitions else { return bytes + signedName }
+        guard engine.sceneRoots != nil || engine.supportsPartitions || engine.python != nil else {
+            return bytes + signedName
+        }
         bytes += name.isEmpty ? [0] : signedName
         if let roots = engine.sceneRoots {
             precondition(roots.count <= EngineState.maxSceneRoots, "too many scene roots to tell: \(self)")
@@ -50,6 +57,10 @@ extension AliveClaim {
         if engine.supportsPartitions {
             bytes.append(WireRecord.partitionsTag)
             bytes.append(number: UInt64(clamping: engine.freeBytes))
+        }
+        if let python = engine.python {
+            bytes.append(WireRecord.pythonTag)
+            bytes.append(number: python)
         }
         return bytes
     }
@@ -61,7 +72,7 @@ extension AliveClaim {
     }
 }
 
-/// Alive records: a claim with its subject's key and signature. What verifies a signature is the shell's.
+/// Encodes and decodes a claim with its node's public key and signature. The runtime verifies the signature.
 public enum WireRecord {
     static let format: UInt8 = 1
     static let engineFlag: UInt8 = 1
@@ -73,21 +84,22 @@ public enum WireRecord {
     static let knowsGuestsFlag: UInt8 = 64
     static let keepsJobsFlag: UInt8 = 128
     static let partitionsTag = UInt8(ascii: "P")
+    /// Precedes the fingerprint of the node's Python environment.
+    static let pythonTag = UInt8(ascii: "Y")
     static let keyByteCount = 32
     static let signatureByteCount = 64
-    /// Bytes of a record at most, so that one always fits into a datagram.
+    /// The maximum size of a record in bytes, so that one always fits into a datagram.
     public static let byteLimit = 768
-    /// Bytes of a node's name at most.
+    /// The maximum length of a node's name in bytes.
     public static let nameByteLimit = 64
 
-    /// What there is to verify in a record: that `publicKey` belongs to the claim's id, and that it signed
-    /// `signed`.
+    /// The parts of a record to verify: `publicKey` must match the claim's ID and must have signed `signed`.
     public struct Seal: Equatable, Sendable {
-        /// Ed25519, 32 bytes.
+        /// The Ed25519 public key, 32 bytes.
         public let publicKey: [UInt8]
-        /// 64 bytes.
+        /// The Ed25519 signature, 64 bytes.
         public let signature: [UInt8]
-        /// The bytes that the signature is over.
+        /// The bytes that the signature covers.
         public let signed: [UInt8]
     }
 
@@ -121,7 +133,7 @@ public enum WireRecord {
     }
 }
 
-/// Takes the fields of a record off the front.
+/// Reads the fields of a record in order.
 private struct ClaimReader {
     private(set) var rest: ArraySlice<UInt8>
 
@@ -149,7 +161,7 @@ private struct ClaimReader {
             throw .refused("record.address", "it is not UTF-8")
         }
         let keyCount = Int(try number(UInt8.self))
-        try Field.count(keyCount, most: KeyTable.maxKeys, "record.keys")
+        try Field.checkCount(keyCount, most: KeyTable.maxKeys, "record.keys")
         var keys: [KeyID] = []
         for _ in 0..<keyCount {
             let key = KeyID(bits: try number(UInt32.self))
@@ -161,9 +173,10 @@ private struct ClaimReader {
         let name = name()
         rest = rest.dropFirst(1 + Int(rest.first ?? 0))
         if engine != nil, flags & WireRecord.rootsFlag != 0 { engine?.sceneRoots = try sceneRoots() }
-        let supportsPartitions = rest.popFirst() == WireRecord.partitionsTag && rest.count >= 8
+        let supportsPartitions = take(tag: WireRecord.partitionsTag)
         engine?.supportsPartitions = supportsPartitions
         if supportsPartitions { engine?.freeBytes = Int(clamping: try number(UInt64.self)) }
+        if take(tag: WireRecord.pythonTag) { engine?.python = try number(UInt64.self) }
         return AliveClaim(
             id: id, start: start, version: version, address: Address(address), keys: keys, engine: engine,
             name: name)
@@ -171,13 +184,20 @@ private struct ClaimReader {
 
     private mutating func sceneRoots() throws(WireError) -> [UInt32] {
         let count = Int(try number(UInt8.self))
-        try Field.count(count, most: EngineState.maxSceneRoots, "record.sceneRoots")
+        try Field.checkCount(count, most: EngineState.maxSceneRoots, "record.sceneRoots")
         var roots: [UInt32] = []
         for _ in 0..<count { roots.append(try number(UInt32.self)) }
         return roots
     }
 
-    /// What people call the node; empty where the record ends before it, or holds something else there.
+    /// Skips a tag if it comes next, with a number of eight bytes behind it.
+    private mutating func take(tag: UInt8) -> Bool {
+        guard rest.first == tag, rest.count > 8 else { return false }
+        rest = rest.dropFirst()
+        return true
+    }
+
+    /// Returns the node's display name, or an empty string if the record has no valid one.
     private mutating func name() -> String {
         guard let length = rest.first, (1...WireRecord.nameByteLimit).contains(Int(length)),
             rest.count > Int(length)

@@ -7,7 +7,7 @@ import SwiftProtobuf
     internal import Foundation
 #endif
 
-// The larger parts of messages about work, both ways.
+// Encodes and decodes the messages of work stealing: heartbeats, their replies, work requests and grants.
 
 extension ProtoHeartbeat {
     init(_ plan: Digest, _ beat: Heartbeat) {
@@ -15,7 +15,7 @@ extension ProtoHeartbeat {
         self.plan = Data(plan)
         start = beat.start
         sequence = beat.sequence
-        owned = Data(beat.owned)
+        owned = Data(beat.claimedTasks)
         running = beat.running.map { task in
             .with {
                 $0.task = task.task.wire
@@ -23,7 +23,7 @@ extension ProtoHeartbeat {
                 $0.copy = task.isCopy
             }
         }
-        gave = beat.gave.map { transfer in
+        gave = beat.recentTransfers.map { transfer in
             .with {
                 $0.request = transfer.request
                 $0.thief = transfer.thief.short
@@ -34,14 +34,14 @@ extension ProtoHeartbeat {
         holdSequence = beat.holdSequence
         secondsPerCost = beat.secondsPerCost
         saturated = beat.isSaturated
-        if let cause = ProtoCause(beat.wait) { (wait, waitCause) = (beat.wait.text.sentence, cause) }
+        if let cause = ProtoCause(beat.wait) { (wait, waitCause) = (beat.wait.text.truncatedForWire, cause) }
     }
 }
 
 extension Heartbeat {
     init(_ proto: ProtoHeartbeat) throws(WireError) {
-        try Field.count(proto.running.count, most: Heartbeat.runningLimit, "heartbeat.running")
-        try Field.count(proto.gave.count, most: Heartbeat.transferLimit, "heartbeat.gave")
+        try Field.checkCount(proto.running.count, most: Heartbeat.runningLimit, "heartbeat.running")
+        try Field.checkCount(proto.gave.count, most: Heartbeat.transferLimit, "heartbeat.gave")
         var running: [RunningTask] = []
         for task in proto.running {
             running.append(
@@ -58,15 +58,17 @@ extension Heartbeat {
                     tasks: try Field.tasks(transfer.tasks, "heartbeat.gave.tasks")))
         }
         self.init(
-            start: try Field.given(proto.hasStart, proto.start, "heartbeat.start"), sequence: proto.sequence,
-            owned: try Field.tasks(proto.owned, "heartbeat.owned"), running: running, gave: gave,
+            start: try Field.required(proto.hasStart, proto.start, "heartbeat.start"),
+            sequence: proto.sequence,
+            claimedTasks: try Field.tasks(proto.owned, "heartbeat.owned"), running: running,
+            recentTransfers: gave,
             unconfirmed: try Field.results(
                 proto.unconfirmed, most: Heartbeat.resultLimit, "heartbeat.unconfirmed"),
             holdSequence: proto.holdSequence,
             secondsPerCost: try Field.speed(proto.secondsPerCost, "heartbeat.secondsPerCost"),
             isSaturated: proto.saturated)
         wait = try JobReason(
-            Field.text(proto.wait, most: WireLimit.sentence, "heartbeat.wait"), proto.waitCause,
+            Field.text(proto.wait, most: WireLimit.textBytes, "heartbeat.wait"), proto.waitCause,
             "heartbeat.waitCause")
         if let flaw = flaw(count: WireLimit.tasks) { throw .refused("heartbeat", flaw) }
     }
@@ -108,7 +110,7 @@ extension ProtoAskForWork {
 extension AskForWork {
     init(_ proto: ProtoAskForWork) throws(WireError) {
         self.init(
-            request: proto.request, start: try Field.given(proto.hasStart, proto.start, "ask.start"),
+            request: proto.request, start: try Field.required(proto.hasStart, proto.start, "ask.start"),
             idleSlots: Int(proto.idleSlots), memory: try Field.int(proto.memory, "ask.memory"),
             secondsPerCost: try Field.speed(proto.secondsPerCost, "ask.secondsPerCost"),
             holdsInputs: proto.holdsInputs,

@@ -356,6 +356,12 @@ nonisolated struct ProtoPeerQuestion: @unchecked Sendable {
     set {_uniqueStorage()._stored = newValue}
   }
 
+  /// With `node`: a question about Python functions, as JSON (FunctionQuestion). An older node tells of itself.
+  var function: Data {
+    get {_storage._function}
+    set {_uniqueStorage()._function = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_About: Equatable, Sendable {
@@ -946,7 +952,7 @@ nonisolated extension ProtoRendering: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PeerQuestion"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0\u{1}values\0\u{1}planning\0\u{1}stored\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}events\0\u{1}tasks\0\u{1}tile\0\u{1}point\0\u{1}node\0\u{1}service\0\u{1}scenes\0\u{1}entries\0\u{1}copy\0\u{1}history\0\u{1}values\0\u{1}planning\0\u{1}stored\0\u{1}function\0")
 
   fileprivate class _StorageClass {
     var _about: ProtoPeerQuestion.OneOf_About?
@@ -958,6 +964,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
     var _values: ProtoMapValuesQuestion? = nil
     var _planning: Data = Data()
     var _stored: Data = Data()
+    var _function: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -977,6 +984,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
       _values = source._values
       _planning = source._planning
       _stored = source._stored
+      _function = source._function
     }
   }
 
@@ -1058,6 +1066,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._values) }()
         case 12: try { try decoder.decodeSingularBytesField(value: &_storage._planning) }()
         case 13: try { try decoder.decodeSingularBytesField(value: &_storage._stored) }()
+        case 14: try { try decoder.decodeSingularBytesField(value: &_storage._function) }()
         default: break
         }
       }
@@ -1117,6 +1126,9 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._stored.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._stored, fieldNumber: 13)
       }
+      if !_storage._function.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._function, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1135,6 +1147,7 @@ nonisolated extension ProtoPeerQuestion: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._values != rhs_storage._values {return false}
         if _storage._planning != rhs_storage._planning {return false}
         if _storage._stored != rhs_storage._stored {return false}
+        if _storage._function != rhs_storage._function {return false}
         return true
       }
       if !storagesAreEqual {return false}

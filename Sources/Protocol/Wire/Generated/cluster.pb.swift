@@ -657,6 +657,9 @@ nonisolated struct ProtoNamedToken: Sendable {
 
   var revoked: Bool = false
 
+  /// Whether it may submit jobs with a Python function.
+  var functions: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -1599,7 +1602,7 @@ nonisolated extension ProtoCredentialHost: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoNamedToken: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".NamedToken"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hash\0\u{1}name\0\u{1}role\0\u{1}revoked\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hash\0\u{1}name\0\u{1}role\0\u{1}revoked\0\u{1}functions\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1611,6 +1614,7 @@ nonisolated extension ProtoNamedToken: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.role) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.revoked) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.functions) }()
       default: break
       }
     }
@@ -1629,6 +1633,9 @@ nonisolated extension ProtoNamedToken: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.revoked != false {
       try visitor.visitSingularBoolField(value: self.revoked, fieldNumber: 4)
     }
+    if self.functions != false {
+      try visitor.visitSingularBoolField(value: self.functions, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1637,6 +1644,7 @@ nonisolated extension ProtoNamedToken: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.name != rhs.name {return false}
     if lhs.role != rhs.role {return false}
     if lhs.revoked != rhs.revoked {return false}
+    if lhs.functions != rhs.functions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
