@@ -1,15 +1,15 @@
-/// What a node found when it read its copy of a job's outputs through.
+/// The result of a node's integrity check of its replica of a job's outputs.
 public struct CheckedCopy: Codable, Equatable, Sendable {
-    /// How the copy stands.
+    /// The condition of the replica.
     public enum State: String, Codable, Sendable {
-        /// The node is still reading or repairing it. Only nodes say this to each other.
+        /// The node is still reading or repairing the replica. Only other nodes see this state.
         case checking
         case whole
-        /// Some files were damaged or missing, and are whole again.
+        /// Some files were damaged or missing, and have been replaced.
         case repaired
         /// Some files are damaged or missing, and could not be replaced.
         case damaged
-        /// The node could not read it now, or could not be asked.
+        /// The node could not read the replica, or could not be reached.
         case unchecked
     }
 
@@ -18,7 +18,7 @@ public struct CheckedCopy: Codable, Equatable, Sendable {
     public var state: State
     /// The names of the files that were damaged or missing.
     public var files: [String]
-    /// Why the copy is still damaged, or unchecked.
+    /// Why the replica is still damaged, or unchecked.
     public var reason: String?
 
     package init(node: String, _ state: State, files: [String] = [], reason: String? = nil) {

@@ -1,48 +1,47 @@
-// What nodes say of jobs over HTTP, as the server writes it and clients read it.
-
-/// A job as a node tells of it; what a later version adds is left out.
+/// The status of a job in the HTTP API, as the server encodes it and clients decode it. Decoding ignores
+/// fields that a later version adds.
 public struct JobReport: Codable, Equatable, Sendable {
-    /// 32 hexadecimal digits.
+    /// The job's id: 32 hexadecimal digits.
     public var jobID: String
-    /// OGC's word: `accepted`, `running`, `successful`, `failed`, `dismissed`.
+    /// The status in OGC API Processes: `accepted`, `running`, `successful`, `failed` or `dismissed`.
     public var status: String
     public var title: String
-    /// The name of the token that submitted it; nil where the node has no tokens.
+    /// The name of the token that submitted the job; nil if the node uses no tokens.
     public var owner: String?
-    /// Why it stands so; nil when all is well.
+    /// Explains why the job is waiting or has failed; nil when all is well.
     public var message: String?
-    /// The code and the values of that.
+    /// The machine-readable form of `message`.
     public var cause: CauseReport?
     /// `running`, `complete`, `partial`, `failed` or `cancelled`.
     public var state: String
-    /// What happens now.
+    /// The current phase, such as `planning` or `assembling`.
     public var phase: String
-    /// Counts the attempts from 1.
+    /// The number of the current run, which starts at 1 and increases with each resume.
     public var run: Int
     /// The node that coordinates it.
     public var coordinator: String
-    /// Nodes that keep its record.
+    /// The nodes that store a replica of the job's record.
     public var keepers: [String]
-    /// Nodes that hold its outputs.
+    /// The nodes that store a replica of the job's outputs.
     public var holders: [String]
-    /// How the outputs' copy in object storage stands; nil without one.
+    /// The state of the outputs' copy in object storage; nil without one.
     public var copy: CopyReport?
-    /// Bytes of its outputs; nil while there are none.
+    /// The total size of the outputs in bytes; nil while there are none.
     public var size: Int?
-    /// When it was submitted, as RFC 3339; nil where nobody remembers.
+    /// When the job was submitted, as RFC 3339; nil if unknown.
     public var created: String?
-    /// When its last run ended; nil while it goes on.
+    /// When the last run ended; nil while it is running.
     public var finished: String?
     /// When its last run began.
     public var started: String?
     /// Percent of the tasks that are done, as the node knows it.
     public var progress: Int?
-    /// OGC's `process`.
+    /// Always `process`, as OGC API Processes requires.
     public var type: String?
-    /// Tasks of the plan, and those that are done; nil until an event tells.
+    /// The numbers of planned and finished tasks; nil until an event reports them.
     public var tasksTotal: Int?
     public var tasksDone: Int?
-    /// How long the rest will take, from and to.
+    /// The lower and upper estimate of the remaining time.
     public var secondsLeft: [Double]?
 
     package init(
@@ -68,23 +67,23 @@ public struct JobReport: Codable, Equatable, Sendable {
         return 100 * tasksDone / tasksTotal
     }
 
-    /// It has a mosaic, and every node that has a copy is away.
-    public var lacksHolders: Bool { holders.isEmpty && (ending == .done || ending == .partial) }
+    /// Whether the job has outputs, but none of their replica nodes is reachable.
+    public var lacksReplicas: Bool { holders.isEmpty && (ending == .done || ending == .partial) }
 
     /// How a job ended.
     public enum Ending: Equatable, Sendable {
         case done
-        /// Some tasks failed; holes are marked.
+        /// Some tasks failed, and the outputs mark their areas as missing.
         case partial
         /// Failed, or cancelled.
         case failed
     }
 
-    /// Nil while it goes on.
+    /// How the job ended; nil while it is running.
     public var ending: Ending? {
         switch state {
         case "complete": .done
-        // A partial of an earlier reign, while a later one still works on the job, is no end.
+        // A partial result is not final while a new coordinator is still working on the job.
         case "partial": phase == "ended" ? .partial : nil
         case "failed", "cancelled": .failed
         default: nil
@@ -92,11 +91,11 @@ public struct JobReport: Codable, Equatable, Sendable {
     }
 }
 
-/// All jobs.
+/// The response of `GET /jobs`.
 public struct JobsReport: Codable, Equatable, Sendable {
     public var jobs: [JobReport]
     public var links: [String]?
-    /// How many jobs there are without the question's `limit`; nil from a node of an older version.
+    /// The number of matching jobs before `limit` is applied; nil from a node of an older version.
     public var numberMatched: Int?
 
     package init(jobs: [JobReport], links: [String]? = nil, numberMatched: Int? = nil) {
@@ -104,26 +103,26 @@ public struct JobsReport: Codable, Equatable, Sendable {
     }
 }
 
-/// The sheets of a mosaic.
+/// Lists the sheets of a mosaic: the separate files into which a large mosaic is split.
 public struct SheetsReport: Codable, Equatable, Sendable {
-    /// None of a mosaic that is one file.
+    /// The list is empty if the mosaic is a single file.
     public var sheets: [SheetReport]
-    /// Left, bottom, right and top of the whole mosaic, in units of its coordinate system.
+    /// Left, bottom, right and top of the whole mosaic, in units of its CRS.
     public var bounds: [Double]?
 
     package init(sheets: [SheetReport], bounds: [Double]?) { (self.sheets, self.bounds) = (sheets, bounds) }
 }
 
-/// A sheet of a mosaic that is cut into some.
+/// One of the sheets into which a large mosaic is cut.
 public struct SheetReport: Codable, Equatable, Sendable {
-    /// The job whose outputs it is.
+    /// The job that produces the sheet.
     public var jobID: String
-    /// Its place among the others, counted from the upper left.
+    /// The position in the grid of sheets, counted from the upper left.
     public var column: Int
     public var row: Int
-    /// As that of a job.
+    /// The state of the sheet's job, as in `JobReport`.
     public var state: String
-    /// Why it stands so; nil when all is well.
+    /// Explains why the sheet is waiting or has failed; nil when all is well.
     public var message: String?
 
     package init(jobID: String, column: Int, row: Int, state: String, message: String? = nil) {
@@ -131,18 +130,18 @@ public struct SheetReport: Codable, Equatable, Sendable {
         (self.state, self.message) = (state, message)
     }
 
-    /// It has outputs, or is making them again.
+    /// Whether the sheet has outputs, or is recomputing them.
     public var hasFiles: Bool { !["failed", "cancelled"].contains(state) }
 }
 
-/// What was deleted of a job.
+/// The response to the deletion of a job.
 public struct DeletionReport: Codable, Equatable, Sendable {
-    /// 32 hexadecimal digits.
+    /// The job's id: 32 hexadecimal digits.
     public var jobID: String
     public var title: String
-    /// Bytes of its outputs; nil when it had none.
+    /// The total size of the deleted outputs in bytes; nil if the job had none.
     public var size: Int?
-    /// The copy in object storage, which stays; nil without one.
+    /// The copy in object storage, which is not deleted; nil if there is none.
     public var copy: CopyReport?
 
     package init(jobID: String, title: String, size: Int? = nil, copy: CopyReport? = nil) {
@@ -153,13 +152,13 @@ public struct DeletionReport: Codable, Equatable, Sendable {
     }
 }
 
-/// How the copy of a job's outputs in object storage stands.
+/// The state of the copy of a job's outputs in object storage.
 public struct CopyReport: Codable, Equatable, Sendable {
     /// `waiting`, `copying` or `copied`.
     public var state: String
     /// The folder with the files: `s3://bucket/mosaics/JOB/CONTENT`.
     public var address: String
-    /// Why it waits, and what to do.
+    /// The error that delays the copy, with its remedy.
     public var reason: String?
 
     package init(state: String, address: String, reason: String? = nil) {
@@ -169,11 +168,11 @@ public struct CopyReport: Codable, Equatable, Sendable {
 
 /// An output file as a node offers it.
 public struct OutputReport: Codable, Equatable, Sendable {
-    /// Below the node's address.
+    /// The path of the file, relative to the node's URL.
     public var href: String
     /// Media type.
     public var type: String
-    /// Bytes.
+    /// The file size in bytes.
     public var size: Int?
     /// A multihash in hexadecimal (STAC's file extension).
     public var checksum: String?

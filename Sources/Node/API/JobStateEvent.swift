@@ -1,12 +1,13 @@
-/// The code and the values of a sentence that says why a job or a task stands as it does (Jobs.md, Reasons).
+/// The machine-readable reason why a job or task is waiting or has failed: a code with its values (Jobs.md,
+/// Reasons).
 public struct CauseReport: Codable, Equatable, Sendable {
     public var code: String
-    /// So many of `total` are done, or have failed.
+    /// How many of `total` are done, or have failed.
     public var count: Int?
     public var total: Int?
-    /// Those that are waited for, or are at fault.
+    /// The nodes that are awaited, or are at fault.
     public var nodes: [String]?
-    /// The one that cannot be read.
+    /// The file that cannot be read.
     public var file: String?
 
     package init(
@@ -20,22 +21,22 @@ public struct CauseReport: Codable, Equatable, Sendable {
     }
 }
 
-/// How a job stands: what each event `state` says.
-public struct JobStanding: Codable, Equatable, Sendable {
+/// The payload of a `state` event in a job's event stream.
+public struct JobStateEvent: Codable, Equatable, Sendable {
     public var job: String?
     public var state: String
     public var phase: String
-    /// Why; empty when all is well.
+    /// The reason for the state; empty when all is well.
     public var note: String
     public var cause: CauseReport?
     public var run: Int
     public var coordinator: String
-    /// Events are missing between what the client has and what comes next.
+    /// Whether the client has missed events and must reload the job.
     public var reload: Bool?
-    /// Tasks of the plan, and those that are done; nil unless the coordinator tells of its progress.
+    /// The numbers of planned and finished tasks; nil unless the coordinator reports progress.
     public var count: Int?
     public var done: Int?
-    /// How long the rest will take, from and to.
+    /// The lower and upper estimate of the remaining time.
     public var secondsLeft: [Double]?
 
     package init(

@@ -1,34 +1,37 @@
-/// A member as the answering node sees it.
+/// Describes one cluster member in the response of `GET /members`, as the responding node sees it.
 public struct MemberReport: Codable, Equatable, Sendable {
     public var node: String
-    /// What its operator calls it; nil while unknown, and from a node of an older version.
+    /// The configured node name; nil while unknown, and from a node of an older version.
     public var name: String?
     /// `alive`, `suspect`, `dead`, `left`.
     public var state: String
     public var address: String
-    /// Counts its starts.
+    /// Increases each time the node starts.
     public var epoch: Int
+    /// Increases within an epoch, for example when the node refutes a suspicion that it is dead.
     public var incarnation: Int?
     /// How long it has been in this state, in seconds.
     public var since: Double?
-    /// It is dead, and said itself that it shuts down; nil for others.
+    /// Whether a dead member announced its shutdown; nil for members in other states.
     public var hasShutDown: Bool?
-    /// It is the node that answers.
+    /// Whether this member is the responding node.
     public var isSelf: Bool?
-    /// Seconds from a question to its answer.
+    /// The round-trip time to the member, in seconds.
     public var roundTrip: Double?
-    /// Tasks at a time, while it may take some.
+    /// How many tasks the member can run at a time; nil when it is gone.
     public var slots: Int?
-    /// Whether it takes new work; nil when it is gone.
+    /// Whether the member has enough free disk space to accept work; nil when it is gone.
     public var hasRoom: Bool?
-    /// It is being drained; nil for others, and for a node of an older version.
+    /// True while the member is being drained; otherwise nil, as for a node of an older version.
     public var isDraining: Bool?
-    /// It is a guest; nil for others, and for a node of an older version.
+    /// True if the member is a guest node; otherwise nil, as for a node of an older version.
     public var isGuest: Bool?
     /// Why it is in this state, in a sentence.
     public var why: String?
-    /// What it says of itself; nil while it was not heard.
+    /// The statistics that the member reports; nil until it has responded.
     public var facts: NodeFacts?
+    /// What the member coordinates and stores; nil from releases up to 0.5.0.
+    public var responsibilities: Responsibilities?
 
     package init(
         node: String, name: String? = nil, state: String, address: String, epoch: Int,
@@ -57,12 +60,16 @@ public struct MemberReport: Codable, Equatable, Sendable {
 
 /// The membership in one node's view.
 public struct MembersReport: Codable, Equatable, Sendable {
-    /// Who answers.
+    /// The id of the responding node.
     public var node: String
-    /// By name.
+    /// The members, sorted by name.
     public var members: [MemberReport]
     /// What is wrong with the cluster as a whole; nil from a node of an older version.
     public var warnings: [String]?
+    /// Whether a node may fail now; nil from releases up to 0.5.0.
+    public var resilience: Resilience?
+    /// The number of the latest event in `GET /members/history`; nil from releases up to 0.5.0.
+    public var lastEvent: Int?
 
     package init(node: String, members: [MemberReport], warnings: [String]? = nil) {
         self.node = node

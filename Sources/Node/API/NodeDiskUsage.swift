@@ -1,5 +1,5 @@
-/// What takes the room on a node's disks, in bytes.
-public struct NodeRoom: Codable, Equatable, Sendable {
+/// The disk usage of a node by kind of data, in bytes.
+public struct NodeDiskUsage: Codable, Equatable, Sendable {
     /// A job's mosaics on this node.
     public struct Job: Codable, Equatable, Sendable {
         public let job: String
@@ -13,18 +13,18 @@ public struct NodeRoom: Codable, Equatable, Sendable {
         }
     }
 
-    /// Free where the mosaics lie.
+    /// The free space on the disk that stores the mosaics.
     public let free: Int
-    /// Finished mosaics, also those of jobs that are forgotten.
+    /// Finished mosaics, including those of jobs that are no longer listed.
     public let mosaics: Int
-    /// The jobs with the largest.
+    /// The jobs with the largest mosaics.
     public var largest: [Job]
-    /// Results of tasks, of which the oldest go when they exceed `tasksLimit`.
+    /// Cached task results. The oldest are evicted when they exceed `tasksLimit`.
     public let tasks: Int
     public let tasksLimit: Int
-    /// What people added to the map.
+    /// The map entries that users added, with their photos and overlays.
     public let entries: Int
-    /// Records of jobs and members.
+    /// The journal, which is the node's database of jobs and members.
     public let journal: Int
 
     package init(

@@ -1,6 +1,7 @@
-/// What a node says of itself to people: load, memory, work. Nothing is decided by it.
+/// The statistics that a node reports about itself: load, memory and work. They are only displayed, and
+/// affect no decision.
 public struct NodeFacts: Codable, Equatable, Sendable {
-    /// Tasks that went from a victim to a thief.
+    /// Counts the tasks that one node (the thief) took from another (the victim) by work stealing.
     public struct Steals: Codable, Equatable, Sendable {
         public let victim: String
         public let thief: String
@@ -38,15 +39,15 @@ public struct NodeFacts: Codable, Equatable, Sendable {
     }
 
     public let node: String
-    /// What its operator calls it; nil from a node of an older version.
+    /// The configured node name; nil from a node of an older version.
     public let name: String?
     public let version: String
-    /// Processes that wanted to run, averaged over a minute.
+    /// The machine's load average over one minute.
     public let load: Double
     public let cores: Int
-    /// Bytes that this process holds.
+    /// The memory use of the node's process, in bytes.
     public let memory: Int
-    /// Bytes that it may use.
+    /// The memory limit of the process, in bytes.
     public let memoryLimit: Int
     public let slots: Int
     /// Tasks that run here.
@@ -57,24 +58,24 @@ public struct NodeFacts: Codable, Equatable, Sendable {
     public let coordinates: Int
     /// Seconds since it started.
     public let uptime: Double
-    /// Where its web API is: `host:port`; nil while it has none that others could use.
+    /// The `host:port` of the node's HTTP API; nil while it has none that others can reach.
     public var web: String?
-    /// Where browsers reach its pages, as a URL. The node itself tells what its operator said, and nothing
-    /// else; who passes it on to a reader adds what follows from `web`.
+    /// The URL of the node's web UI. The node itself reports only a configured URL; the node that relays this
+    /// to a client otherwise derives one from `web`.
     public var pages: String?
-    /// It answers requests of the data share; nil when it has none.
+    /// Whether the node serves the data share (a team's database); nil if none is configured.
     public let share: Bool?
-    /// How that looks, where the node cannot answer requests.
+    /// The state of the database connection, if the node cannot serve requests.
     public let shareState: ShareState?
-    /// What takes the room on its disks; nil until it is counted, and from a node of an older version.
-    public let room: NodeRoom?
-    /// What it waits for before it leaves, in a sentence; nil unless it is being drained.
+    /// The node's disk usage; nil until it is measured, and from a node of an older version.
+    public let room: NodeDiskUsage?
+    /// A message that says what the node waits for before it leaves; nil unless it is being drained.
     public var drain: String?
-    /// In the jobs that it coordinated.
+    /// The steals in the jobs that this node coordinated.
     public let steals: [Steals]
-    /// Is nil from releases up to 0.5.0.
+    /// The recent CPU and network use; nil from releases up to 0.5.0.
     public let activity: Activity?
-    /// Is nil from releases up to 0.5.0.
+    /// The reads that hang; nil from releases up to 0.5.0.
     public let hungReads: [HungRead]?
     /// When its TLS certificate expires, in seconds since 1970; nil without HTTPS.
     public let certificateExpiry: Int?
@@ -83,7 +84,8 @@ public struct NodeFacts: Codable, Equatable, Sendable {
         node: String, name: String? = nil, version: String, load: Double, cores: Int, memory: Int,
         memoryLimit: Int, slots: Int, running: Int, queued: Int, coordinates: Int, uptime: Double,
         web: String? = nil, pages: String? = nil, share: Bool? = nil, shareState: ShareState? = nil,
-        room: NodeRoom? = nil, drain: String? = nil, activity: Activity? = nil, hungReads: [HungRead]? = nil,
+        room: NodeDiskUsage? = nil, drain: String? = nil, activity: Activity? = nil,
+        hungReads: [HungRead]? = nil,
         certificateExpiry: Int? = nil,
         steals: [Steals]
     ) {

@@ -1,20 +1,20 @@
-/// How the team's database looks from the cluster.
+/// The state of the cluster's connection to the data share, a team's PostgreSQL database.
 public struct ShareState: Codable, Equatable, Sendable {
-    /// Whether somebody can use it.
+    /// Whether any node can reach the database.
     public enum Reachability: String, Codable, Sendable {
-        /// No node knows of one.
+        /// No node has a database configured.
         case none
         case connected
         case away
     }
 
     public var standing: Reachability
-    /// Since when it is away, as `2024-07-01T09:30:00Z`.
+    /// When the database became unreachable, as `2024-07-01T09:30:00Z`.
     public var since: String?
-    /// Why, and what to do.
+    /// Why the database is unreachable, and what to do.
     public var message: String?
 
-    /// How it looks.
+    /// Creates a state; `since` and `message` describe an outage.
     public init(_ standing: Reachability, since: String? = nil, message: String? = nil) {
         (self.standing, self.since, self.message) = (standing, since, message)
     }

@@ -11,7 +11,7 @@ public struct UnconfirmedNode: Codable, Equatable, Sendable {
     }
 }
 
-/// The field that the response to a change has in addition while some nodes lack the change.
+/// An extra field in the response to a change, which lists the nodes that have not confirmed it.
 package struct ConfirmationReport: Codable, Sendable {
     package let unconfirmed: [UnconfirmedNode]?
 

@@ -1,13 +1,13 @@
-/// What came of one task of a verification.
+/// The result of verifying one task by recomputing it and comparing the digests.
 public struct VerifiedTask: Codable, Equatable, Sendable {
     public let task: Int
-    /// Who made it; nil when nobody remembers.
+    /// The node that first computed the task; nil if unknown.
     public let maker: String?
-    /// Who made it again; nil when nobody could.
+    /// The node that recomputed the task; nil if none could.
     public let checker: String?
-    /// Whether the digests are equal; nil when it could not be made again.
+    /// Whether the digests are equal; nil if the task could not be recomputed.
     public let isEqual: Bool?
-    /// Why it could not.
+    /// Why the task could not be recomputed.
     public let reason: String?
 
     package init(

@@ -1,10 +1,10 @@
-/// A warning of a job, as nodes and `arbutus run --json-lines` tell it.
+/// A warning about a job, as the HTTP API and `arbutus run --json-lines` report it.
 public struct WarningReport: Codable, Equatable, Sendable {
-    /// What it is about (Commands.md, JSON lines).
+    /// Identifies the kind of warning (Commands.md, JSON lines).
     public var code: String
     /// Ids of the scenes that it is about; none when it is about the job.
     public var scenes: [String]
-    /// The whole sentence, for people.
+    /// The human-readable message.
     public var text: String
 
     package init(code: String, scenes: [String], text: String) {

@@ -1,0 +1,15 @@
+/// What a job's Python function has printed, and the tracebacks of its errors, on each node that has any.
+public struct FunctionLog: Codable, Equatable, Sendable {
+    /// The text of one node.
+    public struct Part: Codable, Equatable, Sendable {
+        /// The name of the node.
+        public let name: String
+        public let text: String
+
+        package init(name: String, text: String) { (self.name, self.text) = (name, text) }
+    }
+
+    public let nodes: [Part]
+
+    package init(nodes: [Part]) { self.nodes = nodes }
+}
