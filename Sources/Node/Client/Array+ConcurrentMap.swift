@@ -1,3 +1,4 @@
+/// Adds an asynchronous `map` with bounded concurrency.
 extension Array where Element: Sendable {
     /// Transforms up to `limit` elements at a time, and keeps their order. The first error cancels the rest.
     package func concurrentMap<Value: Sendable>(
@@ -5,9 +6,9 @@ extension Array where Element: Sendable {
     ) async throws -> [Value] {
         try await withThrowingTaskGroup(of: (Int, Value).self) { group in
             var values: [(Int, Value)] = []
-            for (place, element) in enumerated() {
-                if place >= limit, let value = try await group.next() { values.append(value) }
-                group.addTask { (place, try await transform(element)) }
+            for (index, element) in enumerated() {
+                if index >= limit, let value = try await group.next() { values.append(value) }
+                group.addTask { (index, try await transform(element)) }
             }
             for try await value in group { values.append(value) }
             return values.sorted { $0.0 < $1.0 }.map(\.1)

@@ -1,32 +1,31 @@
-/// Why a node could not be asked, or what it answered; as sentences.
+/// An error in a request to the cluster's HTTP API. Its description is the message for the user.
 public enum ClientError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// What was given is not the address of a node.
+    /// The text is not a valid node URL.
     case badAddress(String)
-    /// No node of the list answered; a sentence for each.
+    /// No node responded. The list has the reason for each node.
     case noNode([String])
-    /// A node refused, in problem details (RFC 9457).
+    /// A node returned an error status with problem details (RFC 9457).
     case refused(status: Int, detail: String)
-    /// A node answered something that this program does not understand; which node, and what is wrong.
+    /// The response of the named node could not be decoded.
     case notUnderstood(String, reason: String)
-    /// A file could not be fetched or written; the whole sentence.
+    /// A file could not be downloaded or written. The value is the error message.
     case file(String)
 
-    /// One node refuses, and another may not: it lacks something, is set up otherwise, or something failed
-    /// there.
-    var isOfOneNode: Bool {
+    /// Whether another node may succeed: this one may lack the data, be configured differently, or have
+    /// failed.
+    var isNodeSpecific: Bool {
         switch self {
         case .refused, .notUnderstood: true
         case .badAddress, .noNode, .file: false
         }
     }
 
-    /// The node knows no such thing.
+    /// Whether the node responded with 404.
     public var isNotFound: Bool { if case .refused(404, _) = self { true } else { false } }
 
-    /// The node does not understand what was asked.
     var isBadRequest: Bool { if case .refused(400, _) = self { true } else { false } }
 
-    /// The same refusal with what each of several nodes said.
+    /// Returns this error with the messages of several nodes combined.
     func joined(with reasons: [String]) -> ClientError {
         guard case .refused(let status, _) = self, reasons.count > 1 else { return self }
         return .refused(status: status, detail: reasons.joined(separator: "; "))
@@ -35,11 +34,11 @@ public enum ClientError: Error, Equatable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .badAddress(let text):
-            "invalid node address '\(text)'; use http://vm1:8480"
+            "invalid node URL '\(text)'; use http://vm1:8480"
         case .noNode(let reasons):
             "no node answers: \(reasons.joined(separator: "; ")). Start one, or choose others with --node"
         case .refused(401, let detail):
-            "\(detail); use --token-file with the file of the nodes' token"
+            "\(detail); pass the nodes' token file with --token-file"
         case .refused(_, let detail): detail
         case .notUnderstood(let node, let reason):
             "cannot read the answer of \(node): \(reason); check that it is an arbutus node of this version"

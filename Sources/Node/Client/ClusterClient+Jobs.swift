@@ -1,7 +1,7 @@
 public import API
 public import Foundation
 
-// What users ask of the cluster, one call each.
+// The client's calls for jobs: submitting, listing, cancelling, resuming and deleting them.
 
 extension ClusterClient {
     /// Returns a job's warnings. Older nodes have none, so a failure does not stop the caller.
@@ -9,7 +9,7 @@ extension ClusterClient {
         (try? await value(WarningsReport.self, Call("/jobs/\(job)/warnings")))?.warnings ?? []
     }
 
-    /// Hands in a job, again under the same id as long as busy nodes do not confirm it.
+    /// Submits a job, and retries under the same id as long as busy nodes do not confirm it.
     ///
     /// - Parameters:
     ///   - request: the mosaic's request as JSON.
@@ -24,7 +24,7 @@ extension ClusterClient {
         call.method = "POST"
         call.body = Data("{\"inputs\":".utf8) + request + Data(",\"jobID\":\"\(id)\"}".utf8)
         call.fields["Prefer"] = "respond-async"
-        (call.isSlow, call.isRepeated, call.mayBeNew) = (true, true, true)
+        (call.isSlow, call.retriesUntilConfirmed, call.mayNeedNewerNode) = (true, true, true)
         let (body, node): (Data, NodeURL)
         do { (body, node) = try await data(call) } catch ClientError.refused(400, let detail) {
             throw ClientError.refused(status: 400, detail: detail + (await otherVersions() ?? ""))
@@ -36,11 +36,11 @@ extension ClusterClient {
         return accepted.copies
     }
 
-    /// A sentence that names the versions, where those of nodes differ from this program's.
+    /// Returns a suffix for an error message that names the nodes with another version than this program.
     private func otherVersions() async -> String? {
-        // The refusal stands by itself where nobody tells the versions.
-        guard let version, let all = try? await members().members.members else { return nil }
-        let others = all.compactMap { member in
+        // If the versions cannot be fetched, the original error is reported alone.
+        guard let version, let reports = try? await members().members.members else { return nil }
+        let others = reports.compactMap { member in
             member.facts.flatMap {
                 $0.version == version ? nil : "\(member.name ?? member.node) runs \($0.version)"
             }
@@ -51,44 +51,44 @@ extension ClusterClient {
             + "request uses something new, upgrade the nodes or choose a newer one with --node"
     }
 
-    /// A new job's id. Nodes of release 0.3.0 cut only jobs into sheets whose ids end with four zeros.
+    /// Returns a random job id. It ends in four zeros, or release 0.3.0 would not split the job into sheets.
     public static func newJobID() -> String {
         (0..<14).map { _ in String(format: "%02x", UInt8.random(in: 0 ... .max)) }.joined() + "0000"
     }
 
-    /// Jobs by id, and the JSON that said so.
+    /// Returns the jobs in order of id, and the raw JSON response.
     ///
     /// - Parameter query: the parameters of `/jobs`. A node of an older version gives all jobs in any case.
     public func jobs(_ query: [String: String] = [:]) async throws -> (jobs: [JobReport], json: Data) {
-        let parameters = query.sorted { $0.key < $1.key }.map { "\($0.key)=\(Self.part($0.value))" }
+        let parameters = query.sorted { $0.key < $1.key }.map { "\($0.key)=\(Self.percentEncoded($0.value))" }
         var call = Call(parameters.isEmpty ? "/jobs" : "/jobs?" + parameters.joined(separator: "&"))
-        (call.goesRound, call.limit) = (true, 1 << 30)
+        (call.triesAllNodes, call.limit) = (true, 1 << 30)
         let (list, json) = try await answer(JobsReport.self, call)
         return (list.jobs, json)
     }
 
-    /// One job, and the JSON that said so.
+    /// Returns one job, and the raw JSON response.
     public func job(_ id: String) async throws -> (job: JobReport, json: Data) {
         var call = Call("/jobs/\(id)")
-        call.goesRound = true
+        call.triesAllNodes = true
         return try await report(call)
     }
 
-    /// Adds how many tasks of the jobs are done. A job whose tasks no node can tell of stays as it is.
+    /// Fills in the jobs' task counts. A job whose tasks no node reports stays unchanged.
     public func withTasks(_ jobs: [JobReport]) async -> [JobReport] {
         struct Grid: Decodable {
             struct Task: Decodable { let state: String }
             let tasks: [Task]
         }
         var jobs = jobs
-        for place in jobs.indices {
-            var call = Call("/jobs/\(jobs[place].jobID)/tasks")
+        for index in jobs.indices {
+            var call = Call("/jobs/\(jobs[index].jobID)/tasks")
             call.isSlow = true
             do {
                 let (body, node) = try await data(call)
                 let tasks = try Self.read(Grid.self, body, of: node).tasks
                 guard !tasks.isEmpty else { continue }
-                (jobs[place].tasksDone, jobs[place].tasksTotal) = (
+                (jobs[index].tasksDone, jobs[index].tasksTotal) = (
                     tasks.count(where: { $0.state == "done" }), tasks.count
                 )
             } catch { continue }
@@ -96,7 +96,7 @@ extension ClusterClient {
         return jobs
     }
 
-    /// The sheets of a mosaic that is cut into some; none of others, and from nodes of older versions.
+    /// Returns a mosaic's sheets. The list is empty for a single file, and from nodes of older versions.
     public func sheets(of id: String) async throws -> SheetsReport {
         do { return try await value(SheetsReport.self, .anywhere("/jobs/\(id)/sheets")) } catch let error
             as ClientError
@@ -122,14 +122,14 @@ extension ClusterClient {
 
     /// Deletes a job and its mosaics in the whole cluster.
     ///
-    /// - Parameter forced: also while it runs.
+    /// - Parameter forced: whether to delete the job even if it is running.
     public func delete(_ id: String, forced: Bool) async throws -> DeletionReport {
         var call = Call("/jobs/\(id)/delete?forced=\(forced)")
         (call.method, call.isSlow) = ("POST", true)
         return try await value(DeletionReport.self, call)
     }
 
-    /// The members in the view of the node that answers, and the JSON that said so.
+    /// Returns the members as the responding node sees them, and the raw JSON response.
     public func members() async throws -> (members: MembersReport, json: Data) {
         let (body, node) = try await data(Call("/members"))
         return (try Self.read(MembersReport.self, body, of: node), body)
@@ -140,7 +140,7 @@ extension ClusterClient {
         return (job, json)
     }
 
-    /// The id that a user means: whole, or its beginning of at least four digits when only one job begins so.
+    /// Resolves a full job id, or a unique prefix of at least four digits.
     ///
     /// - Throws: `ClientError.refused` with status 404 or 409.
     public func jobID(from text: String) async throws -> String {

@@ -2,15 +2,15 @@ public import API
 public import Foundation
 import HTTP
 
-// What operators ask of the cluster.
+// The client's calls for operators: cluster keys, tokens, draining nodes and verifying results.
 
 extension ClusterClient {
-    /// The cluster's keys, and the JSON that said so.
+    /// Returns the cluster's keys, and the raw JSON response.
     public func keys() async throws -> (keys: [KeyReport], json: Data) { try await keys(Call("/keys")) }
 
-    /// Gives a key to all nodes.
+    /// Installs a new cluster key on all nodes.
     ///
-    /// - Parameter secret: in hexadecimal.
+    /// - Parameter secret: the new key, in hexadecimal.
     /// - Returns: the key's name.
     /// - Throws: `ClientError` also when the key would cross a network in clear.
     public func installKey(_ secret: String) async throws -> String {
@@ -21,34 +21,34 @@ extension ClusterClient {
         return name
     }
 
-    /// Seals with a key from now on; waits some seconds until all live nodes hold it.
+    /// Makes a key the active encryption key. Waits some seconds until all live nodes have it.
     public func useKey(_ id: String) async throws -> (keys: [KeyReport], json: Data) {
-        var call = Call("/keys/\(Self.part(id))/use")
+        var call = Call("/keys/\(Self.percentEncoded(id))/use")
         (call.method, call.isSlow) = ("POST", true)
         return try await keys(call)
     }
 
-    /// Forgets a key.
+    /// Retires a key.
     ///
-    /// - Parameter forced: also while a member lacks the one in use.
+    /// - Parameter forced: retires it even while a member lacks the active key.
     public func retireKey(_ id: String, forced: Bool) async throws -> (keys: [KeyReport], json: Data) {
-        var call = Call("/keys/\(Self.part(id))?forced=\(forced)")
+        var call = Call("/keys/\(Self.percentEncoded(id))?forced=\(forced)")
         (call.method, call.isSlow) = ("DELETE", true)
         return try await keys(call)
     }
 
-    /// Shuts a node out for good: the key of this secret is in use at once, and without it.
+    /// Bans a node permanently. The other nodes switch at once to a new key, which it does not receive.
     ///
     /// - Parameters:
-    ///   - node: whole id; not the one that is asked.
-    ///   - secret: of a new key, in hexadecimal.
-    /// - Throws: `ClientError` also when the key would cross a network in clear.
+    ///   - node: the full id; it must not be the node that gets the request.
+    ///   - secret: the new key, in hexadecimal.
+    /// - Throws: `ClientError` also when the key would cross a network unencrypted.
     public func deny(_ node: String, secret: String) async throws -> (keys: [KeyReport], json: Data) {
-        try await keys(try call("/members/\(Self.part(node))/deny", carrying: secret))
+        try await keys(try call("/members/\(Self.percentEncoded(node))/deny", carrying: secret))
     }
 
     private func call(_ path: String, carrying secret: String) throws -> Call {
-        for node in nodes where !node.keepsSecrets {
+        for node in nodes where !node.isConfidential {
             throw ClientError.refused(
                 status: 400,
                 detail: "the key would be sent to \(node) unencrypted; run this command on a machine "
@@ -61,9 +61,11 @@ extension ClusterClient {
     }
 
     /// - Returns: the new token.
-    public func issueToken(_ name: String, role: String) async throws -> String {
+    public func issueToken(_ name: String, role: String, functions: Bool = false) async throws -> String {
         var call = Call.anywhere("/tokens")
-        (call.method, call.body) = ("POST", try JSONEncoder().encode(TokenReport(name: name, role: role)))
+        (call.method, call.body) = (
+            "POST", try JSONEncoder().encode(TokenReport(name: name, role: role, functions: functions))
+        )
         guard let token = try await value(TokenReport.self, call).token else {
             throw ClientError.notUnderstood("\(node)", reason: "it did not return the token")
         }
@@ -72,45 +74,47 @@ extension ClusterClient {
 
     /// Revokes the token of a name.
     public func revokeToken(_ name: String) async throws {
-        var call = Call.anywhere("/tokens/\(Self.part(name))")
+        var call = Call.anywhere("/tokens/\(Self.percentEncoded(name))")
         call.method = "DELETE"
         _ = try await data(call)
     }
 
     /// Lists the servers that get the nodes' credentials, after removing one if it is given.
     public func credentialHosts(removing host: String?) async throws -> CredentialHostsReport {
-        var call = Call.anywhere("/credential-hosts" + (host.map { "?host=\(Self.part($0))" } ?? ""))
+        var call = Call.anywhere(
+            "/credential-hosts" + (host.map { "?host=\(Self.percentEncoded($0))" } ?? ""))
         call.method = host == nil ? "GET" : "DELETE"
         return try await value(CredentialHostsReport.self, call)
     }
 
-    /// Has a node hand its work on and leave; returns when it has begun.
+    /// Tells a node to hand over its work and leave. Returns when draining has begun.
     ///
     /// - Returns: whether the node was dead, and is removed already.
     @discardableResult
     public func drain(_ node: String, forced: Bool) async throws -> Bool {
         struct Answer: Decodable { let state: String }
-        var call = Call("/members/\(Self.part(node))/drain?forced=\(forced)")
+        var call = Call("/members/\(Self.percentEncoded(node))/drain?forced=\(forced)")
         (call.method, call.isSlow) = ("POST", true)
         return try await value(Answer.self, call).state == "removed"
     }
 
-    /// Has a node that is being drained stay.
+    /// Cancels the draining of a node.
     public func cancelDrain(of node: String) async throws {
-        var call = Call("/members/\(Self.part(node))/drain")
+        var call = Call("/members/\(Self.percentEncoded(node))/drain")
         (call.method, call.isSlow) = ("DELETE", true)
         _ = try await data(call)
     }
 
-    /// Has a share of a job's tasks made again by other nodes than those that made them.
+    /// Recomputes a fraction of a job's tasks, each on another node than the one that computed it.
     ///
     /// - Parameter report: called for each task.
     public func verify(
         _ job: String, share: Double, report: (VerifiedTask) -> Void
     ) async throws -> VerificationReport {
         var result = VerificationReport()
-        let node = try await lines("/jobs/\(Self.part(job))/verify?share=\(share)") { line, node in
-            if let task = try result.take(line, of: node) { report(task) }
+        let node = try await postForLines("/jobs/\(Self.percentEncoded(job))/verify?share=\(share)") {
+            line, node in
+            if let task = try result.addLine(line, of: node) { report(task) }
         }
         guard result.drawn > 0, result.tasks.count == result.drawn else {
             throw ClientError.noNode(["\(node) reported \(result.tasks.count) of \(result.drawn) tasks"])
@@ -118,28 +122,28 @@ extension ClusterClient {
         return result
     }
 
-    /// Has the holders of a job's outputs read their copies through, and repair them.
+    /// Tells the replica nodes of a job's outputs to check and repair their replicas.
     ///
     /// - Returns: nil when the nodes that were asked are too old for that.
     public func checkCopies(of job: String) async throws -> [CheckedCopy]? {
         var copies: [CheckedCopy] = []
         do {
-            _ = try await lines("/jobs/\(Self.part(job))/check", goesRound: true) { line, node in
+            _ = try await postForLines("/jobs/\(Self.percentEncoded(job))/check", triesAllNodes: true) {
+                line, node in
                 copies.append(try Self.read(CheckedCopy.self, line, of: node))
             }
         } catch ClientError.refused(let status, _) where [404, 405].contains(status) { return nil }
         return copies
     }
 
-    /// Posts to a route that answers in lines, and hands on those that are not blank.
+    /// Posts to a route that streams lines of JSON, and passes each non-blank line to `take`.
     ///
-    /// - Returns: who answered.
-    private func lines(_ path: String, goesRound: Bool = false, _ take: (Data, NodeURL) throws -> Void)
-        async throws
-        -> NodeURL
-    {
+    /// - Returns: the node that responded.
+    private func postForLines(
+        _ path: String, triesAllNodes: Bool = false, _ take: (Data, NodeURL) throws -> Void
+    ) async throws -> NodeURL {
         var call = Call(path)
-        (call.method, call.isSlow, call.goesRound) = ("POST", true, goesRound)
+        (call.method, call.isSlow, call.triesAllNodes) = ("POST", true, triesAllNodes)
         let answer = try await send(call)
         var rest = Data()
         do {
@@ -154,9 +158,9 @@ extension ClusterClient {
         } catch let error as ClientError {
             throw error
         } catch {
-            let reason = Self.meaning(of: error)
-            guard let silent = reason as? Silence else { throw reason }
-            throw ClientError.noNode(["\(answer.node): \(silent.reason)"])
+            let reason = Self.classification(of: error)
+            guard let noResponse = reason as? NoResponse else { throw reason }
+            throw ClientError.noNode(["\(answer.node): \(noResponse.reason)"])
         }
         return answer.node
     }
@@ -166,25 +170,25 @@ extension ClusterClient {
         return (try Self.read(KeysReport.self, body, of: node).keys, body)
     }
 
-    /// A user's word as one part of a path.
-    static func part(_ text: String) -> String {
+    /// Percent-encodes text for use as a path component or query value.
+    static func percentEncoded(_ text: String) -> String {
         text.addingPercentEncoding(withAllowedCharacters: .alphanumerics) ?? ""
     }
 }
 
-/// What came of a verification.
+/// The results of verifying a job.
 public struct VerificationReport: Codable, Equatable, Sendable {
-    /// Tasks of the job that have a result, and how many of them were drawn.
+    /// The number of tasks that have a result, and how many of them were sampled.
     public var total = 0
     public var drawn = 0
     public var tasks: [VerifiedTask] = []
-    /// What the holders of the outputs found in their copies.
+    /// The results of checking the output replicas.
     public var copies: [CheckedCopy] = []
 
-    /// Nothing is recomputed yet.
+    /// Creates an empty report.
     public init() {}
 
-    /// Adds what was found of another job.
+    /// Adds the results of another job's verification.
     public static func += (a: inout VerificationReport, b: VerificationReport) {
         a.total += b.total
         a.drawn += b.drawn
@@ -192,13 +196,13 @@ public struct VerificationReport: Codable, Equatable, Sendable {
         a.copies += b.copies
     }
 
-    /// Tasks that came out otherwise.
+    /// The tasks whose recomputed result differs.
     public var differing: [VerifiedTask] { tasks.filter { $0.isEqual == false } }
-    /// Tasks that nobody could make again.
+    /// The tasks that no node could recompute.
     public var unchecked: [VerifiedTask] { tasks.filter { $0.isEqual == nil } }
 
-    /// A line of the answer; the task, when it is about one.
-    mutating func take(_ line: Data, of node: NodeURL) throws -> VerifiedTask? {
+    /// Adds one line of the response, and returns the task if the line describes one.
+    mutating func addLine(_ line: Data, of node: NodeURL) throws -> VerifiedTask? {
         struct Head: Decodable {
             let drawn: Int?
             let total: Int?
@@ -215,10 +219,12 @@ public struct VerificationReport: Codable, Equatable, Sendable {
 }
 
 extension NodeURL {
-    /// Nobody else reads what is sent there.
-    var keepsSecrets: Bool {
+    /// Whether the connection is safe for secrets: it uses HTTPS or loopback.
+    var isConfidential: Bool {
         guard let parts = URLComponents(string: text), let host = parts.host else { return false }
-        return parts.scheme == "https" || host.hasPrefix("127.") || host == "localhost" || host == "[::1]"
-            || host == "::1"
+        // A name such as 127.example.org may lead to any machine, so only a numeric address counts.
+        var address = in_addr()
+        let isLoopbackIPv4 = host.hasPrefix("127.") && inet_pton(AF_INET, host, &address) == 1
+        return parts.scheme == "https" || isLoopbackIPv4 || ["localhost", "[::1]", "::1"].contains(host)
     }
 }

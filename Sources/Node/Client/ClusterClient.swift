@@ -3,23 +3,23 @@ public import Foundation
 public import HTTP
 import Synchronization
 
-/// Asks the nodes of a cluster over HTTP. Any node answers for every job, so when one is dead the next is
-/// asked: one that refuses the connection, says nothing in time, or has no service now (503).
+/// An HTTP client for a cluster, with failover. Any node can serve every job, so the client moves to the next
+/// node when one refuses the connection, times out, or responds with 503.
 ///
 /// Every request may be repeated at another node: a submission carries the job's id, a cancellation names
 /// what is cancelled.
 public final class ClusterClient: Sendable {
-    /// How long to wait for what, in seconds.
+    /// The client's timeouts, in seconds.
     public struct Timeouts: Sendable {
-        /// For a connection.
+        /// The time to establish a connection.
         public var connect = 3.0
-        /// For the head of an answer that the node has at hand.
+        /// The wait for the response headers when the node has the data locally.
         public var answer = 15.0
-        /// For an answer that the node has to get from others: a coordinator's word takes up to 35 s.
+        /// The wait when the node must consult others; a coordinator's reply takes up to 35 s.
         public var slowAnswer = 60.0
-        /// For the word that a job is safe, while nodes are busy and it is submitted again and again.
+        /// The total time for which a submission is retried until busy nodes confirm it.
         public var confirmation = 600.0
-        /// For the next bytes of a body.
+        /// The wait for the next bytes of a body.
         public var silence = 45.0
 
         /// The defaults.
@@ -30,38 +30,38 @@ public final class ClusterClient: Sendable {
     public struct Call: Sendable {
         /// `GET`, `POST`, `DELETE`.
         public var method = "GET"
-        /// Begins with a slash.
+        /// The path and query, beginning with a slash.
         public var path: String
-        /// JSON.
+        /// The request body, as JSON.
         public var body: Data?
         /// Further header fields.
         public var fields: [String: String] = [:]
         /// Whether the node has to ask others first.
         public var isSlow = false
-        /// Another node may have what one refuses, such as a job or a file: it is asked, too.
-        public var goesRound = false
-        /// A node of an older version may take it for a bad request (400): the others are asked, too.
-        public var mayBeNew = false
-        /// Bytes of its answer at most, where that is read whole.
+        /// Whether to try the other nodes after an error response, because they may have the job or file.
+        public var triesAllNodes = false
+        /// Whether to try the other nodes after status 400, which a node of an older version may return.
+        public var mayNeedNewerNode = false
+        /// The maximum size in bytes of a response that is read into memory.
         public var limit = ClusterClient.bodyLimit
-        /// Whether it is repeated while a node may have obeyed it without a word: it names what it makes, so
-        /// that nothing is made twice.
-        public var isRepeated = false
+        /// Whether to retry while a node may have executed the request without confirming it. The request
+        /// must be idempotent.
+        public var retriesUntilConfirmed = false
 
         /// A `GET` of the path.
         public init(_ path: String) { self.path = path }
 
-        /// A `GET` of what any node may have, or get from others.
+        /// Returns a `GET` that is tried on all nodes, with a timeout that lets each consult its peers.
         public static func anywhere(_ path: String) -> Call {
             var call = Call(path)
-            (call.isSlow, call.goesRound) = (true, true)
+            (call.isSlow, call.triesAllNodes) = (true, true)
             return call
         }
     }
 
-    /// An answer whose body has not been read.
+    /// A response whose body has not been read.
     public struct Answer: Sendable {
-        /// Who answered.
+        /// The node that responded.
         public let node: NodeURL
         /// An HTTP status that is no error.
         public var status: Int { head.status }
@@ -73,23 +73,23 @@ public final class ClusterClient: Sendable {
         public func field(_ name: String) -> String? { head.field(name) }
     }
 
-    /// In the order in which they are asked at first.
+    /// The nodes, in the order in which they are first tried.
     public let nodes: [NodeURL]
     private let timeouts: Timeouts
     private let token: String?
-    /// Of the program that asks; nil: unknown.
+    /// The version of the calling program; nil if unknown.
     let version: String?
-    /// Which of the nodes answered last.
+    /// The index of the node that responded last.
     private let current = Mutex(0)
-    /// Is told of each node that has not confirmed a change.
+    /// Receives a warning for each node that has not confirmed a change.
     private let warn: @Sendable (String) -> Void
 
-    /// Bytes of a body that is read whole, at most.
+    /// The default size limit, in bytes, of a body that is read into memory.
     public static let bodyLimit = 64 << 20
 
     /// - Parameters:
     ///   - nodes: at least one.
-    ///   - token: shown with every request; nil: none.
+    ///   - token: the access token that is sent with every request, if any.
     public init(
         _ nodes: [NodeURL], token: String? = nil, timeouts: Timeouts = Timeouts(), version: String? = nil,
         warn: @escaping @Sendable (String) -> Void = { _ in }
@@ -116,33 +116,34 @@ public final class ClusterClient: Sendable {
 
     /// Asks one node after the other until one answers.
     ///
-    /// - Throws: `ClientError`: nobody answers, or the one who does refuses; `CancellationError`.
+    /// - Throws: `ClientError` if no node responds or a node returns an error; `CancellationError`.
     public func send(_ call: Call) async throws -> Answer {
-        let end = ContinuousClock.now + .seconds(call.isRepeated ? timeouts.confirmation : 0)
+        let deadline = ContinuousClock.now + .seconds(call.retriesUntilConfirmed ? timeouts.confirmation : 0)
         while true {
             var reasons: [String] = []
             var refusals: [ClientError] = []
-            var isOpen = false
+            var isUnconfirmed = false
             for _ in nodes {
                 let node = node
                 do {
                     let answer = try await ask(node, call)
                     if answer.status != 503 { return try await checked(answer) }
-                    isOpen = isOpen || answer.field("Retry-After") != nil
+                    isUnconfirmed = isUnconfirmed || answer.field("Retry-After") != nil
                     reasons.append("\(node): \(try await detail(answer))")
                 } catch let refusal as ClientError
-                    where call.goesRound && refusal.isOfOneNode || call.mayBeNew && refusal.isBadRequest
+                    where call.triesAllNodes && refusal.isNodeSpecific
+                    || call.mayNeedNewerNode && refusal.isBadRequest
                 {
                     refusals.append(refusal)
                     reasons.append("\(node): \(refusal)")
-                } catch let silent as Silence {
-                    isOpen = isOpen || silent.mayHaveHeard
-                    reasons.append("\(node): \(silent.reason)")
+                } catch let noResponse as NoResponse {
+                    isUnconfirmed = isUnconfirmed || noResponse.mayHaveArrived
+                    reasons.append("\(node): \(noResponse.reason)")
                 }
                 skip(node)
             }
-            guard isOpen, ContinuousClock.now < end else {
-                // That one node lacks a thing says less than the trouble of another that may have it.
+            guard isUnconfirmed, ContinuousClock.now < deadline else {
+                // One node's 404 is less informative than the error of another node that may have the data.
                 let first = refusals.first { !$0.isNotFound } ?? refusals.first
                 guard let first else { throw ClientError.noNode(reasons) }
                 let isUnanimous = !first.isNotFound && refusals.count { $0 == first } == reasons.count
@@ -152,15 +153,15 @@ public final class ClusterClient: Sendable {
         }
     }
 
-    /// The whole body of an answer; another node is asked when one dies in the middle of it.
+    /// Returns the whole response body. If a node fails while sending it, the next node is tried.
     ///
-    /// - Returns: the bytes, and who answered.
+    /// - Returns: the body, and the node that sent it.
     public func data(_ call: Call) async throws -> (Data, NodeURL) {
         var reasons: [String] = []
         for _ in nodes {
             let answer = try await send(call)
             do {
-                let body = try await whole(answer, limit: call.limit)
+                let body = try await readBody(answer, limit: call.limit)
                 // Only the responses to changes have this form.
                 if call.method != "GET",
                     let report = try? JSONDecoder().decode(ConfirmationReport.self, from: body)
@@ -168,27 +169,27 @@ public final class ClusterClient: Sendable {
                     for node in report.unconfirmed ?? [] { warn(node.message) }
                 }
                 return (body, answer.node)
-            } catch let silent as Silence {
-                reasons.append("\(answer.node): \(silent.reason)")
+            } catch let noResponse as NoResponse {
+                reasons.append("\(answer.node): \(noResponse.reason)")
                 skip(answer.node)
             }
         }
         throw ClientError.noNode(reasons)
     }
 
-    /// A JSON answer.
+    /// Sends a call and decodes its JSON response.
     public func value<T: Decodable>(_ type: T.Type, _ call: Call) async throws -> T {
         try await answer(type, call).value
     }
 
-    /// The same with its bytes. A call that goes round also passes a node that answers something else.
+    /// Returns the decoded and the raw response. A call that tries all nodes skips undecodable responses.
     func answer<T: Decodable>(_ type: T.Type, _ call: Call) async throws -> (value: T, json: Data) {
-        var left = call.goesRound ? nodes.count : 1
+        var attemptsLeft = call.triesAllNodes ? nodes.count : 1
         while true {
             let (body, node) = try await data(call)
             do { return (try Self.read(type, body, of: node), body) } catch {
-                left -= 1
-                guard left > 0 else { throw error }
+                attemptsLeft -= 1
+                guard attemptsLeft > 0 else { throw error }
                 skip(node)
             }
         }
@@ -206,17 +207,17 @@ public final class ClusterClient: Sendable {
 
     // MARK: One node
 
-    /// A node does not answer, and why.
-    struct Silence: Error {
+    /// An error which says that a node did not respond, and why.
+    struct NoResponse: Error {
         let reason: String
         /// The request may have arrived.
-        let mayHaveHeard: Bool
+        let mayHaveArrived: Bool
     }
 
     private func ask(_ node: NodeURL, _ call: Call) async throws -> Answer {
         var request = HTTPRequest(node.text + call.path)
         request.method = call.method
-        // Nodes are neighbours: a proxy for the internet does not reach them.
+        // Nodes are on the local network, which an HTTP proxy for the internet cannot reach.
         request.usesProxy = false
         request.fields = ["Accept": "*/*"]
         if let token { request.fields["Authorization"] = "Bearer \(token)" }
@@ -232,33 +233,34 @@ public final class ClusterClient: Sendable {
             let (head, body) = try await HTTPClient().open(request)
             return Answer(node: node, head: head, body: body)
         } catch {
-            throw Self.meaning(of: error)
+            throw Self.classification(of: error)
         }
     }
 
-    /// What a failed request means: the node is silent, or we were told to stop.
-    static func meaning(of error: any Error) -> any Error {
+    /// Classifies a transport error as a cancellation or an unresponsive node.
+    static func classification(of error: any Error) -> any Error {
         if error is CancellationError || Task.isCancelled { return CancellationError() }
         let kind = (error as? HTTPError)?.kind
-        return Silence(reason: "\(error)", mayHaveHeard: kind == .tooSlow || kind == .broken)
+        return NoResponse(reason: "\(error)", mayHaveArrived: kind == .timedOut || kind == .broken)
     }
 
     private func checked(_ answer: Answer) async throws -> Answer {
+        // 416 (Range Not Satisfiable) tells a resumed download that it already has all bytes.
         guard answer.status >= 400, answer.status != 416 else { return answer }
         throw ClientError.refused(status: answer.status, detail: try await detail(answer))
     }
 
-    package func whole(_ answer: Answer, limit: Int = bodyLimit) async throws -> Data {
+    package func readBody(_ answer: Answer, limit: Int = bodyLimit) async throws -> Data {
         do {
             return try await answer.body.whole(upTo: limit)
         } catch {
-            throw Self.meaning(of: error)
+            throw Self.classification(of: error)
         }
     }
 
-    /// The sentence in a refusal; not every proxy writes problem details.
+    /// Extracts the message from an error response; not every proxy writes problem details.
     private func detail(_ answer: Answer) async throws -> String {
-        let body = try await whole(answer)
+        let body = try await readBody(answer)
         switch Result(catching: { try JSONDecoder().decode(ProblemReport.self, from: body) }) {
         case .success(let problem): return problem.detail
         case .failure: return "\(answer.node) returned status \(answer.status)"

@@ -3,78 +3,79 @@ import Foundation
 import HTTP
 import Sodium
 
-/// One output on its way to this machine's disk: into a hidden file beside its place, continued where it
-/// ended, put in its place when it is whole.
+/// A resumable download of one output file. It writes to a hidden partial file, and renames that to the
+/// destination once size and checksum match.
 struct FileTransfer {
-    /// Attempts in a row that bring no byte before the transfer is given up.
-    static let vainAttempts = 3
+    /// The download fails after this many consecutive attempts that receive no data.
+    static let maxStalledAttempts = 3
 
     private let client: ClusterClient
     private let output: OutputReport
     private let path: String
-    private let part: String
+    private let partialPath: String
 
     init(_ client: ClusterClient, _ output: OutputReport, to path: String) {
         (self.client, self.output, self.path) = (client, output, path)
         let slash = path.lastIndex(of: "/") ?? path.startIndex
-        // The checksum is in the name: what is left of other content is never continued.
+        // The name contains the checksum, so a partial download of different content is never resumed.
         let stamp = output.checksum.map { String($0.suffix(12)) } ?? "unknown"
-        part = "\(path[..<slash])/.\(path[path.index(after: slash)...]).\(stamp).part"
+        partialPath = "\(path[..<slash])/.\(path[path.index(after: slash)...]).\(stamp).part"
     }
 
     /// - Parameters:
-    ///   - makingRoom: called before the file takes its place.
-    ///   - progress: called with the bytes that are here.
-    /// - Returns: the file's bytes, and whether it was here before.
-    func run(makingRoom: () -> Void = {}, progress: (Int) -> Void) async throws -> (
+    ///   - beforePlacing: called just before the file is moved to its destination.
+    ///   - progress: called with the number of bytes downloaded so far.
+    /// - Returns: the file's size, and whether a matching file already existed.
+    func run(beforePlacing: () -> Void = {}, progress: (Int) -> Void) async throws -> (
         bytes: Int, wasHere: Bool
     ) {
         if let size = try Self.size(path), output.checksum != nil, try matches(path, size) {
             progress(size)
             return (size, true)
         }
-        var damaged: Set<NodeURL> = []
+        var suspectNodes: Set<NodeURL> = []
         while true {
-            let node = try await fill(progress)
-            let size = try Self.size(part) ?? 0
-            if try matches(part, size) {
-                try Self.synced(part)
-                makingRoom()
-                guard rename(part, path) == 0 else { throw Self.failure(path) }
+            let node = try await downloadRest(progress)
+            let size = try Self.size(partialPath) ?? 0
+            if try matches(partialPath, size) {
+                try Self.flushToDisk(partialPath)
+                beforePlacing()
+                guard rename(partialPath, path) == 0 else { throw Self.failure(path) }
                 return (size, false)
             }
-            // Whether the disk, an earlier node or this one is to blame is not known: all of it once more.
-            unlink(part)
-            guard damaged.insert(node).inserted, damaged.count <= client.nodes.count else {
+            // The disk, an earlier node or this node may be at fault, so the download starts over.
+            unlink(partialPath)
+            guard suspectNodes.insert(node).inserted, suspectNodes.count <= client.nodes.count else {
                 throw ClientError.file(
-                    "\(path) does not match its checksum, even after another download from "
-                        + "\(node), whose copy may be damaged; to have it repaired, run arbutus verify")
+                    "\(path) does not match its checksum, even after another download from \(node), whose "
+                        + "replica may be damaged; to have it repaired, run arbutus verify"
+                )
             }
-            if damaged.count > 1 || client.nodes.count > 1 { client.skip(node) }
+            if suspectNodes.count > 1 || client.nodes.count > 1 { client.skip(node) }
         }
     }
 
-    /// Asks for what is missing until the node says that it is all.
+    /// Requests the missing bytes until the file is complete.
     ///
     /// - Returns: the node that sent the end.
-    private func fill(_ progress: (Int) -> Void) async throws -> NodeURL {
-        var vain = 0
+    private func downloadRest(_ progress: (Int) -> Void) async throws -> NodeURL {
+        var stalledAttempts = 0
         while true {
-            let had = try Self.size(part) ?? 0
+            let resumeOffset = try Self.size(partialPath) ?? 0
             var call = ClusterClient.Call.anywhere(output.href)
-            if had > 0 { call.fields["Range"] = "bytes=\(had)-" }
+            if resumeOffset > 0 { call.fields["Range"] = "bytes=\(resumeOffset)-" }
             let answer = try await client.send(call)
             if answer.status == 416 {
-                // Nothing is left to send: the checksum tells whether it is right.
+                // The partial file already has its full length. The checksum will show whether it is intact.
                 return answer.node
             }
             do {
-                try await append(answer, from: answer.status == 206 ? had : 0, progress)
+                try await append(answer, from: answer.status == 206 ? resumeOffset : 0, progress)
                 return answer.node
-            } catch let silent as ClusterClient.Silence {
-                vain = try Self.size(part) ?? 0 > had ? 0 : vain + 1
-                guard vain < max(Self.vainAttempts, client.nodes.count) else {
-                    throw ClientError.noNode(["\(answer.node): \(silent.reason)"])
+            } catch let noResponse as ClusterClient.NoResponse {
+                stalledAttempts = try Self.size(partialPath) ?? 0 > resumeOffset ? 0 : stalledAttempts + 1
+                guard stalledAttempts < max(Self.maxStalledAttempts, client.nodes.count) else {
+                    throw ClientError.noNode(["\(answer.node): \(noResponse.reason)"])
                 }
                 client.skip(answer.node)
             }
@@ -84,25 +85,25 @@ struct FileTransfer {
     private func append(_ answer: ClusterClient.Answer, from start: Int, _ progress: (Int) -> Void)
         async throws
     {
-        let file = open(part, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
-        guard file >= 0 else { throw Self.failure(part) }
+        let file = open(partialPath, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
+        guard file >= 0 else { throw Self.failure(partialPath) }
         defer { close(file) }
         guard ftruncate(file, off_t(start)) == 0, lseek(file, 0, SEEK_END) == off_t(start) else {
-            throw Self.failure(part)
+            throw Self.failure(partialPath)
         }
-        var place = start
+        var offset = start
         var pieces = answer.body.makeAsyncIterator()
         while true {
             let piece: Data?
             do {
                 piece = try await pieces.next()
             } catch {
-                throw ClusterClient.meaning(of: error)
+                throw ClusterClient.classification(of: error)
             }
             guard let piece else { return }
-            try piece.withUnsafeBytes { try Self.write($0, to: file, part) }
-            place += piece.count
-            progress(place)
+            try piece.withUnsafeBytes { try Self.write($0, to: file, partialPath) }
+            offset += piece.count
+            progress(offset)
         }
     }
 
@@ -115,14 +116,14 @@ struct FileTransfer {
         return try Multihash.blake2b(ofFile: path) == checksum.lowercased()
     }
 
-    /// Bytes of a file; nil when there is none.
+    /// Returns a file's size in bytes, or nil if it does not exist.
     private static func size(_ path: String) throws -> Int? {
-        var facts = stat()
-        guard stat(path, &facts) == 0 else { return nil }
-        guard facts.st_mode & S_IFMT == S_IFREG else {
+        var status = stat()
+        guard stat(path, &status) == 0 else { return nil }
+        guard status.st_mode & S_IFMT == S_IFREG else {
             throw ClientError.file("\(path) is not a file; move it away, or choose another folder with --out")
         }
-        return Int(facts.st_size)
+        return Int(status.st_size)
     }
 
     private static func write(_ bytes: UnsafeRawBufferPointer, to file: Int32, _ path: String) throws {
@@ -135,7 +136,7 @@ struct FileTransfer {
         }
     }
 
-    private static func synced(_ path: String) throws {
+    private static func flushToDisk(_ path: String) throws {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw failure(path) }
         defer { close(file) }
@@ -152,7 +153,7 @@ struct FileTransfer {
 /// Checksums as STAC writes them: a multihash in hexadecimal
 /// (https://github.com/multiformats/multicodec).
 enum Multihash {
-    /// 0xb220 (BLAKE2b-256) as a varint, the length, the digest.
+    /// Returns a file's multihash: the code 0xb220 (BLAKE2b-256) as a varint, the length and the digest.
     static func blake2b(ofFile path: String) throws -> String {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else {

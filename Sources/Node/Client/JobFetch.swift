@@ -1,27 +1,28 @@
 import API
 import Foundation
+import Requests
 import Synchronization
 
-/// Copies the outputs of a job into a folder. A file appears under its name when it is whole and matches its
-/// checksum; what was interrupted is continued by the next fetch, also from another node.
+/// Downloads the outputs of a job into a folder. A file appears under its name once it is complete and
+/// matches its checksum. The next fetch resumes interrupted downloads, from any node.
 public struct JobFetch: Sendable {
-    /// How far it is.
+    /// The progress of the download.
     public struct Progress: Equatable, Sendable {
-        /// The file on its way.
+        /// The name of the file being downloaded.
         public var file = ""
-        /// Bytes of all files that are here, and that there will be.
+        /// The bytes downloaded so far and the total, over all files.
         public var bytesDone = 0
         public var bytesTotal = 0
         public var filesDone = 0
         public var filesTotal = 0
     }
 
-    /// A file that is here now.
+    /// A downloaded file.
     public struct File: Codable, Equatable, Sendable {
         public let name: String
         public let path: String
         public let bytes: Int
-        /// It was here before and matches.
+        /// Whether a matching file already existed, so that the download was skipped.
         public let wasHere: Bool
 
         public init(name: String, path: String, bytes: Int, wasHere: Bool) {
@@ -29,8 +30,8 @@ public struct JobFetch: Sendable {
         }
     }
 
-    /// The STAC item, in which the checksums of the others stand.
-    static let item = "mosaic.json"
+    /// The name of the STAC item, which lists the checksums of the other files.
+    static let itemName = "mosaic.json"
     /// The number of files that are downloaded at a time.
     public static let parallelFiles = 4
 
@@ -39,16 +40,16 @@ public struct JobFetch: Sendable {
     private let folder: String
     /// The files that an earlier attempt has put into the folder. A retry may replace them.
     private let placed = PlacedFiles()
-    /// Called with the name of a file before it takes its place in the folder, where another may lie.
-    public var makeRoom: @Sendable (String) -> Void = { _ in }
+    /// Called with a file's name just before it is moved into the folder, where it may replace another.
+    public var willPlaceFile: @Sendable (String) -> Void = { _ in }
 
-    /// Whether the file of a name is fetched.
+    /// Returns whether to download the file with this name.
     public var isWanted: @Sendable (String) -> Bool = { _ in true }
-    /// Several fetches can share this; by default each one asks for the members.
-    public var holders: FileHolders?
+    /// Several fetches can share one selector. If it is nil, each fetch requests the member list itself.
+    public var replicaSelector: ReplicaSelector?
 
     /// - Parameters:
-    ///   - job: its whole id.
+    ///   - job: the job's full id.
     ///   - folder: made when it is missing.
     public init(_ client: ClusterClient, job: String, into folder: String) {
         (self.client, self.job, self.folder) = (client, job, folder)
@@ -57,30 +58,32 @@ public struct JobFetch: Sendable {
     /// Returns when all files are here.
     ///
     /// - Parameter report: called as bytes arrive.
-    /// - Throws: `ClientError`: no outputs yet, nobody answers, a file that does not match its checksum, a
-    ///   disk that is full; `CancellationError`.
+    /// - Throws: `ClientError` if there are no outputs yet, no node responds, a file does not match its
+    ///   checksum, or the disk is full; `CancellationError`.
     public func run(_ report: @escaping @Sendable (Progress) -> Void) async throws -> [File] {
         var offered = try await client.value([String: OutputReport].self, .anywhere("/jobs/\(job)/results"))
             .filter { isWanted($0.key) }
-        for name in offered.keys where !Self.isSound(name) {
+        for name in offered.keys where !Self.isSafeFileName(name) {
             throw ClientError.file(
                 "job \(job) has an output with the invalid file name '\(name)'")
         }
         try makeFolder()
         var progress = Progress()
-        (progress.filesTotal, progress.bytesTotal) = (offered.count, offered.values.sum(\.size))
+        progress.filesTotal = offered.count
+        progress.bytesTotal = offered.values.reduce(0) { $0 + ($1.size ?? 0) }
         var files: [File] = []
-        let tally = Tally(progress, report)
-        let holders = if let holders { holders } else { await FileHolders(askedOf: client) }
-        if let output = offered.removeValue(forKey: Self.item) {
-            let file = try await copy(Self.item, output, from: nil, tally)
-            try vouch(for: &offered, by: file)
+        let counter = ProgressCounter(progress, report)
+        let selector =
+            if let shared = replicaSelector { shared } else { await ReplicaSelector(using: client) }
+        if let output = offered.removeValue(forKey: Self.itemName) {
+            let file = try await download(Self.itemName, output, from: nil, counter)
+            try applyChecksums(for: &offered)
             files.append(file)
         }
         // Large files come first, so that the last download is short.
         let ordered = offered.sorted { ($1.value.size ?? 0, $0.key) < ($0.value.size ?? 0, $1.key) }
         files += try await ordered.concurrentMap(limit: Self.parallelFiles) {
-            try await copy($0.key, $0.value, from: holders, tally)
+            try await download($0.key, $0.value, from: selector, counter)
         }
         try removePartialDownloads(of: Set(files.map(\.name)))
         return files.sorted { $0.name < $1.name }
@@ -95,28 +98,23 @@ public struct JobFetch: Sendable {
         }
     }
 
-    /// Mosaics of single periods that have no valid pixel, and so no files, as the fetched STAC item names
-    /// them.
+    /// Returns the names of the per-period mosaics that have no valid pixel, and therefore no files,
+    /// according to the downloaded STAC item.
     public func emptyMosaics() throws -> [String] {
-        struct Item: Decodable {
-            struct Mosaic: Decodable {
-                let name: String
-                let href: String?
-            }
-            struct Properties: Decodable {
-                let mosaics: [Mosaic]?
-
-                enum CodingKeys: String, CodingKey { case mosaics = "arbutus:mosaics" }
-            }
-            let properties: Properties?
-        }
-        let bytes = try Data(contentsOf: URL(filePath: "\(folder)/\(Self.item)"))
-        let mosaics = try JSONDecoder().decode(Item.self, from: bytes).properties?.mosaics ?? []
-        return mosaics.filter { $0.href == nil }.map(\.name)
+        (try fetchedItem().mosaics ?? []).filter { $0.href == nil }.map(\.name)
     }
 
-    /// A name from the network never leads out of the folder.
-    static func isSound(_ name: String) -> Bool {
+    private func fetchedItem() throws -> ResultItem {
+        let path = "\(folder)/\(Self.itemName)"
+        guard let bytes = FileManager.default.contents(atPath: path), let item = ResultItem(parsing: bytes)
+        else {
+            throw ClientError.file("\(path) is not a STAC item; verify the job")
+        }
+        return item
+    }
+
+    /// Checks that a file name received from a node cannot escape the folder.
+    static func isSafeFileName(_ name: String) -> Bool {
         (1...255).contains(name.utf8.count) && !name.hasPrefix(".")
             && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
     }
@@ -131,25 +129,15 @@ public struct JobFetch: Sendable {
         }
     }
 
-    /// The item's checksums decide; an offer that contradicts them is refused.
-    private func vouch(for offered: inout [String: OutputReport], by file: File) throws {
-        struct Item: Decodable {
-            let assets: [String: OutputReport]
-        }
-        let item: Item
-        do {
-            item = try JSONDecoder().decode(
-                Item.self, from: Data(contentsOf: URL(filePath: file.path)))
-        } catch {
-            throw ClientError.file("\(file.path) is not a STAC item: \(error)")
-        }
-        for asset in item.assets.values {
-            let name = String(asset.href.hasPrefix("./") ? asset.href.dropFirst(2) : asset.href[...])
+    /// Applies the checksums of the STAC item, and throws if the node's listing contradicts them.
+    private func applyChecksums(for offered: inout [String: OutputReport]) throws {
+        for asset in try fetchedItem().assets.values {
+            let name = asset.file
             guard let other = offered[name], let checksum = asset.checksum else { continue }
             guard other.checksum == nil || other.checksum == checksum else {
                 throw ClientError.file(
-                    "the node has a different \(name) of job \(job) from the one in "
-                        + "\(Self.item); verify the job"
+                    "the node's \(name) of job \(job) differs from the one listed in "
+                        + "\(Self.itemName); verify the job"
                 )
             }
             var known = other
@@ -158,22 +146,24 @@ public struct JobFetch: Sendable {
         }
     }
 
-    /// Downloads a file from a holder, or else through the client's nodes, continuing what has arrived.
-    private func copy(_ name: String, _ output: OutputReport, from holders: FileHolders?, _ tally: Tally)
-        async throws -> File
-    {
+    /// Downloads or resumes a file from a replica node, or else through the client's nodes.
+    private func download(
+        _ name: String, _ output: OutputReport, from selector: ReplicaSelector?, _ counter: ProgressCounter
+    ) async throws -> File {
         let path = "\(folder)/\(name)"
-        let holder = holders?.choose(for: output)
+        let replica = selector?.choose(for: output)
         do {
-            let (bytes, wasHere) = try await FileTransfer(holder?.client ?? client, output, to: path).run(
-                makingRoom: { if placed.names.withLock({ $0.insert(name).inserted }) { makeRoom(name) } },
-                progress: { tally.set($0, of: name) })
-            tally.set(bytes, of: name, isDone: true)
+            let (bytes, wasHere) = try await FileTransfer(replica?.client ?? client, output, to: path).run(
+                beforePlacing: {
+                    if placed.names.withLock({ $0.insert(name).inserted }) { willPlaceFile(name) }
+                },
+                progress: { counter.set($0, of: name) })
+            counter.set(bytes, of: name, isDone: true)
             return File(name: name, path: path, bytes: bytes, wasHere: wasHere)
         } catch let error as ClientError {
-            guard let holder, holder.client !== client else { throw error }
-            holders?.exclude(holder.node)
-            return try await copy(name, output, from: holders, tally)
+            guard let replica, replica.client !== client else { throw error }
+            selector?.exclude(replica.node)
+            return try await download(name, output, from: selector, counter)
         }
     }
 
@@ -182,7 +172,7 @@ public struct JobFetch: Sendable {
     }
 
     /// Adds up the progress of simultaneous downloads.
-    private final class Tally: Sendable {
+    private final class ProgressCounter: Sendable {
         private let state: Mutex<(progress: Progress, bytes: [String: Int])>
         private let report: @Sendable (Progress) -> Void
 
@@ -200,9 +190,4 @@ public struct JobFetch: Sendable {
             }
         }
     }
-}
-
-extension Collection where Element == OutputReport {
-    /// The sum of what is known.
-    fileprivate func sum(_ value: (OutputReport) -> Int?) -> Int { reduce(0) { $0 + (value($1) ?? 0) } }
 }

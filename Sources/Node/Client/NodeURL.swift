@@ -1,11 +1,11 @@
 import Foundation
 
-/// Where a node's HTTP API is.
+/// The validated base URL of a node's HTTP API.
 public struct NodeURL: Hashable, Sendable, CustomStringConvertible {
     /// The port that a node takes when its settings name none.
-    public static let usualPort = 8480
+    public static let defaultPort = 8480
     /// The node of this machine.
-    public static let local = NodeURL(text: "http://127.0.0.1:\(usualPort)")
+    public static let local = NodeURL(text: "http://127.0.0.1:\(defaultPort)")
 
     /// `http://host:port`, without a slash at its end.
     public let text: String
@@ -22,7 +22,7 @@ public struct NodeURL: Hashable, Sendable, CustomStringConvertible {
             let host = parts.host, !host.isEmpty, parts.query == nil, parts.fragment == nil,
             parts.user == nil, (parts.port ?? 1) > 0
         else { throw .badAddress(text) }
-        if isBare, parts.port == nil { parts.port = Self.usualPort }
+        if isBare, parts.port == nil { parts.port = Self.defaultPort }
         while parts.path.hasSuffix("/") { parts.path.removeLast() }
         guard let whole = parts.string else { throw .badAddress(text) }
         self.init(text: whole)

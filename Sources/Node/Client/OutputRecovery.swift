@@ -1,60 +1,73 @@
 public import API
 import Foundation
 
-/// Sees to it that a finished job's mosaic is on a live node before it is fetched. When all that had a copy
-/// are gone, the job is resumed: the tasks that other nodes still have are not rendered again.
-public struct MosaicRevival: Sendable {
+/// Ensures that a finished job's mosaic is on a live node before it is fetched. If all replica nodes are
+/// gone, the job is resumed; task results that other nodes still have are reused.
+public struct OutputRecovery: Sendable {
     private let client: ClusterClient
     private let job: String
-    /// A node that has just started, and is asked here, meets the others within so many seconds.
+    /// The seconds to wait for a replica node, since a node that has just started must first find its peers.
     var timeout = 10.0
     /// The cluster notices the death of a node within this many seconds.
     var detectionTimeout = 30.0
-    /// Seconds between two looks.
+    /// The polling interval in seconds.
     var period = 1.0
 
-    /// - Parameter job: its whole id.
+    /// - Parameter job: the job's full id.
     public init(_ client: ClusterClient, job: String) { (self.client, self.job) = (client, job) }
 
-    /// - Parameter tell: gets a sentence when this takes a while.
-    /// - Returns: the job, which has ended if it had before.
+    /// - Parameter notify: receives a message when this takes a while.
+    /// - Returns: the job's latest status.
     /// - Throws: `ClientError`; `CancellationError`.
-    public func run(saying tell: @Sendable (String) -> Void) async throws -> JobReport {
-        let end = ContinuousClock.now + .seconds(timeout)
-        var now = try await look()
-        if now.lacksHolders {
-            tell("arbutus: no reachable node has the mosaic of job \(job); waiting for one")
+    public func run(notifying notify: @Sendable (String) -> Void) async throws -> JobReport {
+        let deadline = ContinuousClock.now + .seconds(timeout)
+        var report = try await poll()
+        if report.lacksReplicas {
+            notify("arbutus: no reachable node has the mosaic of job \(job); waiting for one")
         }
-        while now.lacksHolders, ContinuousClock.now < end {
+        while report.lacksReplicas, ContinuousClock.now < deadline {
             try await Task.sleep(for: .seconds(period))
-            now = try await look()
+            report = try await poll()
         }
-        guard now.lacksHolders else { return now }
-        tell("arbutus: computing the lost files of job \(job) again")
+        guard report.lacksReplicas else { return report }
+        // If the request cannot be read, the resume fails and says why.
+        struct Stored: Decodable {
+            struct Inputs: Decodable { let function: String? }
+            let inputs: Inputs
+        }
+        if (try? await client.value(Stored.self, .anywhere("/jobs/\(job)/request")))?.inputs.function != nil {
+            throw ClientError.refused(
+                status: 409,
+                detail:
+                    "the files of job \(job) are lost, and fetch does not run Python functions; to compute "
+                    + "them again, use: arbutus resume \(job)"
+            )
+        }
+        notify("arbutus: computing the lost files of job \(job) again")
         _ = try await client.resume(job)
         return try await JobWatch(client, job: job).run { _ in }
     }
 
-    /// Runs a download, and repeats it if its files had to be computed again. That happens when their
-    /// holders die during the download, or died so recently that the cluster had not noticed.
+    /// Runs a download, and repeats it if its files had to be computed again. That happens when their replica
+    /// nodes die during the download, or died so recently that the cluster had not noticed.
     public func retrying<Files>(
-        saying tell: @Sendable (String) -> Void, _ download: () async throws -> Files
+        notifying notify: @Sendable (String) -> Void, _ download: () async throws -> Files
     ) async throws -> Files {
         do {
             return try await download()
         } catch ClientError.refused(let status, let detail) where [502, 503].contains(status) {
-            tell("arbutus: \(detail); waiting before a retry")
-            let end = ContinuousClock.now + .seconds(detectionTimeout)
-            while ContinuousClock.now < end, try await !look().lacksHolders {
+            notify("arbutus: \(detail); waiting before a retry")
+            let deadline = ContinuousClock.now + .seconds(detectionTimeout)
+            while ContinuousClock.now < deadline, try await !poll().lacksReplicas {
                 try await Task.sleep(for: .seconds(period))
             }
-            _ = try await run(saying: tell)
+            _ = try await run(notifying: notify)
             return try await download()
         }
     }
 
-    /// The job as the first node sees it that can reach its mosaic: one may be cut off, or behind.
-    private func look() async throws -> JobReport {
+    /// Returns the report of the first node that can reach the mosaic; a node may be cut off or out of date.
+    private func poll() async throws -> JobReport {
         let first = try await client.job(job).job
         guard first.holders.isEmpty else { return first }
         for _ in client.nodes.dropFirst() {

@@ -1,42 +1,42 @@
 import API
 import Synchronization
 
-/// Knows the URLs of a cluster's nodes, so that each file is downloaded from a node that stores it.
-public final class FileHolders: Sendable {
-    private struct Holder {
+/// Chooses the replica node from which each output file is downloaded, and balances the load among them.
+public final class ReplicaSelector: Sendable {
+    private struct ReplicaNode {
         let client: ClusterClient
-        /// The bytes that it was chosen to send.
+        /// The number of bytes assigned to this node so far.
         var load = 0
     }
 
-    private let holders: Mutex<[String: Holder]>
+    private let replicas: Mutex<[String: ReplicaNode]>
 
-    /// Asks for the members. Without an answer, all files come through the nodes that the client knows.
-    public init(askedOf client: ClusterClient) async {
+    /// Requests the member list. If that fails, all files are downloaded through the client's own nodes.
+    public init(using client: ClusterClient) async {
         let report = try? await client.value(MembersReport.self, ClusterClient.Call("/members"))
-        // A token that was sent encrypted stays so.
+        // A client that uses HTTPS must not send its token to other nodes over plain HTTP.
         let scheme = client.node.text.lowercased().hasPrefix("https:") ? "https:" : "http"
-        var found: [String: Holder] = [:]
+        var found: [String: ReplicaNode] = [:]
         for member in report?.members ?? [] {
             if member.node == report?.node {
-                found[member.node] = Holder(client: client)
+                found[member.node] = ReplicaNode(client: client)
             } else if let page = member.facts?.pages, page.hasPrefix(scheme), let url = try? NodeURL(page) {
-                found[member.node] = Holder(client: client.client(of: url))
+                found[member.node] = ReplicaNode(client: client.client(of: url))
             }
         }
-        holders = Mutex(found)
+        replicas = Mutex(found)
     }
 
-    /// Chooses the holder of a file that has sent the least. Returns nil if none can be reached directly.
+    /// Chooses the file's least loaded replica node. Returns nil if none can be reached directly.
     func choose(for output: OutputReport) -> (node: String, client: ClusterClient)? {
-        holders.withLock { holders in
-            let known = (output.holders ?? []).compactMap { node in holders[node].map { (node, $0) } }
-            guard let (node, holder) = known.min(by: { $0.1.load < $1.1.load }) else { return nil }
-            holders[node]?.load += output.size ?? 0
-            return (node, holder.client)
+        replicas.withLock { replicas in
+            let known = (output.holders ?? []).compactMap { node in replicas[node].map { (node, $0) } }
+            guard let (node, replica) = known.min(by: { $0.1.load < $1.1.load }) else { return nil }
+            replicas[node]?.load += output.size ?? 0
+            return (node, replica.client)
         }
     }
 
     /// Excludes a node that failed from all further choices.
-    func exclude(_ node: String) { holders.withLock { $0[node] = nil } }
+    func exclude(_ node: String) { replicas.withLock { $0[node] = nil } }
 }

@@ -1,24 +1,24 @@
-/// Reads an event stream piece by piece (https://html.spec.whatwg.org/multipage/server-sent-events.html).
+/// An incremental parser of server-sent events
+/// (https://html.spec.whatwg.org/multipage/server-sent-events.html).
 struct ServerSentEvents {
-    /// One event.
     struct Event: Equatable, Sendable {
         var name = "message"
         var data = ""
     }
 
-    /// Of the last event that had one: where to go on after a break.
+    /// The most recent event id, from which the stream resumes after a disconnect.
     private(set) var lastID: String?
     private var line: [UInt8] = []
     private var event = Event()
     private var hasData = false
 
-    /// Bytes of a line at most; a longer one is no event of ours.
+    /// The maximum line length in bytes. Nodes send no longer lines, so the excess is dropped.
     static let lineLimit = 4 << 20
 
     /// Takes the next bytes.
     ///
     /// - Returns: the events that they complete.
-    mutating func take(_ bytes: some Sequence<UInt8>) -> [Event] {
+    mutating func parse(_ bytes: some Sequence<UInt8>) -> [Event] {
         var events: [Event] = []
         for byte in bytes {
             guard byte == 0x0A else {
@@ -31,7 +31,7 @@ struct ServerSentEvents {
         return events
     }
 
-    /// A line is complete; an empty one ends an event.
+    /// Handles a complete line. An empty line ends an event, which is then returned.
     private mutating func end(of line: String) -> Event? {
         guard !line.isEmpty else {
             defer { (event, hasData) = (Event(), false) }
