@@ -2,17 +2,16 @@ import Foundation
 import GRDB
 import Synchronization
 
-/// What a node must not forget: its epoch and keys, its peers, the jobs that it keeps with their contents and
-/// results (Jobs.md, The record). One SQLite file; a write that has returned is on the disk.
+/// The durable state of a node in one SQLite file: its epoch, keys and peers, and its jobs with their
+/// requests, plans and results (Jobs.md, The record). A write is on disk when it returns.
 ///
-/// Values are bytes: what they mean, the node's runtime knows. All methods may be called from any thread and
-/// block for the disk.
+/// Values are opaque bytes that `NodeRuntime` interprets. All methods are thread-safe and block on disk I/O.
 public final class Journal: Sendable {
-    /// A job as the journal has it.
+    /// A row of the job table.
     public struct Job: Equatable, Sendable {
         public let id: [UInt8]
         public let header: [UInt8]
-        /// When it ended, in seconds since 1970; nil while it lives.
+        /// The time when the job ended, in seconds since 1970, or nil while it is active.
         public let finished: Double?
 
         public init(id: [UInt8], header: [UInt8], finished: Double?) {
@@ -28,7 +27,7 @@ public final class Journal: Sendable {
         public init(task: Int, digest: [UInt8]) { (self.task, self.digest) = (task, digest) }
     }
 
-    /// What opening found damaged and saved, as a sentence for the log; nil: the file was whole.
+    /// A log message about damage that was repaired on opening, or nil if the file was intact.
     public let recovery: String?
     /// Files of the journal that other users of the machine could read before it was opened.
     public let exposed: [String]
@@ -37,12 +36,12 @@ public final class Journal: Sendable {
     private let reserve: DiskReserve
     private let failure = Mutex<(error: JournalError, time: ContinuousClock.Instant)?>(nil)
 
-    /// Opens the journal, and makes it when there is none. A damaged one is set aside under another name, and
-    /// what can still be read of it is taken over.
+    /// Opens or creates the journal. A damaged file is renamed, and its readable rows are copied to a new
+    /// one.
     ///
     /// - Throws: `JournalError` when the file can be neither opened nor made.
     public init(path: String) throws {
-        exposed = JournalFiles(path: path).close()
+        exposed = JournalFiles(path: path).restrictPermissions()
         let reserve = DiskReserve(path: URL(filePath: path).deletingPathExtension().path + ".reserve")
         self.reserve = reserve
         do {
@@ -58,6 +57,19 @@ public final class Journal: Sendable {
     /// Returns the error of the latest write that has failed since a time.
     public func failure(since time: ContinuousClock.Instant) -> JournalError? {
         failure.withLock { $0.flatMap { $0.time >= time ? $0.error : nil } }
+    }
+
+    /// Checks that the disk has space for the first records of a new job. Single writes may succeed on a full
+    /// disk, because SQLite reuses its log file, and the job would then be stored only in part.
+    ///
+    /// - Throws: `JournalError` if the disk is full.
+    public func checkSpaceForJob() throws {
+        var disk = statvfs()
+        guard statvfs(database.path, &disk) == 0, disk.f_blocks > 0, disk.f_bavail * disk.f_frsize < 256 << 10
+        else { return }
+        throw JournalError(
+            "cannot write the journal \(database.path)",
+            DatabaseError(resultCode: .SQLITE_FULL, message: "the disk is full"))
     }
 
     static func open(_ path: String) throws -> DatabaseQueue {
@@ -92,7 +104,7 @@ public final class Journal: Sendable {
             for ending in ["", "-wal", "-shm"] where FileManager.default.fileExists(atPath: path + ending) {
                 try FileManager.default.moveItem(atPath: path + ending, toPath: aside + ending)
             }
-            _ = JournalFiles(path: path).close()
+            _ = JournalFiles(path: path).restrictPermissions()
             let fresh = try open(path)
             let saved = JournalRescue(from: aside).copy(into: fresh)
             return (
@@ -108,18 +120,18 @@ public final class Journal: Sendable {
 
     // MARK: Values by name
 
-    /// What was stored under a name, such as `epoch`.
+    /// Returns the value with a name, such as `epoch`.
     public func value(_ name: String) throws -> [UInt8]? {
         try read { try Data.fetchOne($0, sql: "SELECT bytes FROM value WHERE name = ?", arguments: [name]) }
             .map(Array.init)
     }
 
-    /// Whether `value` would give something, without reading it.
+    /// Returns whether a value exists, without reading it.
     public func hasValue(_ name: String) throws -> Bool {
         try read { try Int.fetchOne($0, sql: "SELECT 1 FROM value WHERE name = ?", arguments: [name]) } != nil
     }
 
-    /// All values whose names begin so.
+    /// Returns all values whose names start with `prefix`.
     public func values(beginning prefix: String) throws -> [String: [UInt8]] {
         let rows = try read {
             try Row.fetchAll(
@@ -138,7 +150,7 @@ public final class Journal: Sendable {
         }
     }
 
-    /// Forgets what was stored under a name.
+    /// Deletes the value with this name.
     public func removeValue(_ name: String) throws {
         try write { try $0.execute(sql: "DELETE FROM value WHERE name = ?", arguments: [name]) }
     }
@@ -159,7 +171,7 @@ public final class Journal: Sendable {
         }
     }
 
-    /// A peer that is not to be dialled any more.
+    /// Removes a peer, so that it is no longer dialled.
     public func removePeer(_ id: [UInt8]) throws {
         try write(isEssential: true) {
             try $0.execute(sql: "DELETE FROM peer WHERE id = ?", arguments: [Data(id)])
@@ -191,7 +203,7 @@ public final class Journal: Sendable {
         try setJobs([(job, contents)], isEssential: isEssential)
     }
 
-    /// The same for several jobs.
+    /// Stores several jobs and their contents in one transaction.
     public func setJobs(
         _ jobs: [(job: Job, contents: [(digest: [UInt8], bytes: [UInt8])])], isEssential: Bool = false
     ) throws {
@@ -209,7 +221,7 @@ public final class Journal: Sendable {
         }
     }
 
-    /// The bytes with this digest.
+    /// Returns the content, such as a request or a plan, that has this digest.
     public func content(_ digest: [UInt8]) throws -> [UInt8]? {
         try read {
             try Data.fetchOne(
@@ -217,7 +229,7 @@ public final class Journal: Sendable {
         }.map(Array.init)
     }
 
-    /// Whether `content` would give them, without reading them.
+    /// Returns whether a request or plan with this digest is stored, without reading it.
     public func hasContent(_ digest: [UInt8]) throws -> Bool {
         try read {
             try Int.fetchOne(
@@ -225,7 +237,7 @@ public final class Journal: Sendable {
         } != nil
     }
 
-    /// Stores a job's content before there is a header for it.
+    /// Stores a job's request or plan, even if the job has no header yet.
     public func setContent(_ digest: [UInt8], _ bytes: [UInt8], of job: [UInt8]) throws {
         try write {
             try $0.execute(
@@ -234,7 +246,7 @@ public final class Journal: Sendable {
         }
     }
 
-    /// Appends to a plan's done log; facts that are there already stay.
+    /// Records completed tasks of a plan. Existing results are not replaced.
     public func addResults(_ results: [Result], plan: [UInt8], of job: [UInt8]) throws {
         try write { database in
             let statement = try database.makeStatement(
@@ -245,7 +257,7 @@ public final class Journal: Sendable {
         }
     }
 
-    /// A plan's done log in task order.
+    /// Returns the results of a plan's completed tasks, in task order.
     public func results(plan: [UInt8]) throws -> [Result] {
         try read {
             try Row.fetchAll(
@@ -254,7 +266,7 @@ public final class Journal: Sendable {
         }.map { Result(task: $0["task"], digest: Array($0["digest"] as Data)) }
     }
 
-    /// The digests of a job's contents.
+    /// Returns the digests of a job's stored request and plans.
     public func contents(of job: [UInt8]) throws -> [[UInt8]] {
         try read {
             try Data.fetchAll(
@@ -262,7 +274,7 @@ public final class Journal: Sendable {
         }.map(Array.init)
     }
 
-    /// The ids of the jobs that have a content.
+    /// Returns the ids of the jobs that have a stored request or plan.
     public func jobsWithContents() throws -> [[UInt8]] {
         try read { try Data.fetchAll($0, sql: "SELECT DISTINCT job FROM content") }.map(Array.init)
     }
@@ -277,19 +289,19 @@ public final class Journal: Sendable {
         reserve.refill()
     }
 
-    /// Keeps a job's header, and removes all else that belongs to it. A header that is there already keeps
-    /// its time.
+    /// Removes all data of a job except its header. An unchanged header keeps its time.
     ///
     /// - Parameters:
-    ///   - header: with the time of the deletion; nil: the one in the journal stays.
-    ///   - heirs: jobs that need a content, too, with its digest: they get it, and its results.
-    ///   - values: the names of the job's values.
+    ///   - header: the new header and the time of the deletion, or nil to keep the stored header.
+    ///   - heirs: the digests of requests or plans that other jobs still need, each with such a job. They are
+    ///     reassigned to that job, together with their task results.
+    ///   - values: the names of the job's entries in the table `value`.
     public func eraseJob(
         _ id: [UInt8], header: (bytes: [UInt8], time: Double)?, heirs: [(content: [UInt8], job: [UInt8])],
         values: [String] = []
     ) throws {
         try write { database in
-            try Self.removeParts(of: id, heirs, database)
+            try Self.removeContentsAndResults(of: id, heirs, database)
             for name in values {
                 try database.execute(sql: "DELETE FROM value WHERE name = ?", arguments: [name])
             }
@@ -303,7 +315,7 @@ public final class Journal: Sendable {
         }
     }
 
-    private static func removeParts(
+    private static func removeContentsAndResults(
         of job: [UInt8], _ heirs: [(content: [UInt8], job: [UInt8])], _ database: Database
     ) throws {
         let all = try Set(

@@ -2,31 +2,31 @@ import Foundation
 import GRDB
 import Synchronization
 
-/// Commits the writes of several threads together: one sync of the disk serves all that came while the one
-/// before went on.
+/// Implements group commit for the journal: writes that arrive during one disk sync share the next
+/// transaction.
 final class JournalCommits: Sendable {
-    /// What one thread waits for. Its end is touched by whoever has the turn.
+    /// A pending write. The thread that holds `commitLock` sets its outcome.
     private final class Write: Sendable {
         let body: @Sendable (Database) throws -> Void
-        let end = Mutex<Result<Void, any Error>?>(nil)
+        let outcome = Mutex<Result<Void, any Error>?>(nil)
 
         init(_ body: @escaping @Sendable (Database) throws -> Void) { self.body = body }
     }
 
     private let database: DatabaseQueue
     private let waiting = Mutex<[Write]>([])
-    private let turn = NSLock()
+    private let commitLock = NSLock()
 
     init(_ database: DatabaseQueue) { self.database = database }
 
-    /// Returns when the write is on the disk. Those of one thread keep their order.
+    /// Returns when the write is on disk. The writes of one thread keep their order.
     func write(_ body: @escaping @Sendable (Database) throws -> Void) throws {
         let write = Write(body)
         waiting.withLock { $0.append(write) }
-        try turn.withLock {
-            // Whoever had the turn before may have committed this one, too.
-            if write.end.withLock({ $0 == nil }) { commit() }
-            try write.end.withLock { $0 }?.get()
+        try commitLock.withLock {
+            // Another thread may have committed this write while we waited for the lock.
+            if write.outcome.withLock({ $0 == nil }) { commit() }
+            try write.outcome.withLock { $0 }?.get()
         }
     }
 
@@ -35,14 +35,15 @@ final class JournalCommits: Sendable {
             defer { waiting = [] }
             return waiting
         }
-        let together = Result {
+        let batch = Result {
             try database.write { database in for write in writes { try write.body(database) } }
         }
         for write in writes {
-            // One that fails takes no other with it: each gets a transaction of its own.
-            let isAlone = if case .failure = together { writes.count > 1 } else { false }
-            let end = isAlone ? Result { try database.write(write.body) } : together
-            write.end.withLock { $0 = end }
+            // If the batch fails, each write is retried separately, so that one bad write does not fail the
+            // rest.
+            let needsRetry = if case .failure = batch { writes.count > 1 } else { false }
+            let outcome = needsRetry ? Result { try database.write(write.body) } : batch
+            write.outcome.withLock { $0 = outcome }
         }
     }
 }

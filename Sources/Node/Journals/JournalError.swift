@@ -1,9 +1,9 @@
 import GRDB
 
-/// A failure of the journal as a sentence: what failed, which file, why, what to do.
+/// An error of a node's SQLite journal. Its message says what failed, in which file, why, and what to do.
 public struct JournalError: Error, Equatable, Sendable, CustomStringConvertible {
     public let description: String
-    /// The disk has no room: the node goes on and takes no new role (Jobs.md, No room).
+    /// Whether the disk is full. The node then keeps running, but accepts no new role (Jobs.md, No room).
     public let isFull: Bool
 
     /// SQLite reports an exceeded quota, and a full disk when it opens the file, as I/O errors.

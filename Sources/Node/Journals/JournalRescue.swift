@@ -1,21 +1,21 @@
 import Foundation
 import GRDB
 
-/// Copies what can be read of a damaged file of tables, row by row, from both ends: what lies behind a
-/// damaged page is read backwards.
+/// Copies the readable rows of a damaged SQLite journal. Each table is read from both ends, to reach the rows
+/// after a damaged page.
 struct JournalRescue {
     private let path: String
 
     init(from path: String) { self.path = path }
 
-    /// - Returns: rows that were saved.
+    /// Returns the number of rows that were recovered.
     func copy(into target: DatabaseQueue) -> Int {
-        let whole = path + ".rescue"
-        defer { remove(whole) }
-        guard (try? lengthened(to: whole)) != nil else {
+        let padded = path + ".rescue"
+        defer { remove(padded) }
+        guard (try? writePaddedCopy(to: padded)) != nil else {
             return copy(from: path, into: target)
         }
-        return copy(from: whole, into: target)
+        return copy(from: padded, into: target)
     }
 
     private func copy(from file: String, into target: DatabaseQueue) -> Int {
@@ -29,9 +29,9 @@ struct JournalRescue {
         }
     }
 
-    /// A copy of the file, filled up with zeros to the length that its head gives it: SQLite does not open
-    /// one whose end was torn off (www.sqlite.org/fileformat2.html, section 1.3).
-    private func lengthened(to copy: String) throws {
+    /// Copies the file and pads it with zeros to the length in its header, because SQLite does not open a
+    /// truncated file (www.sqlite.org/fileformat2.html, section 1.3).
+    private func writePaddedCopy(to copy: String) throws {
         remove(copy)
         for ending in ["", "-wal"] where FileManager.default.fileExists(atPath: path + ending) {
             try FileManager.default.copyItem(atPath: path + ending, toPath: copy + ending)
@@ -57,13 +57,13 @@ struct JournalRescue {
         let forwards = rows(of: table, from: source, "ASC")
         var all = forwards.rows
         if !forwards.isWhole { all += rows(of: table, from: source, "DESC").rows }
-        let places = [String](repeating: "?", count: table.columns).joined(separator: ", ")
+        let placeholders = [String](repeating: "?", count: table.columns).joined(separator: ", ")
         var saved = 0
         for row in all where row.count == table.columns {
             let insertion = Result {
                 try target.write { database in
                     try database.execute(
-                        sql: "INSERT OR IGNORE INTO \(table.name) VALUES (\(places))",
+                        sql: "INSERT OR IGNORE INTO \(table.name) VALUES (\(placeholders))",
                         arguments: StatementArguments(row.databaseValues))
                     return database.changesCount
                 }
@@ -73,7 +73,7 @@ struct JournalRescue {
         return saved
     }
 
-    /// Rows up to where reading breaks off: those before it are good, for each page has its own structure.
+    /// Reads rows up to the first error. They are valid, because each page is self-contained.
     private func rows(of table: JournalSchema.Table, from source: DatabaseQueue, _ direction: String)
         -> (rows: [Row], isWhole: Bool)
     {

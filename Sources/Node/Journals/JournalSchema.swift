@@ -1,15 +1,15 @@
 import GRDB
 
-/// The journal's tables, and how an older file becomes a present one.
+/// Defines the SQLite tables of the journal and the migrations that create them.
 enum JournalSchema {
-    /// A table that holds what a node knows, and the columns in whose order it lies in the file.
+    /// A table's name, its number of columns, and the columns by which its rows are ordered on disk.
     struct Table {
         let name: String
         let columns: Int
         let order: [String]
     }
 
-    /// A rescue copies these.
+    /// The tables that `JournalRescue` copies from a damaged file.
     static let tables = [
         Table(name: "content", columns: 3, order: ["rowid"]),
         Table(name: "job", columns: 3, order: ["rowid"]),

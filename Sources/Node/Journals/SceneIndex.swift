@@ -1,17 +1,17 @@
 public import Foundation
 import GRDB
 
-/// What a node has read below its scene folders, by path, so that a start looks only at what changed. It may
-/// be lost: what is damaged, or was written in another form, begins anew.
+/// A SQLite cache of the scene metadata that a node has read from its scene folders, by path, so that a
+/// restart reads only what has changed. A cache that is damaged or has another format version is discarded.
 ///
-/// Values are bytes: what they mean, the node's runtime knows. Used by one thread at a time.
+/// Values are opaque bytes that `NodeRuntime` interprets. Only one thread may use the index at a time.
 public final class SceneIndex: Sendable {
     private let database: DatabaseQueue
 
-    /// Opens the file, and makes it when there is none.
+    /// Opens or creates the index.
     ///
-    /// - Parameter form: of the values; those of another one are dropped.
-    /// - Throws: `JournalError` when the file can be neither opened nor made.
+    /// - Parameter form: the format version of the values. Values of another version are dropped.
+    /// - Throws: `JournalError` when the file can be neither opened nor created.
     public init(path: String, form: Int) throws {
         do {
             do { database = try Self.open(path, form) } catch is DatabaseError {
@@ -31,14 +31,13 @@ public final class SceneIndex: Sendable {
         configuration.busyMode = .timeout(5)
         configuration.prepareDatabase { database in
             try database.execute(sql: "PRAGMA journal_mode = WAL")
-            // A power cut may take the last seconds, which are read again.
+            // A power cut may lose the latest writes. Those scenes are then read again.
             try database.execute(sql: "PRAGMA synchronous = OFF")
         }
         let database = try DatabaseQueue(path: path, configuration: configuration)
         try database.write { database in
             if try Int.fetchOne(database, sql: "PRAGMA user_version") != form {
-                try database.execute(
-                    sql: "DROP TABLE IF EXISTS place; PRAGMA user_version = \(form)")
+                try database.execute(sql: "DROP TABLE IF EXISTS place; PRAGMA user_version = \(form)")
             }
             try database.execute(
                 sql: "CREATE TABLE IF NOT EXISTS place (path TEXT PRIMARY KEY, bytes BLOB NOT NULL)")
@@ -46,7 +45,7 @@ public final class SceneIndex: Sendable {
         return database
     }
 
-    /// Hands over all that is known.
+    /// Calls `body` for every entry.
     public func load(_ body: (_ path: String, _ bytes: Data) -> Void) throws {
         do {
             try database.read { database in
@@ -58,14 +57,14 @@ public final class SceneIndex: Sendable {
         }
     }
 
-    /// Keeps what is new, and forgets what is gone, together.
+    /// Stores and removes entries in one transaction.
     public func write(_ changed: [String: Data], removing gone: [String]) throws {
         do {
             try database.write { database in
-                let keep = try database.makeStatement(sql: "REPLACE INTO place VALUES (?, ?)")
-                for (path, bytes) in changed { try keep.execute(arguments: [path, bytes]) }
-                let forget = try database.makeStatement(sql: "DELETE FROM place WHERE path = ?")
-                for path in gone { try forget.execute(arguments: [path]) }
+                let replace = try database.makeStatement(sql: "REPLACE INTO place VALUES (?, ?)")
+                for (path, bytes) in changed { try replace.execute(arguments: [path, bytes]) }
+                let delete = try database.makeStatement(sql: "DELETE FROM place WHERE path = ?")
+                for path in gone { try delete.execute(arguments: [path]) }
             }
         } catch {
             throw JournalError("cannot write the list of scenes \(database.path)", error)
