@@ -1,23 +1,24 @@
 import Foundation
+import NodeState
 import Synchronization
 
-/// A node's folder: journal, key, blob store. It is open to the node's user alone. One process uses it at a
-/// time; the lock ends with the process, however that dies.
-final class DataFolder: Sendable {
+/// The folder with a node's journal, key and blob store, accessible only to the node's user. A lock limits it
+/// to one process, and is released however that process ends.
+package final class DataFolder: Sendable {
     let path: String
-    /// Other users of the machine could enter the folder until now.
-    let wasOpen: Bool
+    /// Whether other users of the machine had access to the folder before this start.
+    package let wasOpen: Bool
     private let lock: Int32
     private let isReleased = Atomic(false)
 
     /// Makes the folder and locks it.
     ///
     /// - Parameters:
-    ///   - patience: how long to wait for a process that is shutting down (Members.md).
-    ///   - isTemporary: it was made for this process alone, and needs no lock.
-    ///   - say: told once, in a sentence, that it waits.
+    ///   - timeout: how long to wait for a process that is shutting down (Members.md).
+    ///   - isTemporary: whether the folder is private to this process, and needs no lock.
+    ///   - say: receives notices for the operator.
     /// - Throws: `RuntimeError` when another process keeps the folder, or it cannot be made.
-    init(
+    package init(
         _ path: String, timeout: Duration = .seconds(30), isTemporary: Bool = false,
         say: (String) -> Void = { _ in }
     ) throws {
@@ -62,49 +63,49 @@ final class DataFolder: Sendable {
         }
     }
 
-    /// What to say when a file system refuses every lock, as Lustre and NFS may.
-    static func lackOfLocks(_ path: String, _ code: Int32) -> String {
+    /// Returns the error message for when a file system refuses every lock, as Lustre and NFS may.
+    package static func lackOfLocks(_ path: String, _ code: Int32) -> String {
         "cannot lock the data folder \(path): \(String(cString: strerror(code))). Its file system has no "
             + "locks, which the journal needs; choose a folder on a local disk with node.data"
     }
 
-    /// Takes away what other users may do in the folder, unless that would shut them out of more than this
-    /// node's files. Those with keys have modes of their own.
+    /// Revokes other users' access to the folder, unless it holds more than this node's files. Key files have
+    /// their own permissions.
     ///
     /// - Returns: whether others could enter it.
     private static func closeToOthers(_ path: String, _ say: (String) -> Void) -> Bool {
-        var facts = stat()
-        guard stat(path, &facts) == 0, facts.st_mode & 0o077 != 0 else { return false }
-        let wasOpen = facts.st_mode & 0o011 != 0
+        var info = stat()
+        guard stat(path, &info) == 0, info.st_mode & 0o077 != 0 else { return false }
+        let wasOpen = info.st_mode & 0o011 != 0
         let other = otherFolder(in: path)
-        if other != nil || facts.st_mode & S_ISVTX != 0 {
+        if other != nil || info.st_mode & S_ISVTX != 0 {
             say(
-                "other users can open the data folder \(path), which is not this node's alone"
-                    + (other.map { ": it holds \($0)" } ?? "") + "; give node.data a folder of its own")
-        } else if chmod(path, facts.st_mode & 0o700) != 0 {
+                "other users can open the data folder \(path), which is not used only by this node"
+                    + (other.map { ": it holds \($0)" } ?? "") + "; give node.data a dedicated folder")
+        } else if chmod(path, info.st_mode & 0o700) != 0 {
             say(
-                "other users can open the data folder \(path), and this user may not change that; run: "
-                    + "chmod 700 \(path)")
+                "other users can open the data folder \(path), and this user may not change that; "
+                    + "run as its owner or root: chmod 700 \(path)")
         }
         return wasOpen
     }
 
-    /// The first folder in it that no node made; hidden ones belong to the user whose home it is.
+    /// Returns the first subfolder that no node created. Hidden ones, as in a home folder, are ignored.
     private static func otherFolder(in path: String) -> String? {
-        let own: Set = ["at-work", "died", "entries", "lost+found", "mosaics", "store", "verify"]
+        let nodeFolders: Set = ["at-work", "died", "entries", "lost+found", "mosaics", "store", "verify"]
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: path) else { return nil }
         return names.sorted().first { name in
-            var facts = stat()
-            return !name.hasPrefix(".") && !own.contains(name) && lstat("\(path)/\(name)", &facts) == 0
-                && facts.st_mode & S_IFMT == S_IFDIR
+            var info = stat()
+            return !name.hasPrefix(".") && !nodeFolders.contains(name)
+                && lstat("\(path)/\(name)", &info) == 0
+                && info.st_mode & S_IFMT == S_IFDIR
         }
     }
 
-    /// Gives the folder free. A second call does nothing: the descriptor may be another file's by then.
-    func release() {
+    /// Releases the lock. A second call does nothing: the descriptor may be another file's by then.
+    package func release() {
         if !isReleased.exchange(true, ordering: .relaxed) { close(lock) }
     }
 
-    /// A file or folder in it.
-    func path(_ name: String) -> String { "\(path)/\(name)" }
+    package func path(_ name: String) -> String { "\(path)/\(name)" }
 }

@@ -1,18 +1,18 @@
-import Blobs
+package import Blobs
 import Foundation
 import Journals
-import Logging
+package import Logging
 import Synchronization
 
-/// Whether this node's disks have room for blobs and outputs. A full disk is the node's state and no task's
-/// failure: it takes no work and no role until there is room again (Jobs.md, No room).
-package final class RoomWatch: Sendable {
-    /// Free bytes with which there is room again; on a small disk a quarter of it does.
-    private static let least = 32 << 20
+/// Monitors the free disk space for task results and outputs. A full disk does not count as a task failure.
+/// Instead, the node accepts no work or role until space is available (Jobs.md, No room).
+package final class DiskSpaceMonitor: Sendable {
+    /// Work resumes at this many free bytes, or at a quarter of the disk if that is less.
+    private static let minFreeBytes = 32 << 20
 
     private let store: BlobStore
     private let isEnough: @Sendable () -> Bool
-    private let tell: @Sendable (Bool) -> Void
+    private let report: @Sendable (Bool) -> Void
     private let logger: Logger
     private let queue = DispatchQueue(label: "arbutus room")
     private let pause: Duration
@@ -20,47 +20,49 @@ package final class RoomWatch: Sendable {
 
     private struct State {
         var isFull = false
-        /// What found no room since that was said.
+        /// The number of failed writes since the disk became full.
         var failures = 0
-        var isOver = false
+        var isStopped = false
     }
 
     /// - Parameters:
-    ///   - pause: between two looks at a full disk.
-    ///   - isEnough: whether each of the node's disks has room.
-    ///   - tell: takes the news that the room is gone (false) or back (true), before anything else follows
-    ///     from it.
-    init(
+    ///   - pause: the polling interval.
+    ///   - isEnough: returns whether all of the node's disks have enough free space.
+    ///   - report: is called with false when space runs out and with true when it returns, before any other
+    ///     reaction.
+    package init(
         store: BlobStore, pause: Duration = .seconds(5), logger: Logger,
         isEnough: @escaping @Sendable () -> Bool,
-        tell: @escaping @Sendable (Bool) -> Void
+        report: @escaping @Sendable (Bool) -> Void
     ) {
         (self.store, self.pause, self.logger) = (store, pause, logger)
-        (self.isEnough, self.tell) = (isEnough, tell)
+        (self.isEnough, self.report) = (isEnough, report)
     }
 
-    /// Whether the disk of a folder has room.
+    /// Returns whether a folder's disk has enough free space.
     package static func isEnough(_ folder: String) -> Bool {
-        var facts = statvfs()
-        guard statvfs(folder, &facts) == 0 else { return false }
-        let block = UInt64(facts.f_frsize)
-        return UInt64(facts.f_bavail) * block >= min(UInt64(least), UInt64(facts.f_blocks) * block / 4)
+        var info = statvfs()
+        guard statvfs(folder, &info) == 0 else { return false }
+        let block = UInt64(info.f_frsize)
+        return UInt64(info.f_bavail) * block >= min(UInt64(minFreeBytes), UInt64(info.f_blocks) * block / 4)
     }
 
     /// Returns the free space of the fullest of the folders' disks.
-    static func freeBytes(in folders: [String]) -> Int {
+    package static func freeBytes(in folders: [String]) -> Int {
         folders.map { folder in
-            var facts = statvfs()
-            return statvfs(folder, &facts) == 0
-                ? Int(clamping: UInt64(facts.f_bavail) * UInt64(facts.f_frsize)) : 0
+            var info = statvfs()
+            return statvfs(folder, &info) == 0
+                ? Int(clamping: UInt64(info.f_bavail) * UInt64(info.f_frsize)) : 0
         }.min() ?? 0
     }
 
     /// Reports the free space whenever it has changed by an eighth, because each report is gossiped to all
     /// nodes.
-    func followFreeBytes(in folders: [String], from last: Int, report: @escaping @Sendable (Int) -> Void) {
+    package func followFreeBytes(
+        in folders: [String], from last: Int, report: @escaping @Sendable (Int) -> Void
+    ) {
         queue.asyncAfter(deadline: .now() + pause / .seconds(1)) { [weak self] in
-            guard let self, !state.withLock({ $0.isOver }) else { return }
+            guard let self, !state.withLock({ $0.isStopped }) else { return }
             let free = Self.freeBytes(in: folders)
             let hasChanged = abs(free - last) > last / 8
             if hasChanged { report(free) }
@@ -68,32 +70,32 @@ package final class RoomWatch: Sendable {
         }
     }
 
-    /// Whether a write failed because the journal's disk is full. That is the node's state: it is said when
-    /// it begins and when it ends, and not for each write.
+    /// Returns whether a write failed because the journal's disk is full, and if so records that state. Only
+    /// its start and end are logged, not each failed write.
     @discardableResult
-    func explains(_ error: any Error) -> Bool {
+    package func noteIfDiskFull(_ error: any Error) -> Bool {
         guard let error = error as? JournalError, error.isFull else { return false }
-        lost("\(error)")
+        noteNoSpace("\(error)")
         return true
     }
 
-    /// Something found no room. What no live job needs is forgotten at once.
+    /// Records that a write found no space, and deletes the cached data that no running job needs.
     ///
-    /// - Parameter isFull: false: the disk is not there at all.
-    func lost(_ reason: String, isFull: Bool = true) {
-        let isNews = state.withLock { state in
-            guard !state.isOver else { return false }
+    /// - Parameter isFull: false if the disk is missing rather than full.
+    package func noteNoSpace(_ reason: String, isFull: Bool = true) {
+        let hasBecomeFull = state.withLock { state in
+            guard !state.isStopped else { return false }
             state.failures += 1
             guard !state.isFull else { return false }
             state.isFull = true
-            // Whoever finds that it is known already may rely on it that it was told.
-            tell(false)
+            // Reporting under the lock lets later callers rely on the report having been made.
+            report(false)
             return true
         }
-        guard isNews else { return }
-        defer { lookAgain() }
+        guard hasBecomeFull else { return }
+        defer { schedulePoll() }
         guard isFull else {
-            return logger.warning("\(reason). This node accepts no work until it is back")
+            return logger.warning("\(reason). This node accepts no work until the folder is available again")
         }
         let freed = store.removeDownloads() + store.collect(everything: true)
         logger.warning(
@@ -103,22 +105,21 @@ package final class RoomWatch: Sendable {
             """)
     }
 
-    /// Nothing is told any more.
-    func shutDown() { state.withLock { $0.isOver = true } }
+    package func shutDown() { state.withLock { $0.isStopped = true } }
 
-    private func lookAgain() {
-        queue.asyncAfter(deadline: .now() + pause / .seconds(1)) { [weak self] in self?.look() }
+    private func schedulePoll() {
+        queue.asyncAfter(deadline: .now() + pause / .seconds(1)) { [weak self] in self?.poll() }
     }
 
-    private func look() {
+    private func poll() {
         guard isEnough() else {
-            if !state.withLock({ $0.isOver }) { lookAgain() }
+            if !state.withLock({ $0.isStopped }) { schedulePoll() }
             return
         }
         let failures = state.withLock { state -> Int? in
-            guard state.isFull, !state.isOver else { return nil }
+            guard state.isFull, !state.isStopped else { return nil }
             state.isFull = false
-            tell(true)
+            report(true)
             defer { state.failures = 0 }
             return state.failures
         }

@@ -1,23 +1,23 @@
 import Foundation
 
-/// A folder for mosaics that an operator named in `outputs.store`, outside the node's own. It may lie on a
-/// share, and other people may read it.
-struct NamedFolder: Sendable {
-    /// Absolute.
-    let path: String
+/// An output folder outside the node's data folder, configured with `outputs.store`. It may be on a network
+/// share, and other users may read it.
+package struct ExternalFolder: Sendable {
+    /// The absolute path.
+    package let path: String
     private let mounts: @Sendable () -> MountTable
 
-    /// - Parameter mounts: what is mounted when it is asked.
-    init(_ path: String, _ mounts: @escaping @Sendable () -> MountTable = { .now() }) {
+    /// - Parameter mounts: returns the current mount table.
+    package init(_ path: String, _ mounts: @escaping @Sendable () -> MountTable = { .now() }) {
         let place = URL(filePath: path).standardizedFileURL.path
         self.path = place.count > 1 && place.hasSuffix("/") ? String(place.dropLast()) : place
         self.mounts = mounts
     }
 
-    /// Why nothing may be written there now; nil: it may.
+    /// Returns an error message if the folder is unmounted or has disappeared.
     ///
-    /// - Parameter mark: lies in the folder since this node has written there; nil: it never has.
-    func absence(mark: String?) -> String? {
+    /// - Parameter mark: an entry that this node has created in the folder, or nil before its first write.
+    package func unavailableReason(mark: String?) -> String? {
         if let point = mounts().missing(above: path) {
             return "\(point) is not mounted, though /etc/fstab lists it; run: mount \(point)"
         }
@@ -26,37 +26,36 @@ struct NamedFolder: Sendable {
             + "deleted on purpose, run: mkdir -p \(path)/\(mark)"
     }
 
-    /// What people are told of a folder in which nothing lies yet: they know whether that can be.
-    var newness: String {
-        var facts = statvfs()
-        var near = path
-        while statvfs(near, &facts) != 0, near != "/", !near.isEmpty {
-            near = URL(filePath: near).deletingLastPathComponent().path
-            if near.count > 1, near.hasSuffix("/") { near.removeLast() }
+    /// A notice that the folder is empty, so that the operator can spot a missing mount.
+    package var emptyNotice: String {
+        var info = statvfs()
+        var existing = path
+        while statvfs(existing, &info) != 0, existing != "/", !existing.isEmpty {
+            existing = URL(filePath: existing).deletingLastPathComponent().path
+            if existing.count > 1, existing.hasSuffix("/") { existing.removeLast() }
         }
-        let free = UInt64(facts.f_bavail) * UInt64(facts.f_frsize) / 1_000_000_000
+        let free = UInt64(info.f_bavail) * UInt64(info.f_frsize) / 1_000_000_000
         let state = access(path, F_OK) == 0 ? "is empty" : "does not exist yet"
         return
-            "outputs.store: \(path) \(state); mosaics will take room on the disk at "
-            + "\(mounts().disk(of: path)) (\(free) GB free). If the folder belongs to a share, mount the "
-            + "share and restart this node"
+            "outputs.store: \(path) \(state); mosaics will use space on the disk at "
+            + "\(mounts().disk(of: path)) (\(free) GB free). If the folder belongs to a network share, "
+            + "mount the share and restart this node"
     }
 
-    /// Whether there is anything in the folder.
     var isEmpty: Bool {
         let names = Result { try FileManager.default.contentsOfDirectory(atPath: path) }
         return if case .success(let names) = names { names.isEmpty } else { true }
     }
 
-    /// Lets those read a file or folder who may read the folder that the operator made, whatever the umask of
-    /// the process: a service's is narrow.
-    static func share(_ item: String, as folder: String) {
-        var (parent, facts) = (stat(), stat())
-        guard stat(folder, &parent) == 0, lstat(item, &facts) == 0 else { return }
-        let isFolder = facts.st_mode & S_IFMT == S_IFDIR
-        guard isFolder || facts.st_mode & S_IFMT == S_IFREG else { return }
-        let mode = facts.st_mode & 0o7777 | parent.st_mode & (isFolder ? 0o055 : 0o044)
-        // A share without modes does without.
-        if mode != facts.st_mode & 0o7777 { chmod(item, mode) }
+    /// Gives a file or folder the read permissions of `folder`, regardless of the umask, which is restrictive
+    /// for a service.
+    static func inheritReadAccess(_ item: String, as folder: String) {
+        var (parent, info) = (stat(), stat())
+        guard stat(folder, &parent) == 0, lstat(item, &info) == 0 else { return }
+        let isFolder = info.st_mode & S_IFMT == S_IFDIR
+        guard isFolder || info.st_mode & S_IFMT == S_IFREG else { return }
+        let mode = info.st_mode & 0o7777 | parent.st_mode & (isFolder ? 0o055 : 0o044)
+        // A failure is ignored, because some network shares have no permissions.
+        if mode != info.st_mode & 0o7777 { chmod(item, mode) }
     }
 }

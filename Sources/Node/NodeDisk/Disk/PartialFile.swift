@@ -1,24 +1,25 @@
 package import Blobs
 import Foundation
-import Raster
+import NodeState
+import Writers
 
-/// A file that comes piece by piece and may have begun earlier.
+/// Writes and hashes a file that arrives in chunks. It can resume an interrupted download.
 package final class PartialFile {
     private let path: String
     private let descriptor: Int32
     private let hasher = ContentHasher()
     private let disk: OutputDisk
-    /// Pieces are gathered here: only whole blocks go past the system's cache.
+    /// Collects chunks, because only whole blocks can bypass the page cache.
     private let memory: DiskBuffer
     private var buffer: UnsafeMutableRawBufferPointer { memory.bytes }
-    private var gathered = 0
-    /// Bytes that have come.
-    private(set) var length = 0
+    private var bufferedBytes = 0
+    /// The number of bytes received so far.
+    package private(set) var length = 0
 
-    /// Opens what is there, or an empty file.
+    /// Opens the existing file, or creates it.
     ///
-    /// - Parameter bypassingCache: for a large file that nobody reads soon, unless it has begun earlier.
-    /// - Throws: the system's error, as a sentence.
+    /// - Parameter bypassingCache: for a large file that nobody reads soon, unless it is resumed.
+    /// - Throws: an error if a file operation fails.
     package init(_ path: String, bypassingCache: Bool = false) throws {
         self.path = path
         descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
@@ -38,8 +39,8 @@ package final class PartialFile {
     }
 
     deinit {
-        // What cannot be written is asked for again by whoever goes on.
-        _ = writeGathered()
+        // Bytes that cannot be written are requested again when the download resumes.
+        _ = flush()
         close(descriptor)
     }
 
@@ -48,29 +49,28 @@ package final class PartialFile {
         hasher.update(piece)
         var rest = piece[...]
         while !rest.isEmpty {
-            let part = UnsafeRawBufferPointer(rebasing: rest.prefix(buffer.count - gathered))
-            UnsafeMutableRawBufferPointer(rebasing: buffer[gathered...]).copyMemory(from: part)
-            gathered += part.count
+            let part = UnsafeRawBufferPointer(rebasing: rest.prefix(buffer.count - bufferedBytes))
+            UnsafeMutableRawBufferPointer(rebasing: buffer[bufferedBytes...]).copyMemory(from: part)
+            bufferedBytes += part.count
             length += part.count
             rest = rest.dropFirst(part.count)
-            if gathered == buffer.count { try check(writeGathered()) }
+            if bufferedBytes == buffer.count { try check(flush()) }
         }
     }
 
-    /// Brings everything to the disk.
-    ///
-    /// - Returns: its digest; nothing may follow.
+    /// Syncs the file to disk and returns its digest. No bytes may be added afterwards.
     package func finish() throws -> ContentHash {
-        try check(writeGathered())
+        try check(flush())
         guard fsync(descriptor) == 0 else { throw Self.failure(path) }
         return hasher.finish()
     }
 
-    /// - Returns: 0, or the system's reason.
-    private func writeGathered() -> Int32 {
-        guard gathered > 0 else { return 0 }
-        defer { gathered = 0 }
-        return disk.write(UnsafeRawBufferPointer(rebasing: buffer[..<gathered]), at: length - gathered)
+    /// Writes the buffered bytes, and returns 0 or an `errno` value.
+    private func flush() -> Int32 {
+        guard bufferedBytes > 0 else { return 0 }
+        defer { bufferedBytes = 0 }
+        return disk.write(
+            UnsafeRawBufferPointer(rebasing: buffer[..<bufferedBytes]), at: length - bufferedBytes)
     }
 
     private func check(_ code: Int32) throws { if code != 0 { throw Self.failure(path, code) } }

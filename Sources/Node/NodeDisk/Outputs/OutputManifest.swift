@@ -1,34 +1,40 @@
-import Blobs
-import Engine
+package import Blobs
+package import Engine
 import Foundation
 
-/// A run's outputs as a manifest lists them: file names and digests (Jobs.md, Outputs).
-struct OutputManifest: Codable, Equatable {
-    /// A job in partitions has this further file, which lists them. It gives the manifest another digest than
-    /// that of the same files in one piece. Users do not get it.
-    static let partitionList = "partitions.json"
+/// Lists the output files of a job's run with their names, sizes and digests (Jobs.md, Outputs).
+package struct OutputManifest: Codable, Equatable {
+    /// An internal file that lists a job's partitions (groups of files assembled on different nodes). It
+    /// makes the digest differ from that of the same files without partitions.
+    package static let partitionList = "partitions.json"
 
-    var files: [WrittenFile]
+    package var files: [WrittenFile]
     /// For each file that a partition stores, the digest of that partition's outputs.
-    var partitions: [String: String]?
+    package var partitions: [String: String]?
     /// The run's `JobSummary` as JSON. Releases up to 0.5.0 store none.
-    var summary: String?
+    package var summary: String?
 
-    /// The files that the holders of this manifest store.
-    var ownFiles: [WrittenFile] { files.filter { partitions?[$0.name] == nil } }
+    package init(files: [WrittenFile], partitions: [String: String]? = nil, summary: String? = nil) {
+        self.files = files
+        self.partitions = partitions
+        self.summary = summary
+    }
+
+    /// The files that the replica nodes of this manifest store.
+    package var storedFiles: [WrittenFile] { files.filter { partitions?[$0.name] == nil } }
 
     /// The files that users get.
-    var publicFiles: [WrittenFile] {
+    package var publicFiles: [WrittenFile] {
         files.filter { ![Self.partitionList, PartitionRecord.fileName].contains($0.name) }
     }
 
-    func decodedSummary() throws -> JobSummary? {
+    package func decodedSummary() throws -> JobSummary? {
         try summary.map { try JSONDecoder().decode(JobSummary.self, from: Data($0.utf8)) }
     }
 
-    /// Names the outputs: equal plans have equal names. `provenance.json` says who made what and when, so it
-    /// alone is left out.
-    var digest: ContentHash {
+    /// Identifies the outputs, and is equal for equal plans. It excludes `provenance.json`, which records
+    /// nodes and times.
+    package var digest: ContentHash {
         let lines = files.filter { $0.name != "provenance.json" }.sorted { $0.name < $1.name }.map {
             "\($0.digest) \($0.bytes) \($0.name)\n"
         }
@@ -36,7 +42,7 @@ struct OutputManifest: Codable, Equatable {
     }
 
     /// Whether every name is one that a job may write: text from other nodes never decides a path.
-    var isSound: Bool {
+    package var isValid: Bool {
         files.allSatisfy { file in
             ContentHash(hexadecimal: file.digest) != nil && file.bytes >= 0 && !file.name.hasPrefix(".")
                 && (1...255).contains(file.name.utf8.count)

@@ -1,43 +1,47 @@
-import Blobs
-import Cluster
+package import Blobs
+package import Cluster
 import Engine
 import Foundation
+import NodeState
 
-// Whose outputs lie in the folder: a note, an empty file, for each job and the outputs that it has. Jobs with
-// equal outputs share the files, which go with the last of them.
-
+/// Tracks which jobs refer to which outputs, with an empty marker file for each reference. Jobs with equal
+/// outputs share the files, which are deleted with the last reference.
 extension OutputStore {
-    private var notes: String { "\(folder)/jobs" }
+    private var referenceFolder: String { "\(folder)/jobs" }
 
-    private func note(_ job: JobID, _ outputs: ContentHash) -> String { "\(notes)/\(job)-\(outputs)" }
+    private func referencePath(_ job: JobID, _ outputs: ContentHash) -> String {
+        "\(referenceFolder)/\(job)-\(outputs)"
+    }
 
-    /// Notes that a job has these outputs.
-    ///
-    /// - Throws: the system's error, as a sentence.
-    func own(_ outputs: ContentHash, by job: JobID) throws {
-        if mkdir(notes, 0o755) == 0 { NamedFolder.share(notes, as: folder) }
-        let file = open(note(job, outputs), O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
-        guard file >= 0 else { throw failure(notes) }
+    /// Records that a job refers to these outputs.
+    package func addReference(_ outputs: ContentHash, by job: JobID) throws {
+        if mkdir(referenceFolder, 0o755) == 0 {
+            ExternalFolder.inheritReadAccess(referenceFolder, as: folder)
+        }
+        let file = open(referencePath(job, outputs), O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
+        guard file >= 0 else { throw failure(referenceFolder) }
         close(file)
     }
 
-    /// Whether a note says that a job has these outputs.
-    func owns(_ job: JobID, _ outputs: ContentHash) -> Bool { access(note(job, outputs), F_OK) == 0 }
+    /// Returns whether a job refers to these outputs.
+    package func hasReference(_ job: JobID, _ outputs: ContentHash) -> Bool {
+        access(referencePath(job, outputs), F_OK) == 0
+    }
 
-    /// Whether these outputs are here; if so, the job has them from now on.
-    ///
-    /// - Throws: the system's error, as a sentence.
-    func take(_ outputs: ContentHash, for job: JobID) throws -> Bool {
-        try alone {
+    /// Adds a job's reference to the outputs if they are stored here, and returns whether they are.
+    package func addReferenceIfStored(_ outputs: ContentHash, for job: JobID) throws -> Bool {
+        try withFolderLock {
             guard manifest(outputs) != nil else { return false }
-            try own(outputs, by: job)
+            try addReference(outputs, by: job)
             return true
         }
     }
 
-    /// What each job has here.
-    func owned() -> [JobID: Set<ContentHash>] {
-        guard let names = try? FileManager.default.contentsOfDirectory(atPath: notes) else { return [:] }
+    /// Returns the digests of the outputs that each job refers to.
+    package func references() -> [JobID: Set<ContentHash>] {
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: referenceFolder) else {
+            return [:]
+        }
         return names.reduce(into: [:]) { owned, name in
             let parts = name.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
             guard parts.count == 2, let job = JobID(String(Substring(parts[0]))),
@@ -49,64 +53,65 @@ extension OutputStore {
 
     /// Removes the outputs of these jobs, apart from files that other jobs have, too.
     ///
-    /// - Throws: the system's error, as a sentence.
-    func remove(_ jobs: Set<JobID>) throws {
-        try alone {
+    /// - Throws: an error if a file operation fails.
+    package func remove(_ jobs: Set<JobID>) throws {
+        try withFolderLock {
             for job in jobs { try records.remove(job) }
-            let all = owned()
-            let left = all.filter { jobs.contains($0.key) }
-            guard !left.isEmpty else { return }
-            let kept = Set(all.filter { !jobs.contains($0.key) }.values.flatMap(\.self))
-            let gone = Set(left.values.flatMap(\.self)).subtracting(kept)
-            for file in try unshared(Set(gone.flatMap { files(of: $0) }), besides: gone) {
+            let all = references()
+            let removed = all.filter { jobs.contains($0.key) }
+            guard !removed.isEmpty else { return }
+            let stillReferenced = Set(all.filter { !jobs.contains($0.key) }.values.flatMap(\.self))
+            let unreferenced = Set(removed.values.flatMap(\.self)).subtracting(stillReferenced)
+            for file in try unshared(Set(unreferenced.flatMap { files(of: $0) }), besides: unreferenced) {
                 try remove(path(of: file))
-                try remove(asidePath(of: file))
+                try remove(quarantinePath(of: file))
             }
-            for outputs in gone { try remove("\(folder)/manifests/\(outputs).json") }
-            for (job, outputs) in left { for digest in outputs { try remove(note(job, digest)) } }
+            for outputs in unreferenced { try remove("\(folder)/manifests/\(outputs).json") }
+            for (job, outputs) in removed { for digest in outputs { try remove(referencePath(job, digest)) } }
         }
     }
 
-    /// Those of the files that no other manifest names, also none without a note, as an older version left
-    /// it.
-    private func unshared(_ files: Set<ContentHash>, besides gone: Set<ContentHash>) throws -> [ContentHash] {
-        var left = Set(files.map { Array($0.description.utf8)[...] })
-        for other in try manifests() where !left.isEmpty && !gone.contains(other) {
+    /// Returns the files that no other manifest lists, counting unreferenced manifests of older releases.
+    private func unshared(_ files: Set<ContentHash>, besides unreferenced: Set<ContentHash>) throws
+        -> [ContentHash]
+    {
+        var candidates = Set(files.map { Array($0.description.utf8)[...] })
+        for other in try manifests() where !candidates.isEmpty && !unreferenced.contains(other) {
             // A manifest that cannot be read may name any file.
             guard let bytes = manifestBytes(other) else { throw failure("\(folder)/manifests/\(other).json") }
-            // Decoding all manifests would take ten times as long.
+            // Look for quoted digests of 64 digits. Decoding all manifests would take ten times as long.
             for text in Array(bytes).split(separator: UInt8(ascii: "\"")) where text.count == 64 {
-                left.remove(text)
+                candidates.remove(text)
             }
         }
-        return left.compactMap { ContentHash(hexadecimal: String(decoding: $0, as: UTF8.self)) }
+        return candidates.compactMap { ContentHash(hexadecimal: String(decoding: $0, as: UTF8.self)) }
     }
 
-    /// Bytes of some outputs; nil when they are not here.
+    /// Returns the total size of the outputs, or nil if they are not stored here.
     func bytes(of outputs: ContentHash) -> Int? {
-        manifest(outputs).map { $0.ownFiles.reduce(0) { $0 + $1.bytes } }
+        manifest(outputs).map { $0.storedFiles.reduce(0) { $0 + $1.bytes } }
     }
 
     /// Runs `body` while nobody else publishes or removes outputs in this folder, which nodes may share.
-    func alone<T>(_ body: () throws -> T) rethrows -> T {
+    func withFolderLock<T>(_ body: () throws -> T) rethrows -> T {
         let descriptor = open("\(folder)/manifests", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         defer { if descriptor >= 0 { close(descriptor) } }
-        // A file system without locks does without.
+        // On a file system without locks, the work proceeds unlocked.
         if descriptor >= 0 { while flock(descriptor, LOCK_EX) != 0, errno == EINTR {} }
         return try body()
     }
 
-    /// When outputs were published here, in seconds since 1970; nil when they are not here, or not whole.
-    func published(_ outputs: ContentHash) -> Double? {
-        var facts = stat()
-        guard manifest(outputs) != nil, stat("\(folder)/manifests/\(outputs).json", &facts) == 0 else {
+    /// Returns the local publication time in seconds since 1970, or nil for missing or incomplete outputs.
+    package func publicationTime(_ outputs: ContentHash) -> Double? {
+        var info = stat()
+        guard manifest(outputs) != nil, stat("\(folder)/manifests/\(outputs).json", &info) == 0 else {
             return nil
         }
-        return Double(facts.st_mtim.tv_sec)
+        return Double(info.st_mtim.tv_sec)
     }
 
-    /// The names of all outputs that lie here.
-    func manifests() throws -> [ContentHash] {
+    /// Returns the digests of all stored manifests.
+    package func manifests() throws -> [ContentHash] {
         try FileManager.default.contentsOfDirectory(atPath: "\(folder)/manifests").compactMap { name in
             name.hasSuffix(".json") ? ContentHash(hexadecimal: String(name.dropLast(5))) : nil
         }

@@ -1,20 +1,20 @@
-import Blobs
-import Cluster
-import Engine
-import Foundation
+package import Blobs
+package import Cluster
+package import Engine
+package import Foundation
+package import NodeState
 
-/// Finished outputs on this node's disk. Files are named by their digest and reached only through a manifest,
-/// which appears last and whole; so a writer that comes late spoils nothing (Jobs.md, Outputs).
-struct OutputStore {
-    let folder: String
-    /// Files on their way, of this node alone.
+/// A content-addressed store for finished outputs on this node's disk. Files are reachable only through a
+/// manifest, which is written last and atomically, so a late writer does no harm (Jobs.md, Outputs).
+package struct OutputStore {
+    package let folder: String
+    /// This node's folder for temporary files.
     private let work: String
 
-    /// Makes the folders, and removes the files that this node had on their way when it was killed.
+    /// Creates the folders, and removes the temporary files that this node left when it was killed.
     ///
-    /// - Parameter node: its name. Nodes may share the folder, and none may touch what another one writes.
-    /// - Throws: the system's error, as a sentence.
-    init(folder: String, node: String) throws {
+    /// - Parameter node: the node's name, which separates the temporary files of nodes that share the folder.
+    package init(folder: String, node: String) throws {
         self.folder = folder
         work = "\(folder)/work/\(node)"
         for path in ["\(folder)/files", "\(folder)/manifests", work] {
@@ -24,58 +24,56 @@ struct OutputStore {
                 }
                 let isNew = !FileManager.default.fileExists(atPath: path)
                 try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-                if isNew, path != work { NamedFolder.share(path, as: folder) }
+                if isNew, path != work { ExternalFolder.inheritReadAccess(path, as: folder) }
             } catch {
-                let isClosed = (error as? CocoaError)?.code == .fileWriteVolumeReadOnly
+                let isReadOnly = (error as? CocoaError)?.code == .fileWriteVolumeReadOnly
                 throw RuntimeError(
                     "cannot create the folder of mosaics \(folder): "
                         + "\(error.localizedDescription); choose another with outputs.store"
-                        + (isClosed
-                            ? ", or open it to the service: systemctl edit arbutus, [Service], "
-                                + "ReadWritePaths=\(folder)" : ""))
+                        + (isReadOnly
+                            ? ", or let the service write there: run systemctl edit arbutus "
+                                + "and add, under [Service], ReadWritePaths=\(folder)" : ""))
             }
         }
     }
 
-    /// Whether the folder is there. One on a share may go while the node runs.
-    static func isThere(_ folder: String) -> Bool { access("\(folder)/manifests", F_OK) == 0 }
+    /// Returns whether the folder exists. A network share may disappear while the node runs.
+    package static func isThere(_ folder: String) -> Bool { access("\(folder)/manifests", F_OK) == 0 }
 
-    /// - Throws: `RuntimeError` when the folder is gone: what is written then fills another disk.
-    func checkIsThere() throws {
+    /// - Throws: `RuntimeError` if the folder has disappeared, since writes would then fill another disk.
+    package func checkIsThere() throws {
         guard !Self.isThere(folder) else { return }
         throw RuntimeError("the folder of mosaics \(folder) is gone; mount its disk or share")
     }
 
-    /// What else the jobs of these outputs need.
-    var records: RecordStore { RecordStore(folder: folder) }
+    /// The headers, requests and plans of the jobs whose outputs are stored here.
+    package var records: RecordStore { RecordStore(folder: folder) }
 
-    /// Where an output file lies, or would lie.
-    func path(of digest: ContentHash) -> String { "\(folder)/files/\(digest)" }
+    package func path(of digest: ContentHash) -> String { "\(folder)/files/\(digest)" }
 
-    /// A folder for files on their way; the caller removes it.
-    func workFolder() -> String { "\(work)/\(ContentHash.random().description.prefix(16))" }
+    /// Returns a new temporary path, which the caller must remove after use.
+    package func workFolder() -> String { "\(work)/\(ContentHash.random().description.prefix(16))" }
 
-    /// A manifest as it lies on the disk.
-    func manifestBytes(_ digest: ContentHash) -> Data? {
+    package func manifestBytes(_ digest: ContentHash) -> Data? {
         FileManager.default.contents(atPath: "\(folder)/manifests/\(digest).json")
     }
 
-    /// The manifest of these outputs, whether their files are here or not.
-    func listed(_ digest: ContentHash) -> OutputManifest? {
+    /// Returns the manifest with this digest, even if some of its files are missing.
+    package func uncheckedManifest(_ digest: ContentHash) -> OutputManifest? {
         guard let bytes = manifestBytes(digest),
-            let manifest = try? JSONDecoder().decode(OutputManifest.self, from: bytes), manifest.isSound,
+            let manifest = try? JSONDecoder().decode(OutputManifest.self, from: bytes), manifest.isValid,
             manifest.digest == digest
         else { return nil }
         return manifest
     }
 
-    /// The same, when all of its own files are here.
-    func manifest(_ digest: ContentHash) -> OutputManifest? {
-        guard let manifest = listed(digest) else { return nil }
-        let areHere = manifest.ownFiles.allSatisfy { file in
+    /// Returns the manifest only if all files that belong on this node are present.
+    package func manifest(_ digest: ContentHash) -> OutputManifest? {
+        guard let manifest = uncheckedManifest(digest) else { return nil }
+        let areHere = manifest.storedFiles.allSatisfy { file in
             guard let hash = ContentHash(hexadecimal: file.digest) else { return false }
-            var facts = stat()
-            return stat(path(of: hash), &facts) == 0 && facts.st_size == off_t(file.bytes)
+            var info = stat()
+            return stat(path(of: hash), &info) == 0 && info.st_size == off_t(file.bytes)
         }
         return areHere ? manifest : nil
     }
@@ -85,16 +83,16 @@ struct OutputStore {
     /// - Returns: the digest that names the outputs.
     /// - Throws: `RuntimeError` when the disk is full or fails; no manifest names the files then.
     @discardableResult
-    func publish(_ manifest: OutputManifest, of job: JobID, from work: String) throws -> ContentHash {
-        try alone {
-            try own(manifest.digest, by: job)
-            try publish(manifest.ownFiles, in: manifest, from: work)
+    package func publish(_ manifest: OutputManifest, of job: JobID, from work: String) throws -> ContentHash {
+        try withFolderLock {
+            try addReference(manifest.digest, by: job)
+            try publish(manifest.storedFiles, in: manifest, from: work)
             return manifest.digest
         }
     }
 
-    /// Takes over some files of a manifest, whose others are here, and publishes it. Only while `alone`.
-    func publish(_ files: [WrittenFile], in manifest: OutputManifest, from work: String) throws {
+    /// Moves in the given files of a manifest and publishes it. The caller must hold the folder's lock.
+    package func publish(_ files: [WrittenFile], in manifest: OutputManifest, from work: String) throws {
         let former = self.files(of: manifest.digest)
         for file in files {
             guard let hash = ContentHash(hexadecimal: file.digest) else {
@@ -114,16 +112,16 @@ struct OutputStore {
         guard written == bytes.count, fsync(file) == 0 else { throw failure(part) }
         try move(part, to: "\(folder)/manifests/\(manifest.digest).json")
         try sync("\(folder)/manifests")
-        // Of equal outputs, provenance.json alone differs.
+        // Outputs with the same digest differ only in provenance.json.
         let replaced = Set(former).subtracting(self.files(of: manifest.digest))
         for file in replaced { unlink(path(of: file)) }
         for file in Array(replaced) + files.compactMap({ ContentHash(hexadecimal: $0.digest) }) {
-            unlink(asidePath(of: file))
+            unlink(quarantinePath(of: file))
         }
     }
 
     private func move(_ source: String, to target: String) throws {
-        NamedFolder.share(source, as: folder)
+        ExternalFolder.inheritReadAccess(source, as: folder)
         guard rename(source, target) == 0 else { throw failure(target) }
     }
 
@@ -134,7 +132,7 @@ struct OutputStore {
         guard fsync(descriptor) == 0 else { throw failure(path) }
     }
 
-    func failure(_ path: String) -> RuntimeError {
+    package func failure(_ path: String) -> RuntimeError {
         RuntimeError(
             "cannot write \(path): \(String(cString: strerror(errno))); free some space or check the disk")
     }

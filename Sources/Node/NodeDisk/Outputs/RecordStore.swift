@@ -1,39 +1,40 @@
 import Blobs
-import Cluster
+package import Cluster
 import Foundation
+import NodeState
 import Wire
 
-/// The header, the request and the plan of each job whose outputs lie in a folder of mosaics, so that the
-/// folder alone gives its jobs back: `records/JOB/header`, and the contents beside it under their digests.
+/// Stores each job's header, request and plan beside its outputs, so that jobs can be recovered from the
+/// output folder alone. `records/JOB` holds `header`, and the other two under their digests.
 ///
-/// A plan may hold signed addresses, so the files are closed to other users.
-struct RecordStore {
+/// A plan may contain signed URLs, so other users cannot read the files.
+package struct RecordStore {
     let folder: String
 
     private func path(_ job: JobID, _ name: String) -> String { "\(folder)/records/\(job)/\(name)" }
 
-    /// A job's header as it was when its outputs came; nil when none can be read.
-    func header(of job: JobID) -> JobHeader? {
+    /// Returns a job's header from when its outputs were stored, or nil if it is unreadable.
+    package func header(of job: JobID) -> JobHeader? {
         guard let bytes = FileManager.default.contents(atPath: path(job, "header")),
             let header = try? WireHeader.decode(Array(bytes))
         else { return nil }
         return header.id == job ? header : nil
     }
 
-    /// A request or a plan; nil when it is not here, or damaged.
-    func content(_ digest: Digest, of job: JobID) -> [UInt8]? {
+    /// A request or a plan, or nil if it is not here, or damaged.
+    package func content(_ digest: Digest, of job: JobID) -> [UInt8]? {
         FileManager.default.contents(atPath: path(job, "\(digest.hash)")).map(Array.init)
             .flatMap { Digest(of: $0) == digest ? $0 : nil }
     }
 
-    /// Writes what is not here yet, the header last, and removes what an earlier run left.
+    /// Writes a job's missing files, the header last, and removes the files of an earlier run.
     ///
-    /// - Parameter content: gives the bytes of a digest; nil when they cannot be had.
-    /// - Throws: the system's error, as a sentence.
-    func keep(_ header: JobHeader, content: (Digest) throws -> [UInt8]?) throws {
+    /// - Parameter content: returns the request or plan with a digest, or nil if it is unavailable.
+    /// - Throws: an error if a file operation fails.
+    package func keep(_ header: JobHeader, content: (Digest) throws -> [UInt8]?) throws {
         let (job, digests) = (header.id, header.files?.contents ?? [])
         for place in ["\(folder)/records", path(job, "")] where mkdir(place, 0o755) == 0 {
-            NamedFolder.share(place, as: folder)
+            ExternalFolder.inheritReadAccess(place, as: folder)
         }
         for digest in digests where access(path(job, "\(digest.hash)"), F_OK) != 0 {
             if let bytes = try content(digest) { try write(bytes, to: path(job, "\(digest.hash)")) }
@@ -46,7 +47,6 @@ struct RecordStore {
         }
     }
 
-    /// - Throws: the system's error.
     func remove(_ job: JobID) throws {
         guard access(path(job, ""), F_OK) == 0 else { return }
         try FileManager.default.removeItem(atPath: path(job, ""))

@@ -1,13 +1,13 @@
 import Foundation
 import ObjectStorage
-import Raster
 import Sodium
 
+/// Creates signed download URLs for files in object storage.
 extension StoreFolder {
-    /// An address under which whoever has it may read this one file for a while.
+    /// Returns a URL that lets anyone read one file for the given time.
     ///
     /// - Throws: `StoreFailure` when the credentials cannot sign.
-    func signedLink(to file: [String], seconds: Int) throws -> String {
+    package func signedLink(to file: [String], seconds: Int) throws -> String {
         let link = try link(to: file, seconds: seconds)
         guard isAzure else { return link }
         guard let (account, text) = azureKey, let key = Data(base64Encoded: text) else {
@@ -19,7 +19,7 @@ extension StoreFolder {
     }
 }
 
-/// Signs addresses of Azure's blobs: a service's shared access signature for one blob
+/// Signs Azure Blob Storage URLs with a service shared access signature for one blob
 /// (https://learn.microsoft.com/rest/api/storageservices/create-service-sas), in the form of 2012-02-12.
 struct AzureLink {
     let account: String
@@ -27,10 +27,9 @@ struct AzureLink {
 
     private static let version = "2012-02-12"
 
-    /// - Parameter link: its path ends with container and blob; before them may stand the account, as
-    ///   emulators have it.
+    /// - Parameter link: a URL whose path is container and blob. Emulators put the account first.
     func signed(_ link: String, from begin: Date, seconds: Int) -> String {
-        // Clocks differ.
+        // The validity starts early to allow for clock skew.
         let times = [begin - 300, begin + Double(seconds)].map { $0.formatted(.iso8601) }
         let parts = URLComponents(string: link)
         var path = parts?.path ?? ""

@@ -1,59 +1,55 @@
 import Foundation
 import ObjectStorage
-import Raster
 import Synchronization
 
-/// A folder that gets copies of finished mosaics: mostly a share, which may not be mounted. A mark in it
-/// tells the share from the empty folder below it.
-final class MountedStore: Sendable {
-    private static let mark = ".arbutus"
+/// A folder that receives copies of finished mosaics, usually on a network share. A marker in the folder
+/// distinguishes the mounted share from its empty mount point.
+package final class MountedStore: Sendable {
+    private static let markerName = ".arbutus"
 
-    private let folder: NamedFolder
+    private let folder: ExternalFolder
     private let marked: Mutex<Bool>
 
-    /// - Parameter isMarked: this node has left its mark there.
-    init(_ folder: NamedFolder, isMarked: Bool) {
+    package init(_ folder: ExternalFolder, isMarked: Bool) {
         self.folder = folder
         marked = Mutex(isMarked)
     }
 
-    /// This node has left its mark there.
-    var isMarked: Bool { marked.withLock { $0 } }
+    /// Whether this node has created the marker.
+    package var isMarked: Bool { marked.withLock { $0 } }
 
-    /// What people should know of the folder before the first copy; nil: nothing.
-    var notice: String? {
-        if let absence = folder.absence(mark: mark) { return "outputs.store: \(absence)" }
-        return !isMarked && folder.isEmpty ? folder.newness : nil
+    /// A notice for the operator if the folder is missing, or new and empty.
+    package var notice: String? {
+        if let absence = folder.unavailableReason(mark: mark) { return "outputs.store: \(absence)" }
+        return !isMarked && folder.isEmpty ? folder.emptyNotice : nil
     }
 
-    private var mark: String? { isMarked ? Self.mark : nil }
+    private var mark: String? { isMarked ? Self.markerName : nil }
 
-    /// Makes the folder, or makes sure that it is the one of earlier copies.
+    /// Creates the folder, or verifies that it is the one that received earlier copies.
     ///
     /// - Throws: `StoreFailure` when its disk or share is not there.
-    func open() throws {
-        if let absence = folder.absence(mark: mark) { throw StoreFailure(absence) }
+    package func open() throws {
+        if let absence = folder.unavailableReason(mark: mark) { throw StoreFailure(absence) }
         guard !isMarked else { return }
         do {
             try FileManager.default.createDirectory(atPath: folder.path, withIntermediateDirectories: true)
             try FileManager.default.createDirectory(
-                atPath: "\(folder.path)/\(Self.mark)", withIntermediateDirectories: true)
+                atPath: "\(folder.path)/\(Self.markerName)", withIntermediateDirectories: true)
         } catch {
             throw StoreFailure("\(error.localizedDescription); create it, or let the node's user write there")
         }
         marked.withLock { $0 = true }
     }
 
-    /// Lets those read a copy who may read the store.
-    ///
-    /// - Parameter names: of the copy's folder, from the store's.
-    func publish(_ names: [String]) {
+    /// Gives a copy the read permissions of the store. `names` is its path relative to the store.
+    package func publish(_ names: [String]) {
         var path = folder.path
         for name in names {
             path += "/\(name)"
-            NamedFolder.share(path, as: folder.path)
+            ExternalFolder.inheritReadAccess(path, as: folder.path)
         }
         guard let files = try? FileManager.default.contentsOfDirectory(atPath: path) else { return }
-        for file in files { NamedFolder.share("\(path)/\(file)", as: folder.path) }
+        for file in files { ExternalFolder.inheritReadAccess("\(path)/\(file)", as: folder.path) }
     }
 }
