@@ -1,18 +1,20 @@
 import Blobs
 import Engine
+import Platform
 import Threads
 
-/// Describes the writing of a job's files or of a partition's, which the node or its child process does.
+/// Describes an assembly: writing the output files of a job, or of a partition (a group of its files), from
+/// task results. It is `Codable` so that a child process can do the work.
 struct AssemblyWork: Codable {
     enum Kind: Codable {
-        /// Without records, all files are made from the results in the store.
+        /// Joins the partitions in `records`, or writes all files from task results if there are none.
         case outputs(records: [PartitionRecord], failures: [Int: String], RunFacts)
         case partition(index: Int, givenUp: [Int])
     }
 
     struct Written: Codable {
         let files: [WrittenFile]
-        /// A partition has none.
+        /// The job's summary, which is nil for a partition.
         var summary: JobSummary?
     }
 
@@ -28,9 +30,10 @@ struct AssemblyWork: Codable {
         source: @escaping @Sendable (Int) -> Int, read: @escaping RemoteResults.Read
     ) throws -> Written {
         // Half of the memory is left to other jobs.
-        let room = MemoryNeed.forWorkers(within: limits)
+        let workerMemory = MemoryNeed.forWorkers(within: limits)
         let limits = MachineLimits(
-            threads: max(1, min(limits.threads, room / 2 / job.memoryNeed.worker)), memory: limits.memory)
+            threads: max(1, min(limits.threads, workerMemory / 2 / job.memoryNeed.worker)),
+            memory: limits.memory)
         func assembler(reserving more: Int, bypassingCache: Bool) throws -> JobAssembler {
             try MemoryAccount.reserve(
                 min(MemoryBudget.shared.capacity, job.memoryNeed.assembly(threads: limits.threads) + more),
@@ -50,9 +53,11 @@ struct AssemblyWork: Codable {
             return Written(files: files, summary: summary)
         case .partition(let index, let givenUp):
             let partition = OutputPartition.all(of: job)[index]
-            // Reading a small file ahead all at once would only touch new memory instead of reusing buffers.
+            // Limit the read-ahead for a small file, which would otherwise allocate new memory instead of
+            // reusing buffers.
             let remote = RemoteResults(
-                memory: min(room / 4 / limits.threads, partition.bytes / 6), source: source, read: read)
+                memory: min(workerMemory / 4 / limits.threads, partition.bytes / 6), source: source,
+                read: read)
             let assembler = try assembler(
                 reserving: limits.threads * remote.maxBytesAhead, bypassingCache: true)
             TaskHold.wait(in: "partition")

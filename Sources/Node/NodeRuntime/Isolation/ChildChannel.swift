@@ -1,23 +1,25 @@
+import Basics
 import Engine
+import Files
 import Foundation
-import Mosaic
-import Raster
+import Functions
+import Requests
 import Scenes
 import Threads
 
-/// What goes between a node and the child process that plans, renders or assembles for it: messages with raw
-/// bytes behind them, over a socket that only the two have.
+/// The private socket between a node and a child process that plans, renders or assembles for it. Each
+/// message consists of JSON and an optional binary payload.
 final class ChildChannel: Sendable {
-    /// What a node tells the child.
+    /// A message from the node to the child.
     enum Order: Codable {
-        /// Comes first.
+        /// Configures the child. This is always the first message.
         case setup(memoryLimit: Int?, NodeCredentials?)
-        /// Render this; the job's content follows raw.
+        /// Renders a task. The payload is the encoded plan.
         case render(Work)
         case plan(PlanningOrder)
-        /// The job's content follows raw.
+        /// Writes output files. The payload is the encoded plan.
         case assemble(AssemblyWork, store: String)
-        /// The answers to the child's questions; bytes of a range follow raw.
+        /// The remaining cases answer the child's requests. File data is sent as the payload.
         case status(Status?)
         case names([String])
         case bytes
@@ -27,7 +29,7 @@ final class ChildChannel: Sendable {
         case refused(RasterError)
     }
 
-    /// What the child tells the node.
+    /// A message from the child to the node.
     enum Report: Codable {
         case progress(Int)
         case planning(PlanningProgress)
@@ -39,7 +41,7 @@ final class ChildChannel: Sendable {
         case list(node: String, path: String)
         case read(node: String, path: String, version: UInt64, offset: Int, count: Int)
         case access(SourceFile, insteadOf: SourceAccess?)
-        /// The blob is in the store, or the plan follows raw.
+        /// The work is done: a task's result is in the blob store, or a plan is in the payload.
         case finished
         case written(AssemblyWork.Written)
         case missing(tasks: [Int])
@@ -49,16 +51,18 @@ final class ChildChannel: Sendable {
         case noRoom(String)
     }
 
-    /// One task, and where its blob goes.
+    /// A task to render, and where to store its result.
     struct Work: Codable {
         var task: Int
         /// The folder of the blob store.
         var store: String
         var cacheBytes: Int
         var runTag: UInt32 = 0
+        /// The node's interpreter for users' functions, if it has one.
+        var python: PythonSetup?
     }
 
-    /// A peer's file, as `PeerFileStatus` has it.
+    /// The metadata of a file on another node: a `Codable` form of `PeerFileStatus`.
     struct Status: Codable {
         var size: Int
         var modified: Int
@@ -69,7 +73,7 @@ final class ChildChannel: Sendable {
     /// The other process is gone.
     struct Ended: Error {}
 
-    /// Bytes of a message at most: more than the largest plan.
+    /// The size limit of a message, which exceeds that of the largest plan.
     private static let maxBytes = JobContent.byteLimit + (32 << 20)
 
     private let socket: Int32
@@ -79,7 +83,7 @@ final class ChildChannel: Sendable {
 
     func close() { Foundation.close(socket) }
 
-    /// - Throws: `Ended` when nobody listens any more.
+    /// - Throws: `Ended` if the other process has closed the socket.
     func send<M: Encodable>(_ message: M, _ bytes: [UInt8] = []) throws {
         let text = Array(try JSONEncoder.planning.encode(message))
         try sending.withLock {
@@ -88,9 +92,9 @@ final class ChildChannel: Sendable {
         }
     }
 
-    /// The next message; nil when none came in time.
+    /// Returns the next message, or nil on a timeout.
     ///
-    /// - Throws: `Ended` when the other process is gone or talks nonsense.
+    /// - Throws: `Ended` when the other process is gone or sends an invalid message.
     func next<M: Decodable>(_ type: M.Type, within milliseconds: Int32 = -1) throws -> (M, [UInt8])? {
         var waited = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
         guard poll(&waited, 1, milliseconds) != 0 else { return nil }

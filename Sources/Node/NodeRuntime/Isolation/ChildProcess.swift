@@ -1,10 +1,11 @@
 import Foundation
+import NodeState
 
-/// A process of ours that ends when we say so.
+/// A spawned child process, which the node can pause, kill and wait for.
 struct ChildProcess {
     let id: pid_t
 
-    /// How it ended.
+    /// The exit status of the process.
     enum Ending: Equatable, CustomStringConvertible {
         case exited(Int32)
         case killed(signal: Int32)
@@ -29,20 +30,20 @@ struct ChildProcess {
         posix_spawn_file_actions_adddup2(&actions, input, 0)
         posix_spawn_file_actions_adddup2(&actions, 2, 1)
         // The node ignores or blocks the signals that it handles itself, and the child must not inherit that.
-        var (attributes, none, stops) = (posix_spawnattr_t(), sigset_t(), sigset_t())
+        var (attributes, noSignals, stopSignals) = (posix_spawnattr_t(), sigset_t(), sigset_t())
         posix_spawnattr_init(&attributes)
         defer { posix_spawnattr_destroy(&attributes) }
-        for signal in [SIGTERM, SIGINT] { sigaddset(&stops, signal) }
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setsigdefault(&attributes, &stops)
+        for signal in [SIGTERM, SIGINT] { sigaddset(&stopSignals, signal) }
+        posix_spawnattr_setsigmask(&attributes, &noSignals)
+        posix_spawnattr_setsigdefault(&attributes, &stopSignals)
         posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
-        let words = command.map { strdup($0) }
-        // A trace of its stack would take longer than the task; what it died of, its end tells.
-        let own = ProcessInfo.processInfo.environment.merging(["SWIFT_BACKTRACE": "enable=no"]) { $1 }
-        let environment = own.map { strdup("\($0.key)=\($0.value)") }
-        defer { for text in words + environment { free(text) } }
+        let arguments = command.map { strdup($0) }
+        // A backtrace would take longer than the task, and the exit status gives the cause of death.
+        let variables = ProcessInfo.processInfo.environment.merging(["SWIFT_BACKTRACE": "enable=no"]) { $1 }
+        let environment = variables.map { strdup("\($0.key)=\($0.value)") }
+        defer { for text in arguments + environment { free(text) } }
         var id: pid_t = 0
-        let code = posix_spawn(&id, command[0], &actions, &attributes, words + [nil], environment + [nil])
+        let code = posix_spawn(&id, command[0], &actions, &attributes, arguments + [nil], environment + [nil])
         guard code == 0 else {
             throw RuntimeError(
                 "cannot start \(command[0]) for work that crashed earlier processes: "
@@ -61,7 +62,6 @@ struct ChildProcess {
         try body()
     }
 
-    /// Waits for the end.
     func wait() -> Ending {
         var status: Int32 = 0
         while waitpid(id, &status, 0) < 0, errno == EINTR {}

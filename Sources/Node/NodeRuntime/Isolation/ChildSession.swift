@@ -1,12 +1,14 @@
+import Basics
 import Engine
+import Files
 import Foundation
-import Raster
+import NodeState
 import Threads
 
-/// Says that a child process ended without finishing its work.
+/// An error which says that a child process ended without finishing its work.
 struct ChildDeath: Error, CustomStringConvertible {
     let description: String
-    /// Is false if somebody asked the process to stop, as a service manager does in a restart.
+    /// This is false if somebody asked the process to stop, as a service manager does in a restart.
     var isCrash = true
 }
 
@@ -15,7 +17,7 @@ struct ChildDeath: Error, CustomStringConvertible {
 final class ChildSession {
     /// The child is measured every 10 ms, and is not expected to grow by more than this meanwhile.
     private static let margin = 24 << 20
-    /// The child's own limit leaves this much to the node. Their code is the same memory.
+    /// The child's memory limit leaves this much for the node. The two share their code pages.
     private static let nodeBytes = 32 << 20
     private static let purpose = "a separate process"
 
@@ -113,7 +115,7 @@ final class ChildSession {
             ResidentMemory.bytes(ofProcess: "\(child.id)"), MemoryBudget.shared.capacity
         )
         guard resident.all <= limit - Self.nodeBytes + limit / 8 else {
-            throw ChildDeath(description: "it outgrew the node's memory limit of \(limit / 1_000_000) MB")
+            throw ChildDeath(description: "it exceeded the node's memory limit of \(limit / 1_000_000) MB")
         }
         guard reserved < min(resident.unshared + Self.margin, capacity - (1 << 20)) else { return }
         let wanted = min(resident.unshared + 2 * Self.margin, capacity)

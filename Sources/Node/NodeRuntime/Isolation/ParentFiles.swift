@@ -1,10 +1,13 @@
+import Basics
 import Engine
+import Files
+import Formats
 import Foundation
-import Mosaic
-import Raster
+import NodeState
+import Requests
 import Scenes
 
-/// Peers' files, and the ways to all others, by way of the node that started this process.
+/// Gives a child process access to peers' files and signed URLs, by forwarding requests to its parent node.
 final class ParentFiles: PeerFileSource, SourceOpener, FileSigner {
     private let channel: ChildChannel
     private let lock = NSLock()
@@ -12,7 +15,9 @@ final class ParentFiles: PeerFileSource, SourceOpener, FileSigner {
     init(_ channel: ChildChannel) { self.channel = channel }
 
     func status(node: String, path: String) throws -> PeerFileStatus? {
-        guard case .status(let status) = try ask(.status(node: node, path: path)).0 else { throw mixedUp }
+        guard case .status(let status) = try ask(.status(node: node, path: path)).0 else {
+            throw unexpectedReply
+        }
         return status?.known
     }
 
@@ -22,18 +27,20 @@ final class ParentFiles: PeerFileSource, SourceOpener, FileSigner {
         let question = ChildChannel.Report.read(
             node: node, path: path, version: version, offset: offset, count: target.count)
         let (order, bytes) = try ask(question)
-        guard case .bytes = order else { throw mixedUp }
+        guard case .bytes = order else { throw unexpectedReply }
         return bytes.copyBytes(to: target)
     }
 
     func list(node: String, path: String) throws -> [String] {
-        guard case .names(let names) = try ask(.list(node: node, path: path)).0 else { throw mixedUp }
+        guard case .names(let names) = try ask(.list(node: node, path: path)).0 else { throw unexpectedReply }
         return names
     }
 
     func access(to file: SourceFile, insteadOf former: SourceAccess?) throws -> SourceAccess {
-        guard case .access(var access) = try ask(.access(file, insteadOf: former)).0 else { throw mixedUp }
-        // The number of the node's own source of files means nothing here.
+        guard case .access(var access) = try ask(.access(file, insteadOf: former)).0 else {
+            throw unexpectedReply
+        }
+        // The parent's handle for its file source is invalid in this process.
         if case .peer(let disk) = access.way { access.way = .peer(PeerDisk(node: disk.node)) }
         return access
     }
@@ -43,7 +50,9 @@ final class ParentFiles: PeerFileSource, SourceOpener, FileSigner {
     }
 
     func sign(_ file: FoundFile, isRefused: Bool) throws -> SignedAddress {
-        guard case .signed(let url) = try ask(.sign(file, isRefused: isRefused)).0 else { throw mixedUp }
+        guard case .signed(let url) = try ask(.sign(file, isRefused: isRefused)).0 else {
+            throw unexpectedReply
+        }
         return url
     }
 
@@ -54,7 +63,7 @@ final class ParentFiles: PeerFileSource, SourceOpener, FileSigner {
         }
     }
 
-    private var mixedUp: RuntimeError { RuntimeError("the node answered a different question") }
+    private var unexpectedReply: RuntimeError { RuntimeError("the node's reply does not match the request") }
 
     private func ask(_ question: ChildChannel.Report) throws -> (ChildChannel.Order, [UInt8]) {
         try lock.withLock {

@@ -1,8 +1,12 @@
+import Basics
 import Blobs
 import Engine
+import Files
 import Foundation
-import Mosaic
-import Raster
+import Functions
+import NodeState
+import Plans
+import Render
 import Scenes
 import Threads
 
@@ -14,7 +18,7 @@ public struct TaskChild: Sendable {
     private let channel: ChildChannel
     private let parent: ParentFiles
 
-    /// Takes the order from the socket that is standard input, does it, and reports.
+    /// Reads an order from the socket on standard input, executes it, and reports the outcome.
     ///
     /// - Throws: `RuntimeError` when no node has started this process.
     public static func run() throws {
@@ -30,7 +34,7 @@ public struct TaskChild: Sendable {
             let source = PeerFileSystem.begin(child.parent)
             defer { PeerFileSystem.end(source) }
             let ending = Waits.observing(
-                job: channel, { child.tell(.waits($0)) }, during: { child.perform(order, content) })
+                job: channel, { child.send(.waits($0)) }, during: { child.perform(order, content) })
             try channel.send(ending.report, ending.bytes)
         } catch is ChildChannel.Ended {
             throw RuntimeError("render-task is internal to arbutus node; start a node instead")
@@ -49,7 +53,7 @@ public struct TaskChild: Sendable {
         }
     }
 
-    private func tell(_ report: ChildChannel.Report) { do { try channel.send(report) } catch { _exit(1) } }
+    private func send(_ report: ChildChannel.Report) { do { try channel.send(report) } catch { _exit(1) } }
 
     private func perform(_ order: ChildChannel.Order, _ content: [UInt8]) -> Ending {
         do {
@@ -79,35 +83,39 @@ public struct TaskChild: Sendable {
 
     private func plan(_ order: PlanningOrder) throws -> [UInt8] {
         var order = order
-        // The number of the node's own source of files means nothing here.
+        // The parent's handle for its file source is invalid in this process.
         order.disks.nodes = order.disks.nodes.mapValues { PeerDisk(node: $0.node) }
-        guard !order.request.wantsSearch else {
+        guard !order.request.hasPendingSearch else {
             _ = try order.request.searchedArea(order.disks)
             return []
         }
-        let content = try order.content(signer: parent, work: PlanningWork { tell(.planning($0)) })
+        let content = try order.content(signer: parent, work: PlanningWork { send(.planning($0)) })
         TaskHold.wait(in: "planning")
         return try content.bytes()
     }
 
     private func render(_ work: ChildChannel.Work, _ job: RenderPlan) throws -> ChildChannel.Report {
         let store = try BlobStore(folder: work.store, limit: .max)
-        Downloads.keep(in: work.store)
+        Downloads.cache(in: work.store)
+        let session = job.plan.function?.program.flatMap { program in
+            work.python.map { FunctionSession(program, in: PythonPool($0, slots: 1)) { _ in } }
+        }
         let open = OpenJob(
             job, cacheBytes: work.cacheBytes, sources: parent,
             resources: RenderResources(seriesBytes: work.cacheBytes, spillFolder: work.store),
-            runTag: work.runTag)
+            runTag: work.runTag, functions: session.map(FunctionTasks.chunks))
         guard job.plan.tasks.indices.contains(work.task) else {
             return .failed("the plan has no task \(work.task)")
         }
         return
             switch try TaskPool.renderOnce(
-                work.task, of: open, into: store, progress: { tell(.progress($0)) })
+                work.task, of: open, into: store, progress: { send(.progress($0)) })
         {
         case .finished: .finished
         case .unreadable(let errors, _): .unreadable(errors)
         case .failed(let reason): .failed(reason)
-        case .noRoom(let reason): .noRoom(reason)
+        case .functionFailed(let failure): .failed("\(failure)")
+        case .diskFull(let reason): .noRoom(reason)
         case .stopped: .failed("stopped")
         }
     }

@@ -1,26 +1,30 @@
+import Basics
 import Blobs
 import Engine
+import Files
+import Formats
 import Foundation
-import Raster
+import Functions
+import NodeState
 import Scenes
 import Threads
 
-/// Runs a task, a planning or an assembly in a child process, because processes died of it. A crash there
-/// costs the work and not the node (Jobs.md, Jobs that kill nodes).
+/// Runs rendering, planning or assembly in a child process after that work has crashed nodes. Another crash
+/// then fails only the work (Jobs.md, Jobs that kill nodes).
 struct TaskIsolation: Sendable {
-    /// The program and its arguments; in a node it is itself with a hidden command.
+    /// The child's program and arguments, normally this executable with a hidden subcommand.
     let command: [String]
     let store: BlobStore
     /// Answers the child's questions about peers' files; the child has no link of its own.
     let files: any PeerFileSource
+    var python: PythonSetup?
 
-    /// This program with the command of a child.
-    static let ownCommand = ["/proc/self/exe", "render-task"]
+    static let defaultCommand = ["/proc/self/exe", "render-task"]
 
-    /// Renders, on the calling thread's time.
+    /// Renders a task in a child process, and blocks until it ends.
     ///
     /// - Parameters:
-    ///   - content: the job's, as it goes between nodes.
+    ///   - content: the encoded plan.
     ///   - isStopped: asked a few times a second; true kills the child.
     /// - Throws: `RuntimeError` when the child cannot be started.
     func render(
@@ -28,12 +32,12 @@ struct TaskIsolation: Sendable {
         isStopped: () -> Bool
     ) throws -> TaskPool.Outcome {
         let (key, started) = (job.job.keys[number], ContinuousClock.now)
-        // The child's own pin ends with it.
+        // Pin the result against eviction here, because the child's pin ends when it exits.
         store.pin(key)
         defer { store.unpin(key) }
         let child = try ChildSession(command, files: files)
         let work = ChildChannel.Work(
-            task: number, store: store.folder, cacheBytes: cacheBytes, runTag: job.runTag)
+            task: number, store: store.folder, cacheBytes: cacheBytes, runTag: job.runTag, python: python)
         do {
             return try child.run(.render(work), content, isStopped: isStopped) {
                 report, _ -> TaskPool.Outcome? in
@@ -57,13 +61,13 @@ struct TaskIsolation: Sendable {
                 return .unreadable([RasterError("its process was stopped (\(death))", .unreachable)])
             }
             return .failed(
-                "the process that rendered the task crashed (\(death)), as earlier ones did; "
+                "the process that rendered the task crashed (\(death)), as in earlier attempts; "
                     + "look for a damaged file among its scenes")
         }
     }
 
-    /// Returns the bytes of the plan. For a request that still needs its search, the child only reads the
-    /// area, and returns nothing.
+    /// Plans in a child process and returns the encoded plan. If the catalogue search has not run yet, the
+    /// child only opens the files that define the job's area, and returns no bytes.
     ///
     /// - Throws: `ChildDeath`, and the error of planning.
     func plan(

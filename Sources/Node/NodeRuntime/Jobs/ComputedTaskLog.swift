@@ -2,75 +2,76 @@ import Cluster
 import Foundation
 import Journals
 import Logging
+import NodeDisk
+import NodeState
 import Synchronization
 
-/// Which tasks of a job ended on this node's workers: `verify` has them made again elsewhere. In the journal,
-/// at most a second late; what a crash loses is a task of which nobody knows the maker.
-final class MadeLog: Sendable {
-    private struct Made {
+/// Records which tasks this node computed, so that `verify` can recompute them on other nodes. Entries reach
+/// the journal within a second, and a crash only leaves some tasks unattributed.
+final class ComputedTaskLog: Sendable {
+    private struct ComputedTasks {
         var plan: Digest
         var tasks = TaskSet()
     }
 
     private struct State {
-        var made: [JobID: Made] = [:]
+        var computed: [JobID: ComputedTasks] = [:]
         var changed: Set<JobID> = []
-        var isDue = false
+        var isWriteScheduled = false
     }
 
     private let journal: Journal
-    private let room: RoomWatch
+    private let diskSpace: DiskSpaceMonitor
     private let logger: Logger
     private let queue = DispatchQueue(label: "arbutus made")
     private let state = Mutex(State())
 
-    init(journal: Journal, room: RoomWatch, logger: Logger) {
-        (self.journal, self.room, self.logger) = (journal, room, logger)
+    init(journal: Journal, room: DiskSpaceMonitor, logger: Logger) {
+        (self.journal, self.diskSpace, self.logger) = (journal, room, logger)
     }
 
-    /// The shell told the protocol something.
+    /// Records a finished task, and ignores all other events.
     func note(_ event: JobEvent) {
         guard case .finished(let job, let plan, let result) = event else { return }
         queue.async { [self] in
             state.withLock { state in
-                var now = known(job, state) ?? Made(plan: plan)
-                if now.plan != plan { now = Made(plan: plan) }
-                now.tasks.insert(result.task)
-                state.made[job] = now
+                var entry = computedTasks(job, state) ?? ComputedTasks(plan: plan)
+                if entry.plan != plan { entry = ComputedTasks(plan: plan) }
+                entry.tasks.insert(result.task)
+                state.computed[job] = entry
                 state.changed.insert(job)
-                guard !state.isDue else { return }
-                state.isDue = true
+                guard !state.isWriteScheduled else { return }
+                state.isWriteScheduled = true
                 queue.asyncAfter(deadline: .now() + 1) { self.write() }
             }
         }
     }
 
-    /// The tasks of the job's last plan here.
+    /// Returns the tasks of the job's latest plan that this node computed.
     func tasks(of job: JobID) -> TaskSet {
-        queue.sync { state.withLock { known(job, $0)?.tasks ?? TaskSet() } }
+        queue.sync { state.withLock { computedTasks(job, $0)?.tasks ?? TaskSet() } }
     }
 
-    /// The job was deleted.
     func forget(_ job: JobID) {
         queue.async { [self] in
             state.withLock { state in
-                state.made[job] = nil
+                state.computed[job] = nil
                 state.changed.remove(job)
             }
             do { try journal.removeValue(Self.name(job)) } catch { logger.warning("\(error)") }
         }
     }
 
-    /// Writes what is not in the journal yet.
+    /// Writes the pending entries to the journal.
     func flush() { queue.sync { write() } }
 
-    private func known(_ job: JobID, _ state: State) -> Made? {
-        if let made = state.made[job] { return made }
+    private func computedTasks(_ job: JobID, _ state: State) -> ComputedTasks? {
+        if let computed = state.computed[job] { return computed }
         do {
             guard let bytes = try journal.value(Self.name(job)), bytes.count >= 32,
                 let tasks = TaskSet(decoding: Array(bytes[32...]), count: JobPlan.maxTasks)
             else { return nil }
-            return Made(plan: Digest(bytes: Array(bytes[..<32])), tasks: tasks)
+            return ComputedTasks(plan: Digest(bytes: Array(bytes[..<32])), tasks: tasks)
         } catch {
             logger.warning("\(error)")
             return nil
@@ -79,22 +80,23 @@ final class MadeLog: Sendable {
 
     private func write() {
         state.withLock { state in
-            state.isDue = false
+            state.isWriteScheduled = false
             for job in state.changed.sorted() {
-                guard let made = state.made[job] else { continue }
+                guard let computed = state.computed[job] else { continue }
                 do {
-                    try journal.setValue(Self.name(job), made.plan.bytes + made.tasks.encoded)
+                    try journal.setValue(Self.name(job), computed.plan.bytes + computed.tasks.encoded)
                 } catch {
-                    if !room.explains(error) {
+                    if !diskSpace.noteIfDiskFull(error) {
                         logger.warning("cannot record which nodes computed the tasks of job \(job): \(error)")
                     }
                 }
             }
             state.changed = []
-            // Those of ended jobs are read again when somebody asks.
-            if state.made.count > 64 { state.made = [:] }
+            // Evicted entries are read from the journal again on demand.
+            if state.computed.count > 64 { state.computed = [:] }
         }
     }
 
+    /// Returns the journal key of a job's entry, which holds the plan's 32-byte digest and then the tasks.
     static func name(_ job: JobID) -> String { "made-\(job)" }
 }
