@@ -1,75 +1,81 @@
+import Basics
 import Blobs
 import Cluster
 import Engine
 import Foundation
 import Logging
-import Mosaic
-import Raster
+import NodeDisk
+import NodeState
+import Platform
 import Synchronization
 import Threads
+import Transfers
 import Wire
 
-// Writes a job's outputs on its coordinator, and a partition's files on its home node.
-
+/// Assembles output files from task results. The coordinator writes a job's outputs, and each partition (a
+/// group of a large job's files) is written by the node assigned to it.
 extension JobShell {
     /// Writes the job's own outputs and publishes them on this node.
     func assemble(_ job: JobID, _ run: RunID, _ assembly: Assembly, _ signal: StopSignal) {
-        guard !signal.isSet else { return parts.logger.info("job \(job) ended before its assembly") }
+        guard !signal.isSet else { return dependencies.logger.info("job \(job) ended before its assembly") }
         closeTasks(of: job)
-        let work = parts.outputs.workFolder()
+        let work = dependencies.outputs.workFolder()
         defer { remove(work) }
         do {
-            try parts.outputs.checkIsThere()
-            let known = try contents.plan(assembly.plan, of: job)
-            if let owner = parts.owner {
-                return owner.finish(known.content.job(reading: try parts.scenes.opener(of: known)))
+            try dependencies.outputs.checkIsThere()
+            let loaded = try contents.plan(assembly.plan, of: job)
+            if let delegate = dependencies.delegate {
+                return delegate.finish(
+                    loaded.content.job(reading: try dependencies.scenes.opener(of: loaded)))
             }
             let manifest = try observed(job, run) {
                 try write(assembly, facts(of: job, run, assembly), into: work) {
-                    try write($0, of: known, into: work, isolated: assembly.isIsolated, signal)
+                    try write($0, of: loaded, into: work, isolated: assembly.isIsolated, signal)
                 }
             }
             TaskHold.wait(in: "outputs")
-            let digest = try parts.outputs.publish(manifest, of: job, from: work)
+            let digest = try dependencies.outputs.publish(manifest, of: job, from: work)
             if isDeleted(job) { removeOutputs(of: job) }
-            answer(
+            postEvent(
                 .assembled(
-                    job, run, outputs: Digest(digest), bytes: manifest.ownFiles.reduce(0) { $0 + $1.bytes }))
+                    job, run, outputs: Digest(digest), bytes: manifest.storedFiles.reduce(0) { $0 + $1.bytes }
+                ))
         } catch let lost as MissingBlobs {
-            for task in lost.tasks { answer(.lostBlob(job, plan: assembly.plan, TaskID(task))) }
-            answer(.assemblyFailed(job, run, reason: "\(lost)"))
+            for task in lost.tasks { postEvent(.lostBlob(job, plan: assembly.plan, TaskID(task))) }
+            postEvent(.assemblyFailed(job, run, reason: "\(lost)"))
         } catch let death as ChildDeath where death.isCrash {
             report(death, while: "writing the files") { .childDied(job, run, reason: $0) }
         } catch _ where signal.isSet {
-            parts.logger.info("assembly of job \(job) was cancelled")
+            dependencies.logger.info("assembly of job \(job) was cancelled")
         } catch {
-            // The job waits for room, here or elsewhere, and fails of nothing else.
-            noteRoom(after: error)
-            answer(.assemblyFailed(job, run, reason: "\(error)"))
+            // If the disk is full, the job waits for free space on any node instead of failing.
+            checkDiskSpace(after: error)
+            postEvent(.assemblyFailed(job, run, reason: "\(error)"))
         }
     }
 
     /// Writes the files of a partition and publishes them on this node.
     func assemble(_ order: PartitionOrder, as origin: SheetOrigin, _ signal: StopSignal) {
-        let work = parts.outputs.workFolder()
+        let work = dependencies.outputs.workFolder()
         defer { remove(work) }
-        let sources = ResultSources(order, besides: parts.own, peers: parts.peers)
+        let sources = ResultSources(order, besides: dependencies.localID, peers: dependencies.peers)
         do {
             guard !signal.isSet else { throw JobCancelled() }
-            try parts.outputs.checkIsThere()
-            let known = try contents.plan(order.plan, of: origin.whole, from: parts.scenes.members())
-            let partitions = OutputPartition.all(of: known.engine)
-            guard partitions.count == order.count, order.missing.upper <= known.engine.keys.count else {
+            try dependencies.outputs.checkIsThere()
+            let loaded = try contents.plan(order.plan, of: origin.whole, from: dependencies.scenes.members())
+            let partitions = OutputPartition.all(of: loaded.renderPlan)
+            guard partitions.count == order.count, order.missing.upper <= loaded.renderPlan.keys.count else {
                 throw RuntimeError("the plan of job \(origin.whole) has no such partition")
             }
             let manifest = OutputManifest(
                 files: try write(
-                    .partition(index: order.number - 1, givenUp: order.missing.tasks.map(\.index)), of: known,
+                    .partition(index: order.number - 1, givenUp: order.missing.tasks.map(\.index)),
+                    of: loaded,
                     into: work, isolated: order.isIsolated, signal, from: sources
                 ).files)
             let outputs = Digest(manifest.digest)
-            try parts.outputs.publish(manifest, of: origin.partitionID(outputs: outputs), from: work)
-            answer(.partitionAssembled(origin, outputs: outputs))
+            try dependencies.outputs.publish(manifest, of: origin.partitionID(outputs: outputs), from: work)
+            postEvent(.partitionAssembled(origin, outputs: outputs))
         } catch let death as ChildDeath where death.isCrash {
             report(death, while: "writing the files") {
                 var failure = PartitionFailure(reason: $0)
@@ -77,60 +83,64 @@ extension JobShell {
                 return .partitionFailed(origin, failure)
             }
         } catch let missing as MissingBlobs {
-            answer(.partitionFailed(origin, sources.failure(missing)))
+            postEvent(.partitionFailed(origin, sources.failure(missing)))
         } catch {
             if !signal.isSet {
-                parts.logger.warning(
+                dependencies.logger.warning(
                     "cannot assemble partition \(order.number) of job \(origin.whole): \(error)")
-                noteRoom(after: error)
+                checkDiskSpace(after: error)
             }
-            answer(.partitionFailed(origin, PartitionFailure(reason: "\(error)")))
+            postEvent(.partitionFailed(origin, PartitionFailure(reason: "\(error)")))
         }
     }
 
     private func write(
-        _ kind: AssemblyWork.Kind, of known: JobContents.Known, into folder: String, isolated: Bool,
+        _ kind: AssemblyWork.Kind, of loaded: JobContents.LoadedPlan, into folder: String, isolated: Bool,
         _ signal: StopSignal, from sources: ResultSources? = nil
     ) throws -> AssemblyWork.Written {
-        let work = AssemblyWork(kind: kind, folder: folder, limits: parts.limits)
+        let work = AssemblyWork(kind: kind, folder: folder, limits: dependencies.limits)
         let stop = { @Sendable in signal.isSet }
         let read: RemoteResults.Read = { task, range, buffer in
             guard let sources else { throw MissingBlobs(tasks: [task]) }
-            try sources.read(range, of: TaskID(task), key: known.engine.keys[task], into: &buffer)
+            try sources.read(range, of: TaskID(task), key: loaded.renderPlan.keys[task], into: &buffer)
         }
         return try MemoryAccount.run(.assembly, isStopped: stop) {
             guard isolated else {
                 return try work.run(
-                    known.engine, store: parts.store, stop: stop,
+                    loaded.renderPlan, store: dependencies.store, stop: stop,
                     source: { sources?.source(of: TaskID($0)) ?? 0 }, read: read)
             }
-            parts.logger.warning(
+            dependencies.logger.warning(
                 "writing files in a separate process, because two nodes died while writing them")
-            return try parts.isolation.assemble(
-                work, content: contents.bytes(known.plan.digest) ?? [], read: read, isStopped: stop)
+            return try dependencies.isolation.assemble(
+                work, content: contents.bytes(loaded.plan.digest) ?? [], read: read, isStopped: stop)
         }
     }
 
+    /// Collects the timings, node names and sheet summaries that go into the job's summary and provenance.
     private func facts(of job: JobID, _ run: RunID, _ assembly: Assembly) throws -> RunFacts {
-        let makers = assembly.makers.map {
-            ($0.index, RunFacts.Maker(node: "\($1.node)", seconds: $1.took.seconds))
+        let timings = assembly.executions.map {
+            ($0.index, RunFacts.TaskTiming(node: "\($1.node)", seconds: $1.took.seconds))
         }
-        var facts = RunFacts(tag: job.tag(of: run), makers: Dictionary(uniqueKeysWithValues: makers))
+        var facts = RunFacts(tag: job.tag(of: run), makers: Dictionary(uniqueKeysWithValues: timings))
         if let work = state.withLock({ $0[job] }) {
             facts.planningSeconds = work.phases[.planning].inSeconds
             facts.started -= .seconds((MonotonicClock().now - work.since).seconds - facts.planningSeconds)
             facts.rendered -= work.phases[.assembling]
         }
-        let cluster = parts.scenes.cluster()
-        facts.slots = cluster?.slots ?? parts.limits.threads
-        for owner in try contents.plan(assembly.plan, of: job).content.allOwners.map(NodeID.init(short:)) {
-            facts.nodeNames["\(owner)"] = cluster?.names[owner] ?? "\(owner)"
+        let cluster = dependencies.scenes.cluster()
+        facts.slots = cluster?.slots ?? dependencies.limits.threads
+        for provider in try contents.plan(assembly.plan, of: job).content.allProviders.map(
+            NodeID.init(short:))
+        {
+            facts.nodeNames["\(provider)"] = cluster?.names[provider] ?? "\(provider)"
         }
-        facts.sheets = try ask(assembly.sheets) { [self] sheet, outputs, holders in
+        facts.sheets = try queryReplicas(assembly.sheets) { [self] sheet, outputs, replicas in
             let manifest = Result {
-                try parts.outputs.listed(outputs.hash) ?? self.manifest(outputs, from: holders)
+                try dependencies.outputs.uncheckedManifest(outputs.hash)
+                    ?? self.manifest(outputs, from: replicas)
             }
-            // A sheet with gaps is not made again in this run, so its holders may be gone.
+            // An incomplete sheet is not recomputed in this run, so its replica nodes may be gone.
             return try (sheet.isComplete ? manifest.get() : try? manifest.get())?.decodedSummary()
         }.compactMap(\.self)
         return facts
@@ -144,10 +154,11 @@ extension JobShell {
             uniqueKeysWithValues: assembly.failures.map {
                 ($0.index, $1.isEmpty ? "the task failed" : $1.text)
             })
-        let records = try ask(assembly.partitions) { [self] partition, outputs, holders in
-            guard let bytes = try smallOutput(PartitionRecord.fileName, outputs, parts.outputs, holders)
+        let records = try queryReplicas(assembly.partitions) { [self] partition, outputs, replicas in
+            guard
+                let bytes = try smallOutput(PartitionRecord.fileName, outputs, dependencies.outputs, replicas)
             else {
-                suspect.withLock { $0 }(partition.id)
+                requestReplicaCheck.withLock { $0 }(partition.id)
                 throw RuntimeError("cannot read the record of \(partition.title)")
             }
             return (
@@ -164,8 +175,8 @@ extension JobShell {
         var manifest = OutputManifest(
             files: written.files, summary: String(decoding: try JSONEncoder().encode(summary), as: UTF8.self))
         guard !records.isEmpty else { return manifest }
-        manifest.partitions = records.reduce(into: [:]) { places, own in
-            for file in own.record.files { places[file.name] = own.outputs }
+        manifest.partitions = records.reduce(into: [:]) { partitionOfFile, partition in
+            for file in partition.record.files { partitionOfFile[file.name] = partition.outputs }
         }
         let list = try PartialFile("\(work)/\(OutputManifest.partitionList)")
         try JSONEncoder().encode(records.map(\.outputs)).withUnsafeBytes(list.take)
@@ -175,20 +186,23 @@ extension JobShell {
         return manifest
     }
 
-    /// Asks the holders of several sheets or partitions at a time, and returns the answers in their order.
-    private func ask<Answer: Sendable>(
+    /// Asks the replica nodes of several sheets or partitions at a time, and returns the answers in their
+    /// order.
+    private func queryReplicas<Answer: Sendable>(
         _ children: [JobHeader],
-        _ question: @escaping @Sendable (JobHeader, _ outputs: Digest, _ holders: [NodeID]) throws -> Answer
+        _ query: @escaping @Sendable (JobHeader, _ outputs: Digest, _ replicas: [NodeID]) throws -> Answer
     ) throws -> [Answer] {
         guard !children.isEmpty else { return [] }
         let threads = TransferQueue(atOnce: min(8, children.count))
         defer { threads.close() }
-        let answers = children.compactMap { child -> Awaited<Answer>? in
-            guard let outputs = child.state.manifest.outputs else { return nil }
-            let (answer, holders) = (Awaited<Answer>(), child.outputHolders.filter { $0 != parts.own })
-            threads.add { answer.give(Result { try question(child, outputs, holders) }) }
-            return answer
+        let futures = children.compactMap { child -> BlockingFuture<Answer>? in
+            guard let outputs = child.state.outcome.outputs else { return nil }
+            let (future, replicas) = (
+                BlockingFuture<Answer>(), child.outputReplicas.filter { $0 != dependencies.localID }
+            )
+            threads.add { future.resolve(Result { try query(child, outputs, replicas) }) }
+            return future
         }
-        return try answers.map { try $0.wait() }
+        return try futures.map { try $0.wait() }
     }
 }

@@ -3,12 +3,13 @@ import Cluster
 import Foundation
 import Journals
 import Logging
+import NodeDisk
+import NodeState
 import Synchronization
 
-// The request and the plan of an ended run, on a node that holds it (Jobs.md, Outputs).
-
+/// Replicates the request and the plan of a finished job along with its outputs (Jobs.md, Outputs).
 extension JobShell {
-    /// Sees to it that they are in the journal, and beside the outputs if these are here.
+    /// Stores the request and the plan in the journal, and also beside the outputs if those are local.
     func keepContents(of header: JobHeader, from nodes: [NodeID]) {
         guard let files = header.files else { return }
         let missing = files.contents.filter { digest in
@@ -16,26 +17,29 @@ extension JobShell {
                 try fetch(digest, of: header.id, from: nodes)
                 return false
             } catch {
-                if !(error is ContentAbsent), !parts.room.explains(error) { log("\(error)") }
+                if !(error is ContentAbsent), !dependencies.diskSpace.noteIfDiskFull(error) {
+                    log("\(error)")
+                }
                 return true
             }
         }
-        if let outputs = files.outputs, parts.outputs.manifestBytes(outputs.hash) != nil {
+        if let outputs = files.outputs, dependencies.outputs.manifestBytes(outputs.hash) != nil {
             do {
-                try parts.outputs.records.keep(header) { try contents.bytes($0) }
+                try dependencies.outputs.records.keep(header) { try contents.bytes($0) }
             } catch {
-                parts.logger.warning("cannot keep the plan of job \(header.id) with its mosaic: \(error)")
+                dependencies.logger.warning(
+                    "cannot keep the plan of job \(header.id) with its mosaic: \(error)")
             }
         }
-        let knowers = header.outputHolders + [header.term.node] + header.reign.keepers
-        histories.withLock { $0 }?.gather(header.id, from: nodes.filter(knowers.contains), isNew: false)
+        let historyNodes = header.outputReplicas + [header.term.node] + header.termState.recordReplicas
+        histories.withLock { $0 }?.gather(header.id, from: nodes.filter(historyNodes.contains), isNew: false)
         if isDeleted(header.id) { removeOutputs(of: header.id) }
-        answer(.contentsKept(header.id, files, missing: missing))
+        postEvent(.contentsKept(header.id, files, missing: missing))
     }
 
     private func fetch(_ digest: Digest, of job: JobID, from nodes: [NodeID]) throws {
-        guard !isDeleted(job), try !parts.journal.hasContent(digest.bytes) else { return }
-        if let bytes = parts.outputs.records.content(digest, of: job) {
+        guard !isDeleted(job), try !dependencies.journal.hasContent(digest.bytes) else { return }
+        if let bytes = dependencies.outputs.records.content(digest, of: job) {
             _ = try contents.keep(bytes, of: job)
         } else {
             _ = try contents.bytes(digest, of: job, from: nodes)

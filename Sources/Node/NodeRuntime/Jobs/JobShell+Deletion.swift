@@ -4,26 +4,29 @@ import Engine
 import Foundation
 import Journals
 import Logging
+import NodeDisk
+import NodeState
+import Platform
 import Synchronization
 
-// What a deleted job leaves on this disk goes, apart from what other jobs need, too (Jobs.md, Deleting).
+// This file removes a deleted job's data from disk, except what other jobs share (Jobs.md, Deleting).
 
-/// What jobs need of this node's disk, and which were deleted.
+/// Tracks which stored requests, plans and task results are still in use, and which jobs were deleted.
 struct DiskNeeds {
-    /// One job's.
+    /// The stored data that one job refers to.
     struct Need {
         let request: Digest
         let plan: Digest?
-        /// It goes on, or may be resumed. A complete job has its outputs and needs no blobs.
+        /// Whether the job is running or can be resumed. A complete job needs no task results.
         let needsBlobs: Bool
     }
 
     private(set) var deleted: Set<JobID> = []
-    /// Deleted jobs of which the start found nothing left, until the protocol has asked to erase them.
+    /// The deleted jobs that had no data left at startup, so that the request to erase them is skipped.
     var erased: Set<JobID> = []
     private var needs: [JobID: Need] = [:]
 
-    /// A header is new or changed.
+    /// Records a new or changed job header.
     mutating func note(_ header: JobHeader) {
         guard !header.isDeleted else {
             deleted.insert(header.id)
@@ -31,23 +34,23 @@ struct DiskNeeds {
             return
         }
         needs[header.id] = Need(
-            request: header.request, plan: header.reign.plan, needsBlobs: !header.isComplete)
+            request: header.request, plan: header.termState.plan, needsBlobs: !header.isComplete)
     }
 
-    /// For each of the contents that a job needs, one such job.
-    func heirs(of contents: [Digest]) -> [Digest: JobID] {
+    /// Maps each request or plan that is still in use to one job that uses it.
+    func remainingUsers(of contents: [Digest]) -> [Digest: JobID] {
         guard !contents.isEmpty else { return [:] }
         var heirs: [Digest: JobID] = [:]
-        for (other, need) in needs {
+        for (job, need) in needs {
             for content in contents where content == need.request || content == need.plan {
-                heirs[content] = other
+                heirs[content] = job
             }
         }
         return heirs
     }
 
-    /// Plans of other jobs that need blobs.
-    func plansAtWork(besides job: JobID) -> [(plan: Digest, job: JobID)] {
+    /// Returns the plans of the other jobs that still need their task results.
+    func plansInUse(besides job: JobID) -> [(plan: Digest, job: JobID)] {
         needs.compactMap { other, need in
             need.needsBlobs && other != job ? need.plan.map { (plan: $0, job: other) } : nil
         }
@@ -55,34 +58,36 @@ struct DiskNeeds {
 }
 
 extension JobShell {
-    /// The job was deleted: what comes late of its work is not kept.
+    /// Returns whether a job was deleted, in which case late results are discarded.
     func isDeleted(_ job: JobID) -> Bool { needs.withLock { $0.deleted.contains(job) } }
 
-    /// A content was written, perhaps after its job's deletion.
+    /// Erases a request or plan that was written after its job was deleted.
     func eraseAgain(_ job: JobID) {
         guard isDeleted(job) else { return }
         disk(of: job).async { self.erase(job, header: nil) }
     }
 
-    /// Keeps the header of a deleted job in place of all else that is stored for it. On the job's queue.
+    /// Replaces all stored data of a deleted job with its header. It runs on the job's disk queue.
     ///
-    /// - Parameter header: nil: the journal has it, or gets it next.
+    /// - Parameter header: nil if the journal already has the header or is about to get it.
     func erase(_ job: JobID, header: JobHeader?) {
         var keys: Set<ContentHash> = []
         do {
-            let own = try parts.journal.contents(of: job.bytes).map { Digest(bytes: $0) }
-            // Most of them are plans, and one is the request.
-            let shared = needs.withLock { $0.heirs(of: own) }
-            keys = Set(own.filter { shared[$0] == nil }.flatMap { self.keys(of: $0, job) })
-            // Anew: reading the plans took a while, in which a job with the same request may have come.
-            let heirs = needs.withLock { $0.heirs(of: own) }
+            let digests = try dependencies.journal.contents(of: job.bytes).map { Digest(bytes: $0) }
+            // One of the contents is the request, and the others are plans.
+            let shared = needs.withLock { $0.remainingUsers(of: digests) }
+            keys = Set(digests.filter { shared[$0] == nil }.flatMap { self.keys(of: $0, job) })
+            // Check again, because a job with the same request may have arrived while the plans were read.
+            let heirs = needs.withLock { $0.remainingUsers(of: digests) }
             let now = Date().timeIntervalSince1970
-            try parts.journal.eraseJob(
-                job.bytes, header: header.map { (parts.encode($0), now) },
+            try dependencies.journal.eraseJob(
+                job.bytes, header: header.map { (dependencies.encode($0), now) },
                 heirs: heirs.map { (content: $0.key.bytes, job: $0.value.bytes) },
-                values: [JobHistories.name(job), MadeLog.name(job), JobBeginnings.name(job)])
+                values: [JobHistories.name(job), ComputedTaskLog.name(job), JobStartTimes.name(job)])
         } catch {
-            if !parts.room.explains(error) { log("cannot delete the record of job \(job): \(error)") }
+            if !dependencies.diskSpace.noteIfDiskFull(error) {
+                log("cannot delete the record of job \(job): \(error)")
+            }
             // The header alone needs little space, and keeps the job from returning at the next start. If
             // that fails too, the retry stores it.
             if let header { try? store(header, finished: Date().timeIntervalSince1970) }
@@ -91,56 +96,53 @@ extension JobShell {
             }
         }
         formerPlans.withLock { $0[job] = nil }
-        parts.ledger.forget(job)
-        keys = keys.filter { parts.store.find($0, verify: false) != nil }
-        if !keys.isEmpty { parts.store.removeUnused(keys.subtracting(keysAtWork(besides: job))) }
+        dependencies.crashLog.forget(job)
+        keys = keys.filter { dependencies.store.find($0, verify: false) != nil }
+        if !keys.isEmpty { dependencies.store.removeUnused(keys.subtracting(resultKeysInUse(besides: job))) }
         removeOutputs(of: job)
     }
 
-    /// Removes what is left of a deleted job's outputs; many jobs at a time take as long as one.
+    /// Removes a deleted job's outputs. Removals are batched, because a batch takes no longer than one job.
     func removeOutputs(of job: JobID) {
-        leavers.withLock { _ = $0.insert(job) }
+        pendingRemovals.withLock { _ = $0.insert(job) }
         removals.async { [self] in
-            let jobs = leavers.withLock { leavers in
-                defer { leavers = [] }
-                return leavers
-            }
+            let jobs = pendingRemovals.withLock { exchange(&$0, with: []) }
             guard !jobs.isEmpty else { return }
             purge()
-            do { try parts.outputs.remove(jobs) } catch {
+            do { try dependencies.outputs.remove(jobs) } catch {
                 log("cannot delete the mosaics of \(jobs.count) jobs: \(error)")
             }
         }
     }
 
-    /// Returns when all that was asked to be deleted until now is gone.
-    func deletionsEnd(of job: JobID) async {
+    /// Waits until the deletions requested so far are complete.
+    func waitForDeletions(of job: JobID) async {
         await withCheckedContinuation { continuation in
             disk(of: job).async { self.removals.async { continuation.resume() } }
         }
     }
 
-    /// Sees to it that nothing of deleted jobs can be read in the journal's files.
+    /// Removes all traces of deleted jobs from the journal's files.
     func purgeJournal() { removals.async { self.purge() } }
 
     private func purge() {
-        do { try parts.journal.purge() } catch {
-            if !parts.room.explains(error) { parts.logger.warning("\(error); trying again in a minute") }
+        do { try dependencies.journal.purge() } catch {
+            if !dependencies.diskSpace.noteIfDiskFull(error) {
+                dependencies.logger.warning("\(error); trying again in a minute")
+            }
             removals.asyncAfter(deadline: .now() + 60) { [weak self] in
                 if let self, !isClosing.isSet { purge() }
             }
         }
     }
 
-    private func keysAtWork(besides job: JobID) -> Set<ContentHash> {
-        let plans = needs.withLock { $0.plansAtWork(besides: job) }
+    private func resultKeysInUse(besides job: JobID) -> Set<ContentHash> {
+        let plans = needs.withLock { $0.plansInUse(besides: job) }
         return Set(plans.flatMap { keys(of: $0.plan, $0.job) })
     }
 
     private func keys(of plan: Digest, _ job: JobID) -> [ContentHash] {
-        guard let known = try? contents.plan(plan, of: job) else {
-            return []
-        }
-        return known.engine.keys
+        guard let loaded = try? contents.plan(plan, of: job) else { return [] }
+        return loaded.renderPlan.keys
     }
 }

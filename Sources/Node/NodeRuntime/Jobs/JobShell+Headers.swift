@@ -1,6 +1,8 @@
 import Cluster
 import Foundation
 import Journals
+import NodeDisk
+import NodeState
 import Wire
 
 // Stores the headers of jobs in the journal. These methods run on the job's disk queue.
@@ -9,14 +11,15 @@ extension JobShell {
     /// Writes a header. A cancellation, a deletion, and the takeover that must precede a cancellation also
     /// succeed on a full disk.
     func store(_ header: JobHeader, finished: Double?) throws {
-        let row = Journal.Job(id: header.id.bytes, header: parts.encode(header), finished: finished)
-        do { try parts.journal.setJob(row) } catch {
+        let row = Journal.Job(id: header.id.bytes, header: dependencies.encode(header), finished: finished)
+        do { try dependencies.journal.setJob(row) } catch {
             let stored = try storedHeader(of: header.id)
-            let isCancellation = header.state.manifest == .cancelled && stored?.state != header.state
-            let isTakeover = header.term.node == parts.own && stored.map { $0.term != header.term } == true
+            let isCancellation = header.state.outcome == .cancelled && stored?.state != header.state
+            let isTakeover =
+                header.term.node == dependencies.localID && stored.map { $0.term != header.term } == true
             guard isCancellation || isTakeover else { throw error }
-            parts.room.explains(error)
-            try parts.journal.setJob(row, isEssential: true)
+            dependencies.diskSpace.noteIfDiskFull(error)
+            try dependencies.journal.setJob(row, isEssential: true)
         }
     }
 
@@ -31,6 +34,6 @@ extension JobShell {
     }
 
     private func storedHeader(of job: JobID) throws -> JobHeader? {
-        try parts.journal.header(of: job.bytes).map { try WireHeader.decode($0) }
+        try dependencies.journal.header(of: job.bytes).map { try WireHeader.decode($0) }
     }
 }

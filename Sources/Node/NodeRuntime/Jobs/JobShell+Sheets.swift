@@ -2,39 +2,45 @@ import Cluster
 import Engine
 import Foundation
 import Logging
-import Mosaic
+import NodeDisk
+import NodeState
+import Plans
+import Requests
 import Synchronization
 
-// The plans and requests of mosaics in sheets. Who makes which sheet when, the protocol decides (Jobs.md,
-// Sheets).
-
+/// Splits a large mosaic into sheets, which are tiles that each run as a separate job. The cluster protocol
+/// schedules them (Jobs.md, Sheets).
 extension JobShell {
-    /// A plan in sheets, if the request wants some, an earlier run had some, or no node has room for it.
+    /// Splits a plan into sheets if the request or an earlier run did so, or no node has enough disk space.
     ///
     /// - Throws: `PlanError` when there would be too many.
     func cutIfNeeded(_ content: JobContent, of job: JobID) throws -> JobContent {
         guard content.request.fields == nil, content.plan.fields == nil else { return content }
-        let room = maxRoom.withLock { $0 }
+        let freeBytes = maxFreeBytes.withLock { $0 }
         let side =
             content.request.sheets ?? formerPlan(of: job)?.sheet?.side
-            ?? SheetCut.side(for: content.plan, room: room)
+            ?? SheetCut.side(for: content.plan, room: freeBytes)
         return try side.map(content.inSheets) ?? content
     }
 
-    /// What a job makes that is a sheet of another one's mosaic; nil for others.
+    /// Returns the plan of a job that is a sheet of a larger mosaic, or nil for any other job.
     func sheetContent(_ request: MosaicRequest, of job: JobID) throws -> JobContent? {
         guard let part = request.sheet else { return nil }
         guard let digest = Digest(hexadecimal: part.plan) else {
-            throw RuntimeError("the sheet names no plan; submit the whole mosaic again")
+            throw RuntimeError("the sheet has no reference to a plan; submit the whole mosaic again")
         }
-        let whole = try contents.plan(digest, of: job, from: parts.scenes.members())
-        return try whole.content.part(part, fingerprint: parts.fingerprint)
+        let whole = try contents.plan(digest, of: job, from: dependencies.scenes.members())
+        // Otherwise a token without the permission for functions could run that of another job.
+        guard request.function == whole.content.request.function else {
+            throw RuntimeError("the sheet does not belong to its plan; submit the whole mosaic again")
+        }
+        return try whole.content.part(part, fingerprint: dependencies.fingerprint)
     }
 
-    /// Makes and keeps the request of a sheet: the same bytes on every node.
+    /// Creates and stores the request of a sheet, which is identical on every node.
     func prepare(_ sheet: SheetOrigin, as job: JobID, plan: Digest, from node: NodeID) {
         do {
-            let others = parts.scenes.members().filter { $0 != node }
+            let others = dependencies.scenes.members().filter { $0 != node }
             let whole = try contents.plan(plan, of: sheet.whole, from: [node] + others).content
             guard let cut = whole.cut, cut.sheets.contains(where: { $0.number == sheet.number }) else {
                 throw RuntimeError("its plan has no such sheet")
@@ -43,19 +49,20 @@ extension JobShell {
             var request = whole.request
             (request.sheets, request.found) = (nil, request.found.map { _ in [] })
             request.sheet = SheetPart(plan: "\(plan.hash)", window: place.window, side: cut.side)
-            request.title = SheetPlace.title(column: place.column, row: place.row, in: request.jobTitle)
+            request.title = SheetPosition.title(column: place.column, row: place.row, in: request.jobTitle)
             let digest = try contents.keep(try request.jobContent(), of: job)
-            answer(.sheetPrepared(job, sheet, title: request.jobTitle, request: digest))
+            postEvent(.sheetPrepared(job, sheet, title: request.jobTitle, request: digest))
         } catch {
-            guard !parts.room.explains(error) else { return }
-            parts.logger.warning("cannot take sheet \(sheet.number) of job \(sheet.whole): \(error)")
+            guard !dependencies.diskSpace.noteIfDiskFull(error) else { return }
+            dependencies.logger.warning(
+                "cannot prepare sheet \(sheet.number) of job \(sheet.whole): \(error)")
         }
     }
 }
 
-extension SheetPlace {
-    /// What people call the sheet's job. Release 0.3.0 wrote the same, and nothing else tells where its
-    /// sheets lie (`SheetOrigin.init(legacy:title:)`).
+extension SheetPosition {
+    /// Returns the title of a sheet's job. The format must match release 0.3.0, whose sheets record their
+    /// position only there (`SheetOrigin.init(legacy:title:)`).
     static func title(column: Int, row: Int, in whole: String) -> String {
         "\(whole.prefix(170)), sheet \(column), \(row)"
     }

@@ -2,21 +2,23 @@ import Blobs
 import Cluster
 import Engine
 import Foundation
+import NodeDisk
+import NodeState
+import Transfers
 import Wire
 
-// What other nodes have of finished jobs, without a copy of all of it.
-
+/// Reads the manifest or a small output file of a finished job without downloading a whole replica.
 extension JobShell {
-    /// The list of a job's outputs, from the first holder that has it; nil when none does.
+    /// Returns the manifest of a job's outputs from the first replica node that has it, or nil.
     ///
-    /// - Throws: the last failure, when a holder could not be asked.
-    func manifest(_ digest: Digest, from holders: [NodeID]) throws -> OutputManifest? {
+    /// - Throws: the last failure, when a replica node could not be asked.
+    func manifest(_ digest: Digest, from replicas: [NodeID]) throws -> OutputManifest? {
         var failure: (any Error)?
-        for holder in holders {
+        for replica in replicas {
             do {
-                let text = try parts.peers.bytes(.manifest(digest), from: holder, limit: 16 << 20)
+                let text = try dependencies.peers.bytes(.manifest(digest), from: replica, limit: 16 << 20)
                 let manifest = try JSONDecoder().decode(OutputManifest.self, from: Data(text))
-                if manifest.isSound, manifest.digest == digest.hash { return manifest }
+                if manifest.isValid, manifest.digest == digest.hash { return manifest }
             } catch let refusal as BulkFailure {
                 failure = refusal
             }
@@ -25,26 +27,26 @@ extension JobShell {
         return nil
     }
 
-    /// Reads a small output here, or from a holder.
+    /// Reads a small output here, or from a replica node.
     ///
-    /// - Parameter damaged: called when the file here is.
+    /// - Parameter damaged: is called if the local file is damaged.
     func smallOutput(
-        _ name: String, _ digest: Digest, _ outputs: OutputStore, _ holders: [NodeID],
+        _ name: String, _ digest: Digest, _ outputs: OutputStore, _ replicas: [NodeID],
         damaged: () -> Void = {}
     ) throws -> [UInt8]? {
-        let own = outputs.listed(digest.hash)
-        guard let manifest = try own ?? manifest(digest, from: holders),
+        let localManifest = outputs.uncheckedManifest(digest.hash)
+        guard let manifest = try localManifest ?? manifest(digest, from: replicas),
             let file = manifest.files.first(where: { $0.name == name }),
             let hash = ContentHash(hexadecimal: file.digest)
         else { return nil }
-        if own != nil {
+        if localManifest != nil {
             let bytes = FileManager.default.contents(atPath: outputs.path(of: hash)).map { Array($0) }
             if let bytes, ContentHash(of: bytes) == hash { return bytes }
             damaged()
-            guard !holders.isEmpty else { return nil }
+            guard !replicas.isEmpty else { return nil }
         }
         var bytes: [UInt8] = []
-        try parts.peers.copy(.output(Digest(hash)), from: holders, limit: min(file.bytes, 64 << 20)) {
+        try dependencies.peers.copy(.output(Digest(hash)), from: replicas, limit: min(file.bytes, 64 << 20)) {
             bytes.append(contentsOf: $0)
         }
         return ContentHash(of: bytes) == hash ? bytes : nil

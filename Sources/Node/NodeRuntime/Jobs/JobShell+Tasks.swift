@@ -2,18 +2,21 @@ import Blobs
 import Cluster
 import Engine
 import Foundation
+import Functions
 import Logging
-import Mosaic
-import Raster
+import NodeDisk
+import NodeState
+import Plans
+import Platform
 import Synchronization
 import Threads
+import Transfers
 
-// Tasks on this node's workers.
-
+/// Starts and stops tasks on this node's worker threads, and reports their outcomes.
 extension JobShell {
     /// Renders a task and tells the protocol how it went.
     ///
-    /// - Parameter isolated: in a child process, because processes died of it.
+    /// - Parameter isolated: whether to use a child process, because the task has caused crashes.
     func start(_ task: TaskID, _ job: JobID, _ plan: Digest, isolated: Bool) {
         guard contents.plan(inMemory: plan) == nil, state.withLock({ $0[job]?.open?.plan }) != plan else {
             return startNow(task, job, plan, isolated: isolated)
@@ -28,37 +31,39 @@ extension JobShell {
         do { open = try openJob(job, plan) } catch let shortage as MemoryShortage
             where shortage.kind == .contended
         {
-            // The task goes back without a failed attempt.
-            return answer(.foundNoRoom(job, task))
+            // Return the task to the scheduler without counting a failed attempt.
+            return postEvent(.foundNoRoom(job, task))
         } catch {
-            return answer(.failed(job, plan: plan, task, .error(reason: "\(error)")))
+            return postEvent(.failed(job, plan: plan, task, .error(reason: "\(error)")))
         }
-        let pulse = Pulse(every: .seconds(1))
-        let name = TaskLedger.Name(job, plan, task)
-        let way: TaskPool.OtherWay? = isolated ? child(task, plan, open) : nil
+        let throttle = Throttle(every: .seconds(1))
+        let name = TaskCrashLog.Name(job, plan, task)
+        // An overview of a function's sheets reads no scene, and a child could not reach the sheets.
+        let isolated = isolated && open.job.plan.function?.overview == nil
+        let renderer: TaskPool.CustomRenderer? = isolated ? childRenderer(task, plan, open) : nil
         startedTasks.add(1, ordering: .relaxed)
-        pool.start(task.index, of: open, way: way) { [self] blocks in
-            // A child's death is not ours.
-            if blocks == 0, !isolated { parts.ledger.begin(name) }
-            parts.serving?.giveWay()
-            if pulse.isDue() { answer(.progressed(job, task, to: UInt32(clamping: blocks + 1))) }
+        pool.start(task.index, of: open, customRenderer: renderer) { [self] blocks in
+            // An isolated task cannot crash this process, so it needs no crash marker.
+            if blocks == 0, !isolated { dependencies.crashLog.begin(name) }
+            dependencies.serving?.giveWay()
+            if throttle.isDue() { postEvent(.progressed(job, task, to: UInt32(clamping: blocks + 1))) }
         } waits: { [self] in
-            answer(.taskWaits(job, task, reason(for: $0)))
+            postEvent(.taskWaits(job, task, reason(for: $0)))
         } report: { [self] outcome in
-            parts.ledger.end(name)
+            dependencies.crashLog.end(name)
             report(outcome, task, job, plan)
         }
     }
 
-    private func child(_ task: TaskID, _ plan: Digest, _ open: OpenJob) -> TaskPool.OtherWay {
+    private func childRenderer(_ task: TaskID, _ plan: Digest, _ open: OpenJob) -> TaskPool.CustomRenderer {
         let cacheBytes = cacheBytes(for: open.job)
         return { [self] progress, isStopped in
             guard let content = try contents.bytes(plan) else {
                 return .failed("the plan is not on this node")
             }
-            parts.logger.warning(
+            dependencies.logger.warning(
                 "task \(task) rendered in a separate process because it crashed earlier workers")
-            return try parts.isolation.render(
+            return try dependencies.isolation.render(
                 task.index, of: open, content: content, cacheBytes: cacheBytes, progress: progress,
                 isStopped: isStopped)
         }
@@ -69,10 +74,9 @@ extension JobShell {
         for open in state.withLock({ $0[job]?.opened ?? [] }) { pool.stop(task.index, of: open) }
     }
 
-    /// Lets go of decoded blocks and open files when the job's tasks are made. One that has to be made again
-    /// opens the job anew.
+    /// Frees a job's decoded blocks and open files after its tasks are done. A repeated task reopens them.
     func closeTasks(of job: JobID) {
-        // Returned, so that they are freed after the lock: the protocol's thread waits for it too.
+        // Returning the job frees it outside the lock, which the protocol's thread also needs.
         _ = state.withLock { state -> OpenJob? in
             guard let open = state[job]?.open?.job else { return nil }
             state[job]?.open = nil
@@ -84,65 +88,71 @@ extension JobShell {
     private func report(
         _ outcome: TaskPool.Outcome, _ task: TaskID, _ job: JobID, _ plan: Digest
     ) {
-        parts.owner?.taskEnded(task.index, outcome)
+        dependencies.delegate?.taskEnded(task.index, outcome)
         switch outcome {
         case .finished(let entry, _):
-            // Until the protocol says what it needs, the job keeps all of its blobs.
-            pinAtWork(job, plan)
-            answer(.finished(job, plan: plan, TaskResult(task: task, digest: Digest(entry.digest))))
-            parts.store.unpin(entry.key)
-            if isDeleted(job) { parts.store.removeUnused([entry.key]) }
-        case .unreadable(let errors, _): answer(.failed(job, plan: plan, task, FailureKind(errors)))
-        case .failed(let reason): answer(.failed(job, plan: plan, task, .error(reason: JobReason(reason))))
-        case .noRoom(let reason):
-            parts.room.lost(reason)
-            answer(.foundNoRoom(job, task))
+            // Pin all of the job's results against eviction until the protocol says which it needs.
+            pinIfRunning(job, plan)
+            postEvent(.finished(job, plan: plan, TaskResult(task: task, digest: Digest(entry.digest))))
+            dependencies.store.unpin(entry.key)
+            if isDeleted(job) { dependencies.store.removeUnused([entry.key]) }
+        case .unreadable(let errors, _): postEvent(.failed(job, plan: plan, task, FailureKind(errors)))
+        case .failed(let reason): postEvent(.failed(job, plan: plan, task, .error(reason: JobReason(reason))))
+        case .functionFailed(let failure):
+            if dependencies.delegate == nil {
+                dependencies.functions?.log("\(failure)\n\(failure.traceback)", of: job)
+            }
+            postEvent(.failed(job, plan: plan, task, .error(reason: JobReason("\(failure)"))))
+        case .diskFull(let reason):
+            dependencies.diskSpace.noteNoSpace(reason)
+            postEvent(.foundNoRoom(job, task))
         case .stopped: break
         }
     }
 
-    /// The job with its cache of decoded blocks; one for all tasks of a plan.
+    /// Returns the opened job with its cache of decoded blocks, which all tasks of a plan share.
     ///
-    /// - Throws: a sentence when the plan is not here, or needs more memory than this node gives: the
-    ///   protocol starts a task that is alone whatever it needs, and a plan may come from anywhere.
+    /// - Throws: an error if the plan is missing or exceeds this node's memory limit. The protocol starts a
+    ///   task on an idle node regardless of its memory need, and any node may have made the plan.
     private func openJob(_ job: JobID, _ plan: Digest) throws -> OpenJob {
         if let open = state.withLock({ $0[job]?.open }), open.plan == plan { return open.job }
-        let known = try contents.plan(plan, of: job)
-        _ = try known.engine.memoryNeed.threads(within: parts.limits)
-        let resources = pool.resources(seriesBytes: seriesBytes(for: known.engine))
-        let sources = try parts.scenes.opener(of: known)
+        let loaded = try contents.plan(plan, of: job)
+        _ = try loaded.renderPlan.memoryNeed.threads(within: dependencies.limits)
+        let resources = pool.resources(seriesBytes: seriesBytes(for: loaded.renderPlan))
+        let sources = try dependencies.scenes.opener(of: loaded)
         return state.withLock { state in
             if let open = state[job]?.open, open.plan == plan { return open.job }
             let open = OpenJob(
-                known.engine, cacheBytes: cacheBytes(for: known.engine), sources: sources,
+                loaded.renderPlan, cacheBytes: cacheBytes(for: loaded.renderPlan), sources: sources,
                 resources: resources, runTag: job.tag(of: state[job]?.run ?? .first),
-                readsPeers: known.readsPeers)
+                readsPeers: loaded.readsPeers,
+                functions: dependencies.functions?.tasks(of: loaded.content, job: job)
+            )
             state[job, default: Work()].open = (plan, open)
             return open
         }
     }
 
-    /// The same for work apart from the node's own, with a small cache.
-    func openApart(_ known: JobContents.Known) throws -> OpenJob {
+    /// Opens a job separately from the node's regular work, with a small cache.
+    func openSeparately(_ loaded: JobContents.LoadedPlan) throws -> OpenJob {
         OpenJob(
-            known.engine, cacheBytes: cacheBytes(for: known.engine) / 4,
-            sources: try parts.scenes.opener(of: known),
-            resources: pool.resources(seriesBytes: seriesBytes(for: known.engine)))
+            loaded.renderPlan, cacheBytes: cacheBytes(for: loaded.renderPlan) / 4,
+            sources: try dependencies.scenes.opener(of: loaded),
+            resources: pool.resources(seriesBytes: seriesBytes(for: loaded.renderPlan)),
+            functions: dependencies.functions?.tasks(of: loaded.content, job: nil))
     }
 
     private func seriesBytes(for job: RenderPlan) -> Int {
-        job.memoryNeed.seriesBytes(
-            within: parts.limits, threads: parts.limits.threads)
+        job.memoryNeed.seriesBytes(within: dependencies.limits, threads: dependencies.limits.threads)
     }
 
     private func cacheBytes(for job: RenderPlan) -> Int {
-        job.memoryNeed.cacheBytes(
-            within: parts.limits, threads: parts.limits.threads)
+        job.memoryNeed.cacheBytes(within: dependencies.limits, threads: dependencies.limits.threads)
     }
 }
 
-/// Says at most so often that it is time again.
-private final class Pulse: Sendable {
+/// Limits an action to once per interval.
+private final class Throttle: Sendable {
     private let pause: Duration
     private let last = Mutex(ContinuousClock.now)
 
