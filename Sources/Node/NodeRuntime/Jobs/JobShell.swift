@@ -4,61 +4,64 @@ import Engine
 import Foundation
 import Journals
 import Logging
-import Mosaic
-import Raster
-import Scenes
+import NodeDisk
+import NodeState
+import Platform
 import Synchronization
 import Threads
+import Transfers
 
-/// Does what the protocol asks for its jobs: plans, renders, copies, assembles, and writes down. Each request
-/// goes to a queue of its kind and is answered by an event, so that the protocol's thread never waits.
+/// Performs the I/O and computation that the pure cluster protocol requests for jobs: planning, rendering,
+/// transfers, assembly and persistence. Each action runs on a queue and reports back with an event, so that
+/// the protocol's thread never blocks.
 final class JobShell: Sendable {
-    /// What the shell works with.
-    struct Parts {
-        let own: NodeID
+    /// The services and settings that the shell depends on.
+    struct Dependencies {
+        let localID: NodeID
         let journal: Journal
         let store: BlobStore
         let outputs: OutputStore
         let peers: any PeerFiles
         let limits: MachineLimits
-        /// This node's engine, as text.
+        /// Identifies the versions of the program and the libraries that determine pixel values.
         let fingerprint: String
-        /// Scene files on nodes' disks.
         let scenes: SceneLocator
-        /// Renders tasks that processes died of.
+        /// Runs work that has caused crashes in a child process.
         let isolation: TaskIsolation
-        /// What is at work, on disk.
-        let ledger: TaskLedger
-        let room: RoomWatch
-        /// A header as the journal keeps it.
+        /// Records the running tasks on disk, to attribute crashes to them.
+        let crashLog: TaskCrashLog
+        let diskSpace: DiskSpaceMonitor
+        /// Encodes a job header for the journal.
         let encode: @Sendable (JobHeader) -> [UInt8]
         let logger: Logger
-        /// Plans and assembles in the shell's place.
-        var owner: (any JobOwner)?
+        /// A delegate that takes over planning and assembly.
+        var delegate: (any SingleJobDelegate)?
         var serving: ServingPriority?
+        var functions: NodeFunctions?
     }
 
-    /// What the shell knows of one job in work.
+    /// The local state of one running job.
     struct Work {
         var request: Digest?
         var run = RunID.first
         /// The plan whose tasks run here.
         var open: (plan: Digest, job: OpenJob)?
-        /// What was open before the assembly. Only tasks that still run keep it, so that they can be stopped.
+        /// A weak reference to the job after `open` is cleared, so that tasks still running can be stopped.
         weak var former: OpenJob?
+        /// The plans whose task results are protected from eviction for this job.
         var pins: Set<Digest> = []
-        /// Counts what was asked to be planned: an older attempt says nothing any more.
+        /// The number of the latest planning attempt. The results of older attempts are ignored.
         var planning = 0
         let stop = StopSignal()
         /// When this node heard that the job runs.
         let since = MonotonicClock().now
         var phases = PhaseTimes()
 
-        /// Where its tasks wait or run.
+        /// The opened jobs that may have queued or running tasks.
         var opened: [OpenJob] { [open?.job, former].compactMap(\.self) }
     }
 
-    let parts: Parts
+    let dependencies: Dependencies
     let contents: JobContents
     let pool: TaskPool
     let planningService: PlanningService
@@ -66,49 +69,50 @@ final class JobShell: Sendable {
     let startedTasks = Atomic(0)
     private let post: @Sendable (JobEvent) -> Void
     let state = Mutex<[JobID: Work]>([:])
-    /// Held while blobs are pinned or let go. The protocol's thread never waits for it.
-    private let pinning = NSLock()
-    /// The last plan of each job.
+    /// Guards the pinning and unpinning of blobs. The protocol's thread never takes this lock.
+    private let pinLock = NSLock()
+    /// The latest plan of each job, which a resumed job reuses. It is remembered after the job ends.
     let formerPlans = Mutex<[JobID: Digest]>([:])
-    /// What jobs need of the disk.
     let needs = Mutex(DiskNeeds())
     /// Deleted jobs whose outputs are still here.
-    let leavers = Mutex<Set<JobID>>([])
+    let pendingRemovals = Mutex<Set<JobID>>([])
     let removals = DispatchQueue(label: "arbutus removals")
-    /// Each job has one of these, so that what is written of it keeps its order. Together they wait for one
-    /// sync of the disk.
-    private let disks = (0..<16).map { DispatchQueue(label: "arbutus journal \($0)") }
+    /// Each job uses one of these queues, which keeps its writes in order. Writes on different queues can
+    /// share a disk sync.
+    private let journalQueues = (0..<16).map { DispatchQueue(label: "arbutus journal \($0)") }
     let planning = PlanningThreads()
     let assembling = DispatchQueue(label: "arbutus assembly")
     let transfers: TransferQueue
-    /// The results of tables are so small that the round trip limits their rate, unless many are under way.
+    /// Table results are so small that latency limits their throughput, so many are transferred at once.
     let resultTransfers = TransferQueue(atOnce: 16)
-    let copies = CopiesUnderWay()
+    let copies = ActiveDownloads()
     private let unsavedResults = UnsavedResults()
     let sizes: OutputSizes
     /// Caches the lists of partitions of the jobs that were shown lately, by the digest of their outputs.
     let partitionLists = Mutex<[Digest: [String]]>([:])
-    /// For requests and plans, which must not wait behind mosaics.
+    /// Transfers requests and plans, which must not wait behind mosaics.
     private let contentTransfers = TransferQueue(atOnce: 4)
-    /// The most bytes that are free on the disk of any node, if this one has not enough. May block.
-    let maxRoom = Mutex<@Sendable (_ enough: Int) -> Int>({ _ in .max })
-    /// Has the holders of a job's outputs check their copies.
-    let suspect = Mutex<@Sendable (JobID) -> Void>({ _ in })
-    /// They move with the outputs.
+    /// Returns the largest free space of any node, unless this node has enough. It may block.
+    let maxFreeBytes = Mutex<@Sendable (_ enough: Int) -> Int>({ _ in .max })
+    /// Makes the replica nodes of a job verify their outputs.
+    let requestReplicaCheck = Mutex<@Sendable (JobID) -> Void>({ _ in })
+    /// The job histories, which are replicated with the outputs.
     let histories = Mutex<JobHistories?>(nil)
-    /// Lets the servers of these addresses get the nodes' credentials, if the job is an admin's. May block.
-    let nameHosts = Mutex<@Sendable (_ addresses: [String], JobID) -> Void>({ _, _ in })
+    /// Allows the nodes' HTTP credentials for the hosts of these URLs, if an admin owns the job. May block.
+    let allowCredentialHosts = Mutex<@Sendable (_ addresses: [String], JobID) -> Void>({ _, _ in })
     let isClosing = StopSignal()
 
-    /// - Parameter post: takes events to the protocol; from any thread.
-    init(_ parts: Parts, post: @escaping @Sendable (JobEvent) -> Void) {
-        self.parts = parts
+    /// - Parameter post: sends an event to the protocol. It is called from any thread.
+    init(_ dependencies: Dependencies, post: @escaping @Sendable (JobEvent) -> Void) {
+        self.dependencies = dependencies
         self.post = post
-        contents = JobContents(journal: parts.journal, peers: parts.peers, scenes: parts.scenes)
-        planningService = PlanningService(parts.scenes, limits: parts.limits)
-        pool = TaskPool(threads: parts.limits.threads, store: parts.store)
+        contents = JobContents(
+            journal: dependencies.journal, peers: dependencies.peers, scenes: dependencies.scenes)
+        planningService = PlanningService(dependencies.scenes, limits: dependencies.limits)
+        pool = TaskPool(threads: dependencies.limits.threads, store: dependencies.store)
         transfers = TransferQueue(atOnce: 4)
-        sizes = OutputSizes(own: parts.own, outputs: parts.outputs, peers: parts.peers)
+        sizes = OutputSizes(
+            localID: dependencies.localID, outputs: dependencies.outputs, peers: dependencies.peers)
         contents.written.withLock { $0 = { [weak self] in self?.eraseAgain($0) } }
         MemoryBudget.shared.onShortage(.idle, of: self) { shell, _ in
             shell.contents.forgetPlans(except: Set(shell.livePlans.values))
@@ -142,15 +146,15 @@ final class JobShell: Sendable {
         case .pull(let job, let plan, let result, let nodes):
             resultTransfers.add { self.pull(result, job, plan, nodes) }
         case .discard(let job, let plan, let task):
-            if let key = key(of: task, plan, job) { parts.store.remove(key) }
+            if let key = key(of: task, plan, job) { dependencies.store.remove(key) }
         case .assemblePartition(let origin, let order):
             let signal = stopSignal(of: origin.whole)
             assembling.async { self.assemble(order, as: origin, signal) }
         case .assemble(let job, let run, let assembly):
-            // Taken now: the job may be cancelled before its turn, and is unknown here then.
+            // Get the signal now, because a job that is cancelled while queued is forgotten.
             let signal = stopSignal(of: job)
             assembling.async { self.assemble(job, run, assembly, signal) }
-        case .copyOutputs(let job, let digest, let node):
+        case .replicateOutputs(let job, let digest, let node):
             transfers.add { self.copyOutputs(digest, job, from: node) }
         case .keepContents(let header, let nodes):
             contentTransfers.add { self.keepContents(of: header, from: nodes) }
@@ -169,7 +173,7 @@ final class JobShell: Sendable {
     func shutDown() {
         isClosing.set()
         for work in state.withLock({ Array($0.values) }) { work.stop.set() }
-        parts.room.shutDown()
+        dependencies.diskSpace.shutDown()
         pool.shutDown()
         transfers.shutDown()
         resultTransfers.shutDown()
@@ -178,23 +182,24 @@ final class JobShell: Sendable {
         planningService.shutDown()
         planning.shutDown()
         assembling.sync {}
-        for disk in disks { disk.sync {} }
+        for disk in journalQueues { disk.sync {} }
         removals.sync {}
     }
 
     // MARK: The journal
 
-    func disk(of job: JobID) -> DispatchQueue { disks[Int(job.low % UInt64(disks.count))] }
+    func disk(of job: JobID) -> DispatchQueue { journalQueues[Int(job.low % UInt64(journalQueues.count))] }
 
-    /// Keeps the request of a job that is handed in here.
-    ///
-    /// - Returns: its digest.
+    /// Stores the request of a job that was submitted to this node, and returns its digest.
     func keep(_ request: [UInt8], of job: JobID) async throws -> Digest {
         try await withCheckedThrowingContinuation { continuation in
             disk(of: job).async { [self] in
-                let kept = Result { try contents.keep(request, of: job) }
-                if case .failure(let error) = kept { parts.room.explains(error) }
-                continuation.resume(with: kept)
+                let stored = Result {
+                    try dependencies.journal.checkSpaceForJob()
+                    return try contents.keep(request, of: job)
+                }
+                if case .failure(let error) = stored { dependencies.diskSpace.noteIfDiskFull(error) }
+                continuation.resume(with: stored)
             }
         }
     }
@@ -205,20 +210,20 @@ final class JobShell: Sendable {
             var plan: JobPlan?
             if let source {
                 _ = try contents.bytes(header.request, of: header.id, from: [source])
-                if let digest = header.reign.plan {
+                if let digest = header.termState.plan {
                     plan = try contents.plan(digest, of: header.id, from: [source]).plan
                 }
-            } else if let digest = header.reign.plan {
-                // What is in memory is on the disk, too.
-                let known =
+            } else if let digest = header.termState.plan {
+                // A cached plan is always on disk too.
+                let loaded =
                     try contents.plan(inMemory: digest)
                     ?? (contents.bytes(digest) == nil ? nil : contents.plan(digest, of: header.id))
-                plan = known?.plan
+                plan = loaded?.plan
             }
             try store(header, finished: finished)
             post(.persisted(header, plan: plan))
         } catch {
-            parts.room.explains(error)
+            dependencies.diskSpace.noteIfDiskFull(error)
             post(.persistFailed(header, reason: "\(error)"))
         }
     }
@@ -226,12 +231,14 @@ final class JobShell: Sendable {
     private func persistResults(of job: JobID) {
         do {
             for (plan, results) in unsavedResults.take(job) where !isDeleted(job) {
-                try parts.journal.addResults(
+                try dependencies.journal.addResults(
                     results.map { Journal.Result(task: $0.task.index, digest: $0.digest.bytes) },
                     plan: plan.bytes, of: job.bytes)
             }
         } catch {
-            if !parts.room.explains(error) { log("cannot store results of job \(job): \(error)") }
+            if !dependencies.diskSpace.noteIfDiskFull(error) {
+                log("cannot store results of job \(job): \(error)")
+            }
         }
     }
 
@@ -240,10 +247,11 @@ final class JobShell: Sendable {
     private func fetchPlan(_ digest: Digest, _ job: JobID, _ nodes: [NodeID], attempt: Int) {
         transfers.add {
             do {
-                // Those that had it when the job ran may have been replaced since.
-                let others = attempt > 0 ? self.parts.scenes.members().filter { !nodes.contains($0) } : []
-                let known = try self.contents.plan(digest, of: job, from: nodes + others)
-                self.post(.planKnown(job, known.plan, blobs: self.blobs(of: known)))
+                // The nodes that had the plan when the job ran may have been replaced since.
+                let others =
+                    attempt > 0 ? self.dependencies.scenes.members().filter { !nodes.contains($0) } : []
+                let loaded = try self.contents.plan(digest, of: job, from: nodes + others)
+                self.post(.planKnown(job, loaded.plan, blobs: self.blobs(of: loaded)))
             } catch {
                 guard self.state.withLock({ $0[job] != nil }) else { return }
                 let pause = min(5, 0.25 * Double(1 << min(attempt, 5)))
@@ -254,65 +262,65 @@ final class JobShell: Sendable {
         }
     }
 
-    /// The plan's blobs that lie in our store.
-    func blobs(of known: JobContents.Known) -> [TaskResult] {
-        known.engine.keys.enumerated().compactMap { number, key in
-            parts.store.find(key, verify: false).map {
+    /// Returns the plan's task results that are in the local store.
+    func blobs(of loaded: JobContents.LoadedPlan) -> [TaskResult] {
+        loaded.renderPlan.keys.enumerated().compactMap { number, key in
+            dependencies.store.find(key, verify: false).map {
                 TaskResult(task: TaskID(number), digest: Digest($0.digest))
             }
         }
     }
 
-    /// A kept job's plan after a start, and its blobs, which a live job keeps; nil when the plan is not here.
+    /// Loads a stored job's plan and results at startup, and pins them if the job is still running.
     func restored(_ plan: Digest, of header: JobHeader) -> (plan: JobPlan, blobs: [TaskResult])? {
-        guard let known = try? contents.plan(plan, of: header.id) else {
-            return nil
-        }
+        guard let loaded = try? contents.plan(plan, of: header.id) else { return nil }
         formerPlans.withLock { $0[header.id] = plan }
         if header.isLive {
             note(header)
             pin(header.id, plan, true)
         }
-        return (known.plan, blobs(of: known))
+        return (loaded.plan, blobs(of: loaded))
     }
 
     func key(of task: TaskID, _ plan: Digest, _ job: JobID) -> ContentHash? {
-        guard let known = try? contents.plan(plan, of: job),
-            known.engine.keys.indices.contains(task.index)
+        guard let loaded = try? contents.plan(plan, of: job),
+            loaded.renderPlan.keys.indices.contains(task.index)
         else { return nil }
-        return known.engine.keys[task.index]
+        return loaded.renderPlan.keys[task.index]
     }
 
     // MARK: Bookkeeping
 
-    /// Remembers what a header says of the job's contents; an ended job needs nothing more.
+    /// Records the request, plan and phase that a header names, or releases the job if it has ended.
     private func note(_ header: JobHeader) {
         needs.withLock { $0.note(header) }
-        if let plan = header.reign.plan, !header.isDeleted { formerPlans.withLock { $0[header.id] = plan } }
-        guard header.isLive else { return ended(header.id) }
+        if let plan = header.termState.plan, !header.isDeleted {
+            formerPlans.withLock { $0[header.id] = plan }
+        }
+        guard header.isLive else { return releaseWork(header.id) }
         state.withLock {
             $0[header.id, default: Work()].request = header.request
             $0[header.id]?.run = header.state.run
-            $0[header.id]?.phases.enter(header.reign.phase)
+            $0[header.id]?.phases.enter(header.termState.phase)
         }
     }
 
     func stopSignal(of job: JobID) -> StopSignal { state.withLock { $0[job, default: Work()].stop } }
 
-    /// The job needs nothing of this node any more.
-    private func ended(_ job: JobID) {
+    /// Stops the work of an ended job and releases its resources.
+    private func releaseWork(_ job: JobID) {
         guard let work = state.withLock({ $0.removeValue(forKey: job) }) else { return }
         work.stop.set()
         for job in work.opened { pool.stop(of: job) }
         disk(of: job).async {
-            self.pinning.withLock { for plan in work.pins.sorted() { self.setPins(plan, job, false) } }
-            if !work.pins.isEmpty { self.parts.store.collect() }
-            self.parts.ledger.forget(job)
+            self.pinLock.withLock { for plan in work.pins.sorted() { self.setPins(plan, job, false) } }
+            if !work.pins.isEmpty { self.dependencies.store.collect() }
+            self.dependencies.crashLog.forget(job)
         }
     }
 
     private func pin(_ job: JobID, _ plan: Digest, _ isPinned: Bool) {
-        let isChange = pinning.withLock {
+        let isChange = pinLock.withLock {
             let isChange = state.withLock { state in
                 isPinned
                     ? state[job, default: Work()].pins.insert(plan).inserted
@@ -321,28 +329,27 @@ final class JobShell: Sendable {
             if isChange { setPins(plan, job, isPinned) }
             return isChange
         }
-        if isChange, !isPinned { parts.store.collect() }
+        if isChange, !isPinned { dependencies.store.collect() }
     }
 
-    /// The same, from a worker that has a new blob: unless the job is over, its blobs stay from now on.
-    func pinAtWork(_ job: JobID, _ plan: Digest) {
-        // The job may end meanwhile: then its pins are taken away after this, and not before.
-        pinning.withLock {
+    /// Pins a job's blobs when a worker has produced a new one, unless the job has ended.
+    func pinIfRunning(_ job: JobID, _ plan: Digest) {
+        // The lock ensures that a job which ends meanwhile is unpinned after this, not before.
+        pinLock.withLock {
             let isNew = state.withLock { $0[job]?.pins.insert(plan).inserted ?? false }
             if isNew { setPins(plan, job, true) }
         }
     }
 
     private func setPins(_ plan: Digest, _ job: JobID, _ isPinned: Bool) {
-        guard let known = try? contents.plan(plan, of: job) else {
-            return
-        }
-        for key in known.engine.keys {
-            if isPinned { parts.store.pin(key) } else { parts.store.unpin(key) }
+        guard let loaded = try? contents.plan(plan, of: job) else { return }
+        for key in loaded.renderPlan.keys {
+            if isPinned { dependencies.store.pin(key) } else { dependencies.store.unpin(key) }
         }
     }
 
-    func answer(_ event: JobEvent) { post(event) }
+    /// Reports the outcome of an action to the protocol.
+    func postEvent(_ event: JobEvent) { post(event) }
 
-    func log(_ sentence: String) { parts.logger.error("\(sentence)") }
+    func log(_ sentence: String) { dependencies.logger.error("\(sentence)") }
 }

@@ -1,30 +1,31 @@
 import Cluster
 import Foundation
 import Journals
+import NodeState
 import Synchronization
 
-/// Gives jobs their dates, which then travel in their headers: by the clock when this node begins a run, and
-/// from their histories for jobs of earlier releases.
-final class JobBeginnings: Sendable {
-    /// What release 0.4.0 and earlier ones kept in the journal of each node.
+/// Sets the creation and start times in job headers. They come from the clock when this node starts a run,
+/// and from the job's history if an earlier release ran the job.
+final class JobStartTimes: Sendable {
+    /// The times that release 0.4.0 and earlier ones kept in each node's journal.
     private struct Stored: Decodable {
         let created: Double
         let run: UInt32
         let started: Double
     }
 
-    private static let maxAsked = 20
+    private static let maxJobsPerBatch = 20
     private static let prefix = "began "
 
-    private let own: NodeID
+    private let localID: NodeID
     private let loop: NodeLoop
-    /// When the histories of which jobs are asked for again: nodes that have them may have been away.
-    private let asked = Mutex<[JobID: (next: ContinuousClock.Instant, pause: Duration)]>([:])
+    /// The retry schedule for fetching histories, whose nodes may have been offline.
+    private let retries = Mutex<[JobID: (next: ContinuousClock.Instant, pause: Duration)]>([:])
 
-    init(own: NodeID, loop: NodeLoop) { (self.own, self.loop) = (own, loop) }
+    init(localID: NodeID, loop: NodeLoop) { (self.localID, self.loop) = (localID, loop) }
 
-    /// A job's header is new or changed.
-    func heard(_ header: JobHeader) {
+    /// Sets the start time of a running job if its header has none.
+    func headerChanged(_ header: JobHeader) {
         let (run, coordinator) = (header.state.run, header.term.node)
         guard header.isLive, header.dates?.run != run, run > .first || header.term.counter == 1 else {
             return
@@ -32,40 +33,40 @@ final class JobBeginnings: Sendable {
         let now = UInt32(seconds: Date().timeIntervalSince1970)
         let event = JobEvent.dated(
             header.id, JobDates(created: run == .first ? now : nil, run: run, started: now))
-        guard coordinator != own else { return loop.post(.job(event)) }
-        // A coordinator of an earlier release dates nothing.
-        guard [.accepted, .planning].contains(header.reign.phase) else { return }
+        guard coordinator != localID else { return loop.post(.job(event)) }
+        // A coordinator of an earlier release sets no times.
+        guard [.accepted, .planning].contains(header.termState.phase) else { return }
         loop.ask { [loop] in if $0.jobs?.view[coordinator]?.keepsJobs == false { loop.post(.job(event)) } }
     }
 
-    /// Some of the jobs, whose histories are to be read now.
-    func toLearn(_ jobs: [JobView]) -> [JobView] {
+    /// Returns a batch of the jobs whose histories are due to be fetched.
+    func dueForFetch(_ jobs: [JobView]) -> [JobView] {
         let now = ContinuousClock.now
-        return asked.withLock { asked in
-            let due = jobs.filter { job in asked[job.id].map { $0.next <= now } ?? true }
-                .prefix(Self.maxAsked)
+        return retries.withLock { retries in
+            let due = jobs.filter { job in retries[job.id].map { $0.next <= now } ?? true }
+                .prefix(Self.maxJobsPerBatch)
             for job in due {
-                let pause = asked[job.id].map { $0.pause * 2 } ?? .seconds(5)
-                asked[job.id] = (now + pause, pause)
+                let pause = retries[job.id].map { $0.pause * 2 } ?? .seconds(5)
+                retries[job.id] = (now + pause, pause)
             }
             return Array(due)
         }
     }
 
-    /// A job's history was read.
+    /// Sets a job's times from its history.
     func learned(_ job: JobView, from history: JobHistory) {
-        let story = JobStory(history, of: job, now: Date().timeIntervalSince1970)
-        guard let created = story.begin else { return }
-        asked.withLock { $0[job.id] = nil }
-        let started = UInt32(seconds: story.timeline?.begin ?? created)
+        let report = JobHistoryReport(history, of: job, now: Date().timeIntervalSince1970)
+        guard let created = report.begin else { return }
+        retries.withLock { $0[job.id] = nil }
+        let started = UInt32(seconds: report.timeline?.begin ?? created)
         let dates = JobDates(created: UInt32(seconds: created), run: RunID(job.run), started: started)
         loop.post(.job(.dated(job.id, dates)))
     }
 
-    /// The journal's name for what an earlier release kept of a job.
+    /// Returns the journal key under which earlier releases stored a job's times.
     static func name(_ job: JobID) -> String { prefix + job.description }
 
-    /// The dates that an earlier release kept. Those that cannot be read follow from the histories.
+    /// Returns the times that earlier releases stored. Unreadable ones are later derived from histories.
     static func stored(in journal: Journal) throws -> [JobID: JobDates] {
         let decoder = JSONDecoder()
         return try journal.values(beginning: prefix).reduce(into: [:]) { all, value in
@@ -80,6 +81,6 @@ final class JobBeginnings: Sendable {
 }
 
 extension UInt32 {
-    /// A time as `JobDates` has it; nil for one that no clock should show.
+    /// Converts a time for `JobDates`, or returns nil if it is out of range.
     init?(seconds: Double) { self.init(exactly: seconds.rounded(.down)) }
 }

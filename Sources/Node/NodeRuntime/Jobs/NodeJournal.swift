@@ -2,17 +2,18 @@ import Cluster
 import Foundation
 import Journals
 import Logging
+import NodeState
 import Wire
 
-/// What the protocol keeps on disk, as the journal's bytes.
+/// Saves and loads the cluster protocol's durable state in the journal, the node's SQLite database.
 struct NodeJournal: Sendable {
     let journal: Journal
     let logger: Logger
 
-    /// The plan of a job that ended so many seconds ago is read only when somebody resumes it.
-    private static let resting = 90 * 86_400.0
+    /// The plan of a job that ended over this many seconds ago is read only when the job is resumed.
+    private static let lazyPlanAge = 90 * 86_400.0
 
-    /// What a start reads. Bytes that cannot be read are said and left out: the other nodes know the rest.
+    /// Loads the state at startup. Unreadable entries are logged and skipped, since peers can supply them.
     ///
     /// - Parameter firstKey: the key of a node that has none yet.
     func persisted(firstKey: KeyTable) throws -> Persisted {
@@ -28,7 +29,7 @@ struct NodeJournal: Sendable {
         return Persisted(epoch: epoch, peers: peers, keys: table)
     }
 
-    /// Writes a fact; when this returns, it is on the disk.
+    /// Stores a change of the protocol's durable state, and returns once it is on disk.
     func write(_ fact: DurableFact) throws {
         switch fact {
         case .epoch(let epoch):
@@ -42,29 +43,29 @@ struct NodeJournal: Sendable {
         }
     }
 
-    /// Every job that was kept, as events for the protocol.
+    /// Returns all stored jobs as events for the protocol.
     ///
     /// - Parameters:
-    ///   - known: a plan by its digest, and the blobs of it that are in the store.
+    ///   - loadPlan: returns the plan with a digest, and its task results that are in the blob store.
     ///   - hasOutputs: whether outputs are on this node's disk.
     func restored(
-        _ known: (Digest, JobHeader) -> (plan: JobPlan, blobs: [TaskResult])?,
+        _ loadPlan: (Digest, JobHeader) -> (plan: JobPlan, blobs: [TaskResult])?,
         hasOutputs: (Digest, JobID) -> Bool
     ) throws -> [JobEvent] {
         let jobs = try journal.jobs().compactMap { job in
             read("a job") { try WireHeader.decode(job.header) }.map { (job: job, header: $0) }
         }
-        // A sheet stays as long as its whole, which the protocol has to know by then.
+        // Parent jobs are restored first, because a sheet is retained only as long as its parent.
         let ordered = jobs.filter { $0.header.sheet == nil } + jobs.filter { $0.header.sheet != nil }
-        let dates = try JobBeginnings.stored(in: journal)
+        let dates = try JobStartTimes.stored(in: journal)
         return try ordered.map { job, stored in
             var header = stored
             if !header.isDeleted { header.dates = .merged(header.dates, dates[header.id]) }
             let age = job.finished.map { max(0, Date().timeIntervalSince1970 - $0) } ?? 0
-            // The protocol needs the header alone of a complete job, and a plan takes long to read.
+            // A complete job needs only its header, so its plan, which is slow to read, is skipped.
             let found =
-                header.isComplete || age > Self.resting
-                ? nil : header.reign.plan.flatMap { known($0, header) }
+                header.isComplete || age > Self.lazyPlanAge
+                ? nil : header.termState.plan.flatMap { loadPlan($0, header) }
             let done = try found.map { found in
                 try journal.results(plan: found.plan.digest.bytes).compactMap { result -> TaskResult? in
                     guard result.digest.count == 32, (0..<found.plan.count).contains(result.task) else {
@@ -75,30 +76,19 @@ struct NodeJournal: Sendable {
             }
             return .restore(
                 header, plan: found?.plan, done: done ?? [], blobs: found?.blobs ?? [],
-                hasOutputs: header.state.manifest.outputs.map { hasOutputs($0, header.id) } ?? false,
+                hasOutputs: header.state.outcome.outputs.map { hasOutputs($0, header.id) } ?? false,
                 finishedFor: .seconds(min(age, 1e9)))
         }
     }
 
     private func read<T>(_ what: String, _ body: () throws -> T) -> T? {
         do { return try body() } catch {
-            logger.warning("ignoring \(what) in the journal that cannot be read: \(error)")
+            logger.warning("ignoring unreadable data in the journal (\(what)): \(error)")
             return nil
         }
     }
 }
 
 extension NodeID {
-    /// The eight bytes.
     var bytes: [UInt8] { (0..<8).map { UInt8(truncatingIfNeeded: short >> (56 - 8 * UInt64($0))) } }
-}
-
-extension Digest {
-    /// - Parameter bytes: exactly 32.
-    init(bytes: [UInt8]) {
-        func word(_ number: Int) -> UInt64 {
-            bytes[number * 8..<number * 8 + 8].reduce(0) { $0 << 8 | UInt64($1) }
-        }
-        self.init(word(0), word(1), word(2), word(3))
-    }
 }

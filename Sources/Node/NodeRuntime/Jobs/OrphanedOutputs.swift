@@ -1,47 +1,54 @@
+import Basics
 import Blobs
 import Cluster
 import Engine
 import Foundation
 import Journals
 import Logging
-import Mosaic
+import NodeDisk
+import NodeState
+import Plans
+import Requests
 import Wire
 
-/// Finished mosaics that lie on the disk and that no job of the journal has: the journal was lost, a backup
-/// brought the mosaics alone, or an earlier release forgot their jobs. They get their jobs back, as far as
-/// the files tell of them.
-struct FoundOutputs {
+/// Recovers the jobs of finished mosaics that are on disk but not in the journal. That happens if the journal
+/// was lost, a backup restored only the mosaics, or an earlier release dropped the jobs.
+struct OrphanedOutputs {
     let outputs: OutputStore
     let journal: Journal
-    let own: NodeID
+    let localID: NodeID
     let logger: Logger
-    /// Request and plan of outputs without a record, where they are known.
+    /// The request and the plan, if known, for outputs that were stored without them.
     var content: JobContent?
 
-    /// What `provenance.json` tells of a job.
+    /// The fields of `provenance.json` that recovery needs.
     private struct Provenance: Decodable {
         struct Task: Decodable { let failures: [String] }
         let request: MosaicRequest
         let tasks: [Task]
     }
 
-    /// Writes the missing jobs into the journal, from which the node then reads all.
+    /// Writes the missing jobs to the journal, from which the node then loads all jobs.
     ///
-    /// For `jobs.keep` they end now, so that nobody loses a mosaic on the day on which it is back.
+    /// Their retention period (`jobs.keep`) starts now, so that a restored mosaic is not deleted at once.
     ///
-    /// - Returns: what each job has in the folder.
-    /// - Throws: `JournalError` when its disk fails.
+    /// - Returns: the digests of each job's outputs in the folder.
+    /// - Throws: `JournalError` if the disk fails.
     func restore() throws -> [JobID: Set<ContentHash>] {
         let jobs = try journal.jobs()
-        let (known, owned) = (Set(jobs.compactMap { JobID(bytes: $0.id) }), outputs.owned())
+        let (known, owned) = (Set(jobs.compactMap { JobID(bytes: $0.id) }), outputs.references())
         var found = owned.filter { !known.contains($0.key) }
-        found.merge(try unowned(beside: jobs, owned).filter { !known.contains($0.key) }) { $0.union($1) }
-        let dates = found.isEmpty ? [:] : try JobBeginnings.stored(in: journal)
+        found.merge(try unreferencedOutputs(beside: jobs, owned).filter { !known.contains($0.key) }) {
+            $0.union($1)
+        }
+        let dates = found.isEmpty ? [:] : try JobStartTimes.stored(in: journal)
         var rows: [(job: Journal.Job, contents: [(digest: [UInt8], bytes: [UInt8])])] = []
         var count = 0
-        for (job, all) in found.sorted(by: { $0.key < $1.key }) {
-            let latest = all.compactMap { digest in outputs.published(digest).map { (digest, $0) } }
-                .max { ($0.1, "\($0.0)") < ($1.1, "\($1.0)") }
+        for (job, digests) in found.sorted(by: { $0.key < $1.key }) {
+            let latest = digests.compactMap { digest in
+                outputs.publicationTime(digest).map { (digest: digest, time: $0) }
+            }
+            .max { ($0.time, "\($0.digest)") < ($1.time, "\($1.digest)") }
             guard let (digest, time) = latest else { continue }
             do {
                 var (header, contents) = try record(of: job, digest)
@@ -60,19 +67,19 @@ struct FoundOutputs {
         guard count > 0 else { return owned }
         try journal.setJobs(rows)
         logger.notice(
-            "found mosaics on the disk that the journal did not know; their jobs are listed again",
+            "found mosaics on the disk that were missing from the journal; their jobs are listed again",
             metadata: ["jobs": "\(count)", "folder": "\(outputs.folder)"])
         return owned
     }
 
-    /// Outputs of version 77899a3, which kept no note of their jobs: each gets a job of its own.
-    private func unowned(beside jobs: [Journal.Job], _ owned: [JobID: Set<ContentHash>]) throws
+    /// Assigns a job to each output of release 0.1.0, which stored no references from jobs to outputs.
+    private func unreferencedOutputs(beside jobs: [Journal.Job], _ owned: [JobID: Set<ContentHash>]) throws
         -> [JobID: Set<ContentHash>]
     {
         var others = Set(try outputs.manifests()).subtracting(owned.values.joined())
         for job in jobs where !others.isEmpty {
-            // A header that cannot be read names nothing; the start says so.
-            if let named = try? WireHeader.decode(job.header).state.manifest.outputs {
+            // An unreadable header is skipped here, and logged when the jobs are loaded.
+            if let named = try? WireHeader.decode(job.header).state.outcome.outputs {
                 others.remove(named.hash)
             }
         }
@@ -85,20 +92,21 @@ struct FoundOutputs {
     private typealias Record = (header: JobHeader, contents: [(digest: [UInt8], bytes: [UInt8])])
 
     private func record(of job: JobID, _ digest: ContentHash) throws -> Record {
-        guard let kept = outputs.records.header(of: job), let files = kept.files,
+        guard let stored = outputs.records.header(of: job), let files = stored.files,
             files.outputs?.hash == digest
         else { return try recordFromProvenance(job, digest) }
         var header = JobHeader(
-            id: job, title: kept.title, request: kept.request, reign: kept.reign, state: kept.state,
-            note: kept.note, outputHolders: [own], sheet: kept.sheet)
-        (header.dates, header.owner) = (kept.dates, kept.owner)
+            id: job, title: stored.title, request: stored.request, termState: stored.termState,
+            state: stored.state,
+            note: stored.note, outputReplicas: [localID], sheet: stored.sheet)
+        (header.dates, header.owner) = (stored.dates, stored.owner)
         let contents = files.contents.compactMap { content in
             outputs.records.content(content, of: job).map { (content.bytes, $0) }
         }
         return (header, contents)
     }
 
-    /// Release 0.3.0 and earlier ones kept no record with the outputs: the job has no plan then, so no map.
+    /// Rebuilds a job that release 0.3.0 or earlier stored without a record. It has no plan, and thus no map.
     private func recordFromProvenance(_ job: JobID, _ digest: ContentHash) throws -> Record {
         guard let manifest = outputs.manifest(digest),
             let file = manifest.files.first(where: { $0.name == "provenance.json" }),
@@ -108,39 +116,40 @@ struct FoundOutputs {
         let provenance = try JSONDecoder().decode(Provenance.self, from: bytes)
         let request = try (content?.request ?? provenance.request).jobContent()
         let done = provenance.tasks.count { $0.failures.isEmpty }
-        // The lowest term: whatever other nodes know of the job counts more.
-        let term = Term(counter: 0, node: own, start: 0)
-        var reign = Reign(term: term)
-        reign.phase = .ended
-        reign.plan = try content.map { Digest(of: try $0.bytes()) }
+        // The lowest term lets any other node's header of the job take precedence.
+        let term = Term(counter: 0, node: localID, start: 0)
+        var termState = TermState(term: term)
+        termState.phase = .ended
+        termState.plan = try content.map { Digest(of: try $0.bytes()) }
         let outputs = Digest(digest)
         var title = provenance.request.jobTitle
         if let part = provenance.request.sheet, part.side > 0 {
-            let own = SheetPlace.title(
+            let sheetTitle = SheetPosition.title(
                 column: part.window.x / part.side, row: part.window.y / part.side, in: title)
-            if SheetOrigin(legacy: job, title: own) != nil { title = own }
+            if SheetOrigin(legacy: job, title: sheetTitle) != nil { title = sheetTitle }
         }
         let header = JobHeader(
-            id: job, title: title, request: Digest(of: request), reign: reign,
+            id: job, title: title, request: Digest(of: request), termState: termState,
             state: RunState(
                 run: .first,
-                manifest: done == provenance.tasks.count
+                outcome: done == provenance.tasks.count
                     ? .complete(outputs: outputs) : .partial(done: done, outputs: outputs),
-                author: term), outputHolders: [own], sheet: SheetOrigin(legacy: job, title: title))
+                author: term), outputReplicas: [localID], sheet: SheetOrigin(legacy: job, title: title))
         return (header, [(header.request.bytes, request)])
     }
 }
 
 extension MosaicRequest {
-    /// The request as a job keeps it: equal requests are equal bytes.
+    /// Encodes the request canonically, so that equal requests give equal bytes.
     func jobContent() throws -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         return Array(try encoder.encode(self))
     }
 
-    /// What people call the job; the names of its indices, when it was given no title.
+    /// The request's title, or else the names of its outputs.
     var jobTitle: String {
-        JobHeader.title(title ?? (outputNames.isEmpty ? "ndvi" : outputNames.joined(separator: ", ")))
+        let names = functionProbe?.outputs.map(\.name) ?? outputNames
+        return JobHeader.title(title ?? (names.isEmpty ? "ndvi" : names.joined(separator: ", ")))
     }
 }

@@ -1,18 +1,17 @@
 public import Engine
-import Raster
 
-/// A command that runs a node for one job of its own. The nodes share the tasks as ever; the command plans
-/// the job and writes its outputs, at whichever node coordinates (Jobs.md, Processes that work together).
-public protocol JobOwner: Sendable {
+/// The delegate of a node that a command embeds to run a single job. Nodes share the tasks as usual, but the
+/// coordinator's delegate plans the job and writes its outputs (Jobs.md, Processes that work together).
+public protocol SingleJobDelegate: Sendable {
     /// Makes the plan. May block.
     ///
-    /// - Parameter isWanted: false when the node ends.
-    /// - Throws: when the job ends without a task; the command has seen to that end.
+    /// - Parameter isWanted: returns false once the node shuts down.
+    /// - Throws: if the job ends before any task runs. The command has then handled that outcome.
     func plan(fingerprint: String, isWanted: @escaping @Sendable () -> Bool) throws -> JobContent
 
-    /// A task ended on this node.
+    /// Reports that a task has ended on this node.
     func taskEnded(_ number: Int, _ outcome: TaskPool.Outcome)
 
-    /// Writes the outputs of the results in the store, and ends the job. The nodes hear no more of it.
+    /// Writes the outputs from the stored task results and ends the job, without notifying the nodes.
     func finish(_ job: RenderPlan)
 }

@@ -1,13 +1,14 @@
 import Blobs
 import Cluster
 import Foundation
+import NodeState
 
-/// Which tasks are at work, written on the disk, so that the next start of this node knows those with which
-/// a process of it died (Stealing.md, Failures). An empty file is a task at work; its death leaves a byte.
+/// Records the running tasks on disk, so that after a crash the node knows which tasks may have caused it
+/// (Stealing.md, Failures). A running task has an empty marker file, and each crash adds a byte to another.
 ///
-/// Nothing is synced: a process that dies loses no page of a file, and a power cut is no task's fault.
-struct TaskLedger: Sendable {
-    /// A task of a plan of a job, as a file's name.
+/// The files are not synced: the page cache survives a crash, and a power cut is not a task's fault.
+struct TaskCrashLog: Sendable {
+    /// Identifies a task, and gives the name of its marker file.
     struct Name: Hashable {
         let job: JobID
         let plan: Digest
@@ -19,7 +20,7 @@ struct TaskLedger: Sendable {
             (self.job, self.plan, self.task) = (job, plan, task)
         }
 
-        /// nil for a file that is not ours.
+        /// Parses a file name, or returns nil for an unrelated file.
         init?(_ text: String) {
             let parts = text.split(separator: "-", omittingEmptySubsequences: false)
             guard parts.count == 3, let job = JobID(String(parts[0])),
@@ -30,20 +31,19 @@ struct TaskLedger: Sendable {
         }
     }
 
-    /// Deaths of a job's tasks under one plan.
-    struct Deaths: Equatable {
+    /// The number of crashes during each task of one plan.
+    struct Crashes: Equatable {
         let job: JobID
         let plan: Digest
         var tasks: [TaskID: Int]
     }
 
-    private let work: String
-    private let died: String
+    private let runningFolder: String
+    private let crashFolder: String
 
-    /// - Throws: the system's error, as a sentence.
     init(folder: String) throws {
-        (work, died) = ("\(folder)/at-work", "\(folder)/died")
-        for path in [work, died] {
+        (runningFolder, crashFolder) = ("\(folder)/at-work", "\(folder)/died")
+        for path in [runningFolder, crashFolder] {
             do {
                 try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
             } catch {
@@ -54,21 +54,19 @@ struct TaskLedger: Sendable {
         }
     }
 
-    /// A task begins. A disk that takes no note is no reason not to work.
+    /// Marks a task as running. The task proceeds even if the marker cannot be written.
     func begin(_ name: Name) {
-        let file = open("\(work)/\(name.text)", O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
+        let file = open("\(runningFolder)/\(name.text)", O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         if file >= 0 { close(file) }
     }
 
-    /// It ended, however it did.
-    func end(_ name: Name) { unlink("\(work)/\(name.text)") }
+    /// Removes a task's marker, whatever its outcome.
+    func end(_ name: Name) { unlink("\(runningFolder)/\(name.text)") }
 
-    /// At a start: what an earlier process had at work, it died with.
-    ///
-    /// - Returns: all deaths that are known, by job and plan.
-    func count() -> [Deaths] {
-        for name in names(in: work) {
-            let file = open("\(died)/\(name.text)", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+    /// Counts each marker left from before this start as a crash, and returns all crashes by job and plan.
+    func count() -> [Crashes] {
+        for name in names(in: runningFolder) {
+            let file = open("\(crashFolder)/\(name.text)", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
             if file >= 0 {
                 var mark: UInt8 = 1
                 write(file, &mark, 1)
@@ -76,28 +74,27 @@ struct TaskLedger: Sendable {
             }
             end(name)
         }
-        var all: [Deaths] = []
-        for name in names(in: died) {
-            var facts = stat()
-            guard stat("\(died)/\(name.text)", &facts) == 0, facts.st_size > 0 else { continue }
-            let times = Int(facts.st_size)
-            if let place = all.firstIndex(where: { $0.job == name.job && $0.plan == name.plan }) {
-                all[place].tasks[name.task] = times
+        var crashes: [Crashes] = []
+        for name in names(in: crashFolder) {
+            var info = stat()
+            guard stat("\(crashFolder)/\(name.text)", &info) == 0, info.st_size > 0 else { continue }
+            let crashCount = Int(info.st_size)
+            if let index = crashes.firstIndex(where: { $0.job == name.job && $0.plan == name.plan }) {
+                crashes[index].tasks[name.task] = crashCount
             } else {
-                all.append(Deaths(job: name.job, plan: name.plan, tasks: [name.task: times]))
+                crashes.append(Crashes(job: name.job, plan: name.plan, tasks: [name.task: crashCount]))
             }
         }
-        return all
+        return crashes
     }
 
-    /// The job is over: its deaths are of no use any more.
+    /// Removes the crash counts of an ended job.
     func forget(_ job: JobID) {
-        for name in names(in: died) where name.job == job { unlink("\(died)/\(name.text)") }
+        for name in names(in: crashFolder) where name.job == job { unlink("\(crashFolder)/\(name.text)") }
     }
 
     private func names(in folder: String) -> [Name] {
-        guard
-            let found = try? FileManager.default.contentsOfDirectory(atPath: folder)
+        guard let found = try? FileManager.default.contentsOfDirectory(atPath: folder)
         else { return [] }
         return found.sorted().compactMap(Name.init)
     }

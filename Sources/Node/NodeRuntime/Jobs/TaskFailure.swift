@@ -1,19 +1,18 @@
+import Basics
 import Cluster
-import Raster
 
-// A source that cannot be reached is waited for, and one that is no good is not: another node tries, and
-// three that agree give the task up (Stealing.md, Failures).
-
+/// Classifies the read errors of a task. The task waits for an unreachable source. After a permanent error
+/// another node tries, and the task fails once three nodes agree (Stealing.md, Failures).
 extension FailureKind {
-    /// What to make of a task that could not read its sources.
+    /// Treats the failure as transient only if all its errors are.
     ///
     /// - Parameter errors: one for each source, at least one.
     init(_ errors: [RasterError]) {
-        let lasting = errors.filter { $0.failure?.passes != true }
-        let told = lasting.isEmpty ? errors.prefix(1) : lasting[...]
+        let permanent = errors.filter { $0.failure?.isTransient != true }
+        let reported = permanent.isEmpty ? errors.prefix(1) : permanent[...]
         let reason = JobReason(
-            told.map(\.description).joined(separator: "; "), code: .unreadable,
-            file: told.first?.file)
-        self = lasting.isEmpty ? .input(reason: reason) : .error(reason: reason)
+            reported.map(\.description).joined(separator: "; "), code: .unreadable,
+            file: reported.first?.file)
+        self = permanent.isEmpty ? .input(reason: reason) : .error(reason: reason)
     }
 }

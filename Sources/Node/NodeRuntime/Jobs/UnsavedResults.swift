@@ -2,7 +2,8 @@ import Cluster
 import Synchronization
 
 /// Collects the digests of results for one write to the journal, because a transaction for each costs more
-/// than a small task's transfer. Nothing waits for them: after a crash, the holders report them again.
+/// than a small task's transfer. Nothing waits for them: after a crash, the nodes with the results report
+/// them again.
 final class UnsavedResults: Sendable {
     /// A digest is written after this many seconds, or with the next header of its job.
     static let maxSeconds = 1.0

@@ -1,8 +1,9 @@
 import API
 import Dispatch
-import Raster
+import Files
 import Synchronization
 import Threads
+import Transfers
 
 /// Samples the CPU use and the network rates of a node, and keeps the last five minutes for the cluster page.
 final class ActivityLog: Sendable {
@@ -25,7 +26,7 @@ final class ActivityLog: Sendable {
     var activity: NodeFacts.Activity { state.withLock { $0.activity } }
 
     /// Takes samples for as long as the log exists.
-    func follow(_ tally: NodeTally) {
+    func follow(_ tally: NodeCounters) {
         DispatchQueue.global().asyncAfter(deadline: .now() + Self.interval) { [weak self] in
             let counts = tally.counts
             self?.add(Totals(received: counts.bytesIn + Downloads.bytesReceived, sent: counts.bytesOut))

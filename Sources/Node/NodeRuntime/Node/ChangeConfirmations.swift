@@ -2,26 +2,28 @@ public import API
 public import Cluster
 import Foundation
 import Journals
+public import NodeState
 import Threads
+import Transfers
 import Wire
 
-/// Says that a change is in effect but not on disk, so that a restart would undo it.
+/// An error which says that a change is in effect but not on disk, so that a restart would undo it.
 public struct ChangeNotStored: Error, CustomStringConvertible {
     public let description: String
 
     init(_ reason: String) { description = "the change is not on disk, so a restart can undo it: \(reason)" }
 }
 
-/// Waits until a change is on disk, and finds the nodes that do not have it yet.
+/// Waits until a change of keys or jobs is on disk, and finds the nodes that do not have it yet.
 ///
 /// Each method returns those nodes. It throws `ChangeNotStored` if this node cannot store the change, or if
 /// no node has stored it.
 public struct ChangeConfirmations: Sendable {
     private typealias Statuses = [NodeID: StateChange.Status]
 
-    /// Other nodes get this long, and so does a failing disk, whose writes are retried.
+    /// The timeout for other nodes, and for a failing disk, whose writes are retried.
     private static let peerTimeout = Duration.seconds(4)
-    /// A disk that is merely slow gets this long.
+    /// The timeout for a disk that is merely slow.
     private static let diskTimeout = Duration.seconds(20)
 
     let loop: NodeLoop
@@ -47,26 +49,27 @@ public struct ChangeConfirmations: Sendable {
     /// Makes sure that this node's journal no longer lists a removed member.
     func ofRemoval(_ member: NodeID) async throws {
         try await onThread {
-            do { try shell.parts.journal.removePeer(member.bytes) } catch {
+            do { try shell.dependencies.journal.removePeer(member.bytes) } catch {
                 throw ChangeNotStored("\(error)")
             }
         }
     }
 
-    /// The digest is read for each question, because the table may grow by other changes meanwhile.
+    /// Confirms the key table. Its digest is read again for each query, because other changes may extend the
+    /// table meanwhile.
     func waitForKeys() throws -> [UnconfirmedNode] {
-        try wait { loop.lookNow { .keys(digest: $0.membership.keys.table.digest) } }
+        try wait { loop.readStateBlocking { .keys(digest: $0.membership.keys.table.digest) } }
     }
 
     private func wait(for change: @escaping @Sendable () -> StateChange?) throws -> [UnconfirmedNode] {
-        let (start, local) = (ContinuousClock.now, shell.parts.own)
-        let expected = loop.lookNow(within: Self.diskTimeout) { node in
+        let (start, local) = (ContinuousClock.now, shell.dependencies.localID)
+        let expected = loop.readStateBlocking(within: Self.diskTimeout) { node in
             node.membership.expectedMembers.filter {
                 $1 != .left && !node.membership.keys.table.isDenied($0.id)
             }
         }
         guard let members = expected else { throw ChangeNotStored("node \(local) is busy; try again") }
-        let asked = [local] + members.filter(\.standing.isPresent).map(\.record.id)
+        let asked = [local] + members.filter(\.status.isPresent).map(\.record.id)
         let (statuses, isOver) = (Monitor(Statuses()), Monitor(false))
         defer { isOver.withLock { $0 = true } }
         for node in asked {
@@ -84,36 +87,38 @@ public struct ChangeConfirmations: Sendable {
         }
         while true {
             Thread.sleep(forTimeInterval: 0.005)
-            let (now, elapsed) = (statuses.withLock { $0 }, ContinuousClock.now - start)
-            let isSettled = { (node: NodeID) in [.stored, .known, .unsupported].contains(now[node]) }
-            if isSettled(local), now.values.contains(.stored) || now.values.contains(.unsupported) {
-                guard asked.allSatisfy(isSettled) || elapsed > Self.peerTimeout else { continue }
-                return members.compactMap { Self.report($0, $1, now[$0.id]) }.sorted {
+            let (latest, elapsed) = (statuses.withLock { $0 }, ContinuousClock.now - start)
+            let hasConfirmed = { (node: NodeID) in [.stored, .known, .unsupported].contains(latest[node]) }
+            if hasConfirmed(local), latest.values.contains(.stored) || latest.values.contains(.unsupported) {
+                guard asked.allSatisfy(hasConfirmed) || elapsed > Self.peerTimeout else { continue }
+                return members.compactMap { Self.report($0, $1, latest[$0.id]) }.sorted {
                     $0.message < $1.message
                 }
             }
             guard elapsed > Self.peerTimeout else { continue }
-            for node in asked where node == local || isSettled(local) {
-                if case .failed(let reason) = now[node] { throw ChangeNotStored("node \(node): \(reason)") }
+            for node in asked where node == local || hasConfirmed(local) {
+                if case .failed(let reason) = latest[node] {
+                    throw ChangeNotStored("node \(node): \(reason)")
+                }
             }
             guard elapsed > Self.diskTimeout else { continue }
             throw ChangeNotStored(
-                shell.parts.journal.failure(since: start)?.description
-                    ?? "no disk has confirmed it in time; check the logs of the nodes")
+                shell.dependencies.journal.failure(since: start)?.description
+                    ?? "no node confirmed in time that it has stored the change; check the logs of the nodes")
         }
     }
 
     private func status(of change: StateChange, on node: NodeID) -> StateChange.Status {
-        guard node != shell.parts.own else { return change.status(loop, shell) }
+        guard node != shell.dependencies.localID else { return change.status(loop, shell) }
         // A node that does not answer is asked again, and finally reported.
         guard
-            let answer = try? shell.parts.peers.bytes(
+            let answer = try? shell.dependencies.peers.bytes(
                 .question(.stored(Array(JSONEncoder().encode(change)))), from: node, limit: 1 << 20)
         else { return .pending }
         return (try? JSONDecoder().decode(StateChange.Status.self, from: Data(answer))) ?? .unsupported
     }
 
-    private static func report(_ member: AliveRecord, _ standing: Standing, _ status: StateChange.Status?)
+    private static func report(_ member: AliveRecord, _ standing: MemberStatus, _ status: StateChange.Status?)
         -> UnconfirmedNode?
     {
         let problem: String

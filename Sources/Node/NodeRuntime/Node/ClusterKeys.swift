@@ -2,24 +2,25 @@ public import API
 public import Cluster
 import Foundation
 import Logging
+import NodeState
 import Transport
 
-/// The cluster's keys as operators see and change them (LinksAndKeys.md, Keys).
+/// Lists and changes the cluster's encryption keys and access tokens (LinksAndKeys.md, Keys).
 public struct ClusterKeys: Sendable {
     let loop: NodeLoop
     let waiters: Waiters
-    /// One request at a time: a refusal does not say whose it is.
+    /// Serialises requests, because a refusal does not identify its request.
     let requests: AsyncMutex
     let confirmations: ChangeConfirmations
     let logger: Logger
 
     /// All keys that this node knows.
     public func all() async -> [KeyReport] {
-        await loop.look { node in
+        await loop.readState { node in
             let table = node.membership.keys.table
             let replaced = node.membership.replaced
             let members = node.membership.table.rows.filter {
-                $0.standing != .left && !replaced.contains($0.id)
+                $0.status != .left && !replaced.contains($0.id)
             }
             return table.keys.map { key in
                 KeyReport(
@@ -30,14 +31,14 @@ public struct ClusterKeys: Sendable {
     }
 
     /// The named tokens, also the revoked ones.
-    public func tokens() async -> [NamedToken] { await loop.look { $0.membership.keys.table.tokens } }
+    public func tokens() async -> [NamedToken] { await loop.readState { $0.membership.keys.table.tokens } }
 
     /// The servers that get the nodes' credentials because jobs have named them.
     public func credentialHosts() async -> [String] {
-        await loop.look { $0.membership.keys.table.hosts.listed }
+        await loop.readState { $0.membership.keys.table.hosts.listed }
     }
 
-    /// The name of a secret.
+    /// Returns the key id that is derived from a secret.
     ///
     /// - Throws: `RuntimeError` when a secret cannot have that size.
     public static func name(of secret: [UInt8]) throws -> KeyID {
@@ -50,9 +51,9 @@ public struct ClusterKeys: Sendable {
 
     /// Carries out a request about the keys.
     ///
-    /// - Parameter span: how long to go on asking while members have yet to tell that they hold the key.
+    /// - Parameter span: how long to retry while some members have not confirmed that they have the key.
     /// - Returns: the nodes that have not stored the change.
-    /// - Throws: `RuntimeError` that says why not; `ChangeNotStored`.
+    /// - Throws: `RuntimeError` with the reason for a refusal; `ChangeNotStored`.
     @discardableResult
     public func decide(_ request: KeyRequest, within span: Duration = .seconds(15)) async throws
         -> [UnconfirmedNode]
@@ -64,28 +65,28 @@ public struct ClusterKeys: Sendable {
             }
             try await Task.sleep(for: .milliseconds(200))
         }
-        logger.notice("keys: \(request.summary)\(Asker.signature)")
+        logger.notice("keys: \(request.summary)\(CurrentClient.logSuffix)")
         do { return try await confirmations.ofKeys() } catch {
-            // Nobody gets the secret of this token, and its name must be free for the next attempt.
+            // The client never receives this token, so revoke it to free its name for a retry.
             if case .issue(let token) = request { _ = await ask(.revoke(token.name)) }
             throw error
         }
     }
 
-    /// The protocol's word on a request; nil: it is done.
+    /// Passes a request to the protocol, and returns its refusal, or nil on success.
     private func ask(_ request: KeyRequest) async -> KeyRefusal? {
         await requests.run {
             _ = waiters.takeKeyRefusal()
             loop.post(.keys(request))
-            // A look comes after the inputs before it.
-            await loop.look { _ in }
+            // Reading the state waits until the posted input has been processed.
+            await loop.readState { _ in }
             return waiters.takeKeyRefusal()
         }
     }
 }
 
 extension KeyRequest {
-    /// For the log, without the secret.
+    /// A description for the log, without the secret.
     var summary: String {
         switch self {
         case .install(let key, _): "installed \(key)"
@@ -102,21 +103,11 @@ extension KeyRequest {
 }
 
 extension KeyID {
-    /// Reads a name as it is printed: one to eight hexadecimal digits; nil for anything else.
+    /// Parses a key id of one to eight hexadecimal digits, or returns nil.
     public init?(_ text: String) {
         guard (1...8).contains(text.utf8.count), text.allSatisfy({ $0.isASCII && $0.isHexDigit }),
             let bits = UInt32(text, radix: 16)
         else { return nil }
         self.init(bits: bits)
-    }
-}
-
-extension NodeID {
-    /// Reads sixteen hexadecimal digits, as ids are printed; nil for anything else.
-    public init?(hexadecimal text: String) {
-        guard text.utf8.count == 16, text.allSatisfy({ $0.isASCII && $0.isHexDigit }),
-            let short = UInt64(text, radix: 16)
-        else { return nil }
-        self.init(short: short)
     }
 }

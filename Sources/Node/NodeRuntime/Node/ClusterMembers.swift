@@ -1,27 +1,39 @@
 public import API
 import Cluster
+public import NodeState
 import Synchronization
 
-/// The cluster as this node sees it.
+/// Reports the cluster's members and health from this node's point of view.
 public struct ClusterMembers: Sendable {
     let loop: NodeLoop
-    let wires: NodeLinks
-    let answers: NodeAnswers
-    let questions: PeerQuestions
+    let links: NodeLinks
+    let queryHandler: NodeQueryHandler
+    let peerQueries: PeerQuestions
+    let log: NodeLog
 
-    /// The members, and what is wrong with them as a whole.
+    /// The joins, failures, drains and takeovers that this node has seen since it started.
+    public var timeline: ClusterTimeline { log.timeline.withLock { $0 } }
+
+    /// Returns which nodes coordinate the running jobs and store the finished results.
+    public func placement() async -> JobPlacement {
+        await loop.readState {
+            JobPlacement(running: $0.jobs?.runningJobs ?? [], in: $0.jobs?.jobTable ?? JobTable())
+        }
+    }
+
+    /// Returns the members and the cluster-wide warnings.
     public func view() async -> ClusterView {
         let now = MonotonicClock().now
-        let missed = wires.missed
-        return await loop.look { node in
+        let missed = links.missed
+        return await loop.readState { node in
             let membership = node.membership
             let replaced = membership.replaced
             let others = membership.table.rows.filter { !replaced.contains($0.id) }.map {
                 MemberView($0, isDenied: membership.keys.table.isDenied($0.id), at: now)
             }
-            let own = membership.record.map { [MemberView(own: $0)] } ?? []
+            let local = membership.record.map { [MemberView(local: $0)] } ?? []
             return ClusterView(
-                members: (others + own).sorted { $0.id < $1.id },
+                members: (others + local).sorted { $0.id < $1.id },
                 warnings: Self.warnings(of: membership, missed))
         }
     }
@@ -29,48 +41,49 @@ public struct ClusterMembers: Sendable {
     /// All members as this node sees them, itself among them.
     public func all() async -> [MemberView] { await view().members }
 
-    /// Why this node has no other to work with, if it should.
-    func solitude() async -> IsolationReason? {
-        let missed = wires.missed
-        return await loop.look { Self.solitude(of: $0.membership, missed) }
+    /// Returns why this node is isolated, or nil if it has peers or expects none.
+    func isolationReason() async -> IsolationReason? {
+        let missed = links.missed
+        return await loop.readState { Self.isolationReason(of: $0.membership, missed) }
     }
 
-    /// What is wrong with the cluster as a whole.
+    /// Returns the warnings about isolation, network partitions and address conflicts.
     static func warnings(of membership: Membership, _ missed: MissedDials) -> [ClusterWarning] {
-        let alone = solitude(of: membership, missed).map { ClusterWarning(kind: .alone, text: $0.reason) }
-        let cut = membership.suspectedPartition.map { ClusterWarning($0) }
-        return [alone, cut].compactMap(\.self) + ClusterWarning.addresses(membership)
+        let alone = isolationReason(of: membership, missed).map {
+            ClusterWarning(kind: .alone, text: $0.reason)
+        }
+        let partition = membership.suspectedPartition.map { ClusterWarning($0) }
+        return [alone, partition].compactMap(\.self) + ClusterWarning.addresses(membership)
     }
 
-    private static func solitude(of membership: Membership, _ missed: MissedDials) -> IsolationReason? {
+    private static func isolationReason(of membership: Membership, _ missed: MissedDials) -> IsolationReason?
+    {
         let others = membership.table.rows
-        if others.contains(where: \.standing.isPresent) { return nil }
-        return missed.solitude(seeking: membership.sought)
+        if others.contains(where: \.status.isPresent) { return nil }
+        return missed.isolationReason(seeking: membership.missingPeers)
             ?? (others.allSatisfy(\.record.isGuest) ? nil : .silence)
     }
 
     /// Changes of members' states from now on.
-    public func changes() -> AsyncStream<MemberNews> { answers.members.news() }
+    public func changes() -> AsyncStream<MemberUpdate> { queryHandler.members.subscribe() }
 
-    /// The most bytes that are free on another node's disk.
-    func maxRoom() async -> Int {
+    /// Returns the largest free disk space of any other node, in bytes.
+    func maxFreeBytes() async -> Int {
         var most = 0
         for node in loop.liveMembers() {
-            if let answer = try? await questions.facts(of: node) {
+            if let answer = try? await peerQueries.facts(of: node) {
                 most = max(most, answer.facts.room?.free ?? 0)
             }
         }
         return most
     }
 
-    /// The team's database, by what all nodes that live say of it.
+    /// Returns the state of the data share's database, combined from the reports of all live nodes.
     public func shareState() async -> ShareState {
         var known: [ShareState] = []
-        for member in await all() where member.standing == .alive {
-            // Who does not answer says nothing of it.
-            guard let answer = try? await questions.facts(of: member.id) else {
-                continue
-            }
+        for member in await all() where member.status == .alive {
+            // Unreachable nodes are skipped.
+            guard let answer = try? await peerQueries.facts(of: member.id) else { continue }
             if let state = answer.facts.shareState { known.append(state) }
             if answer.facts.share == true { return ShareState(.connected) }
             if answer.facts.share == false, answer.facts.shareState == nil { known.append(ShareState(.away)) }
@@ -80,6 +93,6 @@ public struct ClusterMembers: Sendable {
 }
 
 extension NodeLoop {
-    /// The members, this node left out.
-    func members() async -> [Member] { await look { $0.membership.table.rows } }
+    /// Returns all members except this node.
+    func members() async -> [Member] { await readState { $0.membership.table.rows } }
 }

@@ -1,6 +1,6 @@
 import Cluster
+import Files
 import Logging
-import Raster
 
 // Maintains the list of the servers that get the nodes' HTTP credentials.
 
@@ -12,17 +12,18 @@ extension ClusterNode {
         let hosts = credentials.configuredHosts.union(credentials.jobHosts).sorted()
         logger.notice(
             """
-            the credentials in \(credentials.names.joined(separator: ", ")) go only to the hosts that \
-            work.credential_hosts, catalogues in sources, or admins' jobs name: \
+            the credentials in \(credentials.names.joined(separator: ", ")) are sent only to the hosts \
+            named in work.credential_hosts, in sources, or in admins' jobs: \
             \(hosts.isEmpty ? "none so far" : hosts.joined(separator: ", "))
             """)
     }
 
     /// Adds the servers of an admin's job to the list, and waits until the other nodes have them.
-    func nameHosts(of addresses: [String], by job: JobID) {
+    func allowCredentialHosts(of addresses: [String], by job: JobID) {
         guard let credentials = NodeCredentials.current else { return }
         let hosts = Set(addresses.compactMap(CredentialHost.of)).subtracting(credentials.jobHosts).sorted()
-        guard !hosts.isEmpty, loop.lookNow(within: .seconds(30), { $0.isOfAdmin(job) }) == true else {
+        guard !hosts.isEmpty, loop.readStateBlocking(within: .seconds(30), { $0.isOfAdmin(job) }) == true
+        else {
             return
         }
         let request = KeyRequest.addHosts(hosts)
